@@ -6,13 +6,13 @@ from collections import defaultdict
 from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from math import exp
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 import numpy as np
 
 from sengu.experiments.annual.bounds import Estimate
 from sengu.experiments.annual.distribution import DrawnYears, HarmDistribution
-from sengu.experiments.annual.harm import Floats, coefficients_of
+from sengu.experiments.annual.harm import DURATIONS, Floats, coefficients_of, name_of
 from sengu.experiments.annual.model import REPLICATES
 from sengu.experiments.annual.released import MeanYear, list_years
 from sengu.experiments.annual.sources import IncidentSource
@@ -24,10 +24,15 @@ from sengu.experiments.results.formatting import (
     short_number,
 )
 from sengu.experiments.results.metrics import (
+    CLASS_DOWN,
+    DATA_LOST,
     DOWNTIME,
     HARM,
     LONG_SPLIT_BRAIN_S,
     SPLIT_BRAIN_RISK,
+    TROUBLE,
+    WORST_YEAR,
+    WRITES_LOST,
     Metric,
 )
 from sengu.experiments.results.statistics.differences import difference_of_means
@@ -40,9 +45,6 @@ from sengu.experiments.results.statistics.unknown_rates import (
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.aliases import aliases, unlisted
 from sengu.sim.clock import YEAR_S
-
-HARM_OF: Final = {metric: metric.harm for metric in (*HARM, SPLIT_BRAIN_RISK)}
-"""The harm that measures each metric."""
 
 
 class YearlyFault(NamedTuple):
@@ -67,14 +69,14 @@ class YearlyFault(NamedTuple):
         """The cause and the target, such as ``zone-outage room-b``."""
         return self.source.name
 
-    def mean_of(self, harm: str) -> float:
-        """Return the annual mean of a harm; ``harm.py`` has their names."""
-        return max(0.0, float(self.mean @ coefficients_of(harm, self.stores)))
+    def mean_of(self, harm: Metric | str) -> float:
+        """Return the annual mean of a metric, in seconds or as a count."""
+        return max(0.0, float(self.mean @ coefficients_of(name_of(harm), self.stores)))
 
     @property
     def trouble_s(self) -> float:
         """The seconds a year in which the service is down or split."""
-        return self.mean_of("trouble_s")
+        return self.mean_of(TROUBLE)
 
     def scaled(self, factor: float) -> YearlyFault:
         """Return the same incidents at ``factor`` times the rate."""
@@ -101,7 +103,7 @@ def rank_by_harm(faults: Iterable[YearlyFault]) -> tuple[YearlyFault, ...]:
     """Sort faults, the most harmful first."""
 
     def rank(fault: YearlyFault) -> tuple[float, float, str]:
-        return -fault.trouble_s, -fault.mean_of("writes_lost"), fault.name
+        return -fault.trouble_s, -fault.mean_of(WRITES_LOST), fault.name
 
     return tuple(sorted(faults, key=rank))
 
@@ -136,9 +138,9 @@ class YearlyTotal:
         """The names of the design's data stores; empty if no fault affects the design."""
         return self.faults[0].stores if self.faults else ()
 
-    def mean_of(self, harm: str) -> float:
-        """Return the annual mean of a harm; ``harm.py`` has their names."""
-        means = (fault.mean @ coefficients_of(harm, fault.stores) for fault in self.faults)
+    def mean_of(self, harm: Metric | str) -> float:
+        """Return the annual mean of a metric, in seconds or as a count."""
+        means = (fault.mean @ coefficients_of(name_of(harm), fault.stores) for fault in self.faults)
         return max(0.0, float(sum(means)))
 
     @property
@@ -146,36 +148,62 @@ class YearlyTotal:
         """The annual downtime of each profile entry that causes any, the largest first."""
         seconds = defaultdict[str, float](float)
         for fault in self.faults:
-            seconds[fault.source.cause] += fault.mean_of(DOWNTIME.harm)
+            seconds[fault.source.cause] += fault.mean_of(DOWNTIME)
         ranked = sorted(seconds.items(), key=lambda item: -item[1])
         return {cause: down_s for cause, down_s in ranked if down_s}
 
     @property
     def availability(self) -> float:
         """The share of the time in which users are served."""
-        return 1.0 - self.mean_of(DOWNTIME.harm) / YEAR_S
+        return 1.0 - self.mean_of(DOWNTIME) / YEAR_S
 
     def assumed_share(self, design: DesignSpec) -> float:
         """Return the share of the downtime that comes from the assumed parts of a draft."""
         targets = assumed_targets(design)
         assumed = self.restrict_to(fault for fault in self.faults if fault.source.target in targets)
-        return assumed.mean_of(DOWNTIME.harm) / (self.mean_of(DOWNTIME.harm) or 1.0)
+        return assumed.mean_of(DOWNTIME) / (self.mean_of(DOWNTIME) or 1.0)
 
     def restrict_to(self, faults: Iterable[YearlyFault]) -> YearlyTotal:
         """Return the total of some of the faults."""
         return YearlyTotal(tuple(faults), sample_size=self.sample_size, fallback=self.fallback)
 
-    def interval_of(self, harm: str) -> Interval:
+    def interval_of(self, harm: Metric | str) -> Interval:
         """Return the mean of a harm with its 95 % confidence interval, at the profile's rates.
 
         The harms of one data store are ``split_brain_s:STORE`` and ``writes_lost:STORE``. The lower
         bound of lost writes excludes losses of all data, whose size is only an upper estimate.
         """
+        harm = name_of(harm)
         return self._widen_for_data_loss(harm, self._sampling_interval(harm))
 
-    def is_undersampled(self, harm: str) -> bool:
+    def estimate(
+        self, metric: Metric, long_split_brain_s: float = LONG_SPLIT_BRAIN_S
+    ) -> Interval | None:
+        """Return a metric in its own unit, like `DesignSummary.estimate`; None if it is unknown."""
+        if metric == WORST_YEAR:
+            if not self.distribution:
+                return None
+            return self.distribution.quantile(0.95).scaled(1 / metric.scale)
+
+        if metric == SPLIT_BRAIN_RISK:
+            return self.risk(long_split_brain_s)
+        if metric.total == SPLIT_BRAIN_RISK:
+            return self.store_risk(metric.store, long_split_brain_s)
+        return self.interval_of(metric).scaled(1 / metric.scale)
+
+    def rate_range(self, metric: Metric) -> Interval | None:
+        """Return `rate_range_of` in the metric's unit, like `DesignSummary.rate_range`."""
+        interval = self.rate_range_of(metric)
+        return None if interval is None else interval.scaled(1 / metric.scale)
+
+    def by_origin(self, metric: Metric) -> dict[str, Interval]:
+        """Return `intervals_by_cause` in the metric's unit, like `DesignSummary.by_origin`."""
+        parts = self.intervals_by_cause(metric)
+        return {cause: part.scaled(1 / metric.scale) for cause, part in parts.items()}
+
+    def is_undersampled(self, harm: Metric | str) -> bool:
         """Return whether whole years were too few for a harm; see `DesignSummary`."""
-        return self.distribution is not None and harm in self.distribution.undersampled
+        return self.distribution is not None and name_of(harm) in self.distribution.undersampled
 
     def _sampling_interval(self, harm: str) -> Interval:
         if self.distribution is not None and harm in self.distribution.means:
@@ -186,19 +214,19 @@ class YearlyTotal:
     def _widen_for_data_loss(self, harm: str, interval: Interval) -> Interval:
         """Remove the share of total losses from the lower bound of lost writes."""
         kind, _, store = harm.partition(":")
-        if kind != "writes_lost" or not interval.low:
+        if kind != WRITES_LOST.harm or not interval.low:
             return interval
         stores = (store,) if store else self.stores
-        in_total_losses = sum(self.mean_of(f"data_lost:{name}") for name in stores)
+        in_total_losses = sum(self.mean_of(DATA_LOST.of_store(name)) for name in stores)
         other_share = max(0.0, 1 - in_total_losses / interval.estimate)
         return replace(interval, low=interval.low * other_share)
 
-    def estimate_of(self, harm: str) -> Estimate:
+    def estimate_of(self, harm: Metric | str) -> Estimate:
         """Return the mean of a harm with its errors."""
         errors = np.zeros(REPLICATES)
         unseen = [0.0]
         for fault in self.faults:
-            coefficients = coefficients_of(harm, fault.stores)
+            coefficients = coefficients_of(name_of(harm), fault.stores)
             errors += fault.errors @ coefficients
             unseen.append(max(0.0, float(fault.unseen @ coefficients)))
         # Whole years allow for one more of their largest harm. Cells miss theirs independently.
@@ -209,7 +237,7 @@ class YearlyTotal:
         """Return the probability that a year has a split brain longer than this."""
         if self.distribution is not None:
             return self.distribution.risk(longer_than_s)
-        count = self.interval_of("long_split_brains")
+        count = self.interval_of(SPLIT_BRAIN_RISK)
         return replace(
             count, estimate=_p_any(count.estimate), low=_p_any(count.low), high=_p_any(count.high)
         )
@@ -226,11 +254,12 @@ class YearlyTotal:
             return None
         return estimate.interval(self.sample_size, largest=1.0)
 
-    def rate_range_of(self, harm: str) -> Interval | None:
+    def rate_range_of(self, harm: Metric | str) -> Interval | None:
         """Return the 95 % range of a mean that also allows for uncertain failure rates.
 
         Returns None if the profile states no uncertainty, or the harm was never seen.
         """
+        harm = name_of(harm)
         if self.distribution is not None and harm in self.distribution.rate_ranges:
             return self.distribution.rate_ranges[harm]
         by_cause = self._split_by_cause(harm)
@@ -242,11 +271,11 @@ class YearlyTotal:
         interval = replace(interval, high=min(interval.high or 0.0, _largest(harm)))
         return self._widen_for_data_loss(harm, interval)
 
-    def intervals_by_cause(self, harm: str) -> dict[str, Interval]:
+    def intervals_by_cause(self, harm: Metric | str) -> dict[str, Interval]:
         """Return the part of a harm from each profile entry that causes any."""
         return {cause: part.interval_of(harm) for cause, part in self._split_by_cause(harm).items()}
 
-    def _split_by_cause(self, harm: str) -> dict[str, YearlyTotal]:
+    def _split_by_cause(self, harm: Metric | str) -> dict[str, YearlyTotal]:
         by_cause = defaultdict[str, list[YearlyFault]](list)
         for fault in self.faults:
             if fault.mean_of(harm):
@@ -262,7 +291,7 @@ class YearlyTotal:
                 rates[source.cause] = source.every
         return RateUncertainty(rates) if rates else None
 
-    def reduction(self, harm: str, baseline: YearlyTotal) -> Interval:
+    def reduction(self, harm: Metric | str, baseline: YearlyTotal) -> Interval:
         """Return how much less of a harm there is than in ``baseline``, with its 95 % interval."""
         size = min(self.sample_size, baseline.sample_size)
         return baseline.estimate_of(harm).minus(self.estimate_of(harm), size, self._period)
@@ -301,13 +330,12 @@ class YearlyTotal:
         self, metric: Metric, other: YearlyTotal, long_split_brain_s: float = LONG_SPLIT_BRAIN_S
     ) -> Interval | None:
         """Return how much more of a metric there is than in ``other``; None if it is the same."""
-        harm = HARM_OF.get(metric)
-        if harm is None:
-            return None
         if metric == SPLIT_BRAIN_RISK:
             excess = other.risk_reduction(self, long_split_brain_s)
+        elif metric in HARM:
+            excess = other.reduction(metric, self)
         else:
-            excess = other.reduction(harm, self)
+            return None
         return excess if excess.estimate else None
 
     def rescale_to(self, sources: Sequence[IncidentSource]) -> YearlyTotal:
@@ -323,14 +351,14 @@ class YearlyTotal:
     @property
     def in_trouble_s(self) -> float:
         """The seconds a year in which the service is down or split."""
-        return self.mean_of("trouble_s")
+        return self.mean_of(TROUBLE)
 
     # Released names ------------------------------------------------------------------------------
 
     def range_of(self, harm: str) -> Interval:
         """Return a mean with its range under uncertain rates; downtime is in minutes."""
         interval = self.rate_range_of(harm) or self.interval_of(harm)
-        return interval.scaled(1 / 60) if harm.endswith("down_s") else interval
+        return interval.scaled(1 / 60) if harm in (DOWNTIME.harm, CLASS_DOWN.harm) else interval
 
     def bounds(self, of: str) -> tuple[float, float]:
         """Return the range of a mean under uncertain rates, in seconds or as a count."""
@@ -385,9 +413,9 @@ def _p_any(mean_count: float | None) -> float:
 
 
 def _choose_formatter(harm: str) -> Formatter:
-    return format_seconds if harm.endswith("_s") else short_number
+    return format_seconds if harm in DURATIONS else short_number
 
 
 def _largest(harm: str) -> float:
     """Return the most of a harm that a year can have."""
-    return YEAR_S if harm.partition(":")[0].endswith("_s") else np.inf
+    return YEAR_S if harm.partition(":")[0] in DURATIONS else np.inf

@@ -22,7 +22,9 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
     SPLIT_UNSERVED,
+    TROUBLE,
     WRITES_LOST,
+    Metric,
 )
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.recording.recorder import Recorder
@@ -78,12 +80,22 @@ EPISODE: Final = MEASURED.index("episode_s")
 
 _DERIVED: Final = {
     CLASS_DOWN.harm: {DOWNTIME.harm: 1.0, SPLIT_UNSERVED.harm: -1.0},
-    "trouble_s": {DOWNTIME.harm: 1.0, SPLIT_UNSERVED.harm: -1.0, SPLIT_BRAIN.harm: 1.0},
+    TROUBLE.harm: {DOWNTIME.harm: 1.0, SPLIT_UNSERVED.harm: -1.0, SPLIT_BRAIN.harm: 1.0},
 }
 """Downtime outside split brain, and time in which the service is down or split."""
 
-NEGLIGIBLE: Final = {DOWNTIME.harm: 6.0, SPLIT_BRAIN.harm: 1.0, WRITES_LOST.harm: 1.0}
+_TIMES: Final = (DOWNTIME, SPLIT_BRAIN, SPLIT_UNSERVED, BOTH_WRITTEN, ESCALATED)
+
+DURATIONS: Final = (*(time.harm for time in _TIMES), *_DERIVED, "episode_s", "subtracted_episode_s")
+"""The harms that are times, except the stages."""
+
+NEGLIGIBLE: Final = {DOWNTIME: 6.0, SPLIT_BRAIN: 1.0, WRITES_LOST: 1.0}
 """Heuristic: nobody changes a design for less of a harm a year than this."""
+
+
+def name_of(harm: Metric | str) -> str:
+    """Return the name of a metric in a harm vector. Released methods also take that name."""
+    return harm if isinstance(harm, str) else harm.harm
 
 
 @cache

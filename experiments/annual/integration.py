@@ -356,7 +356,7 @@ class Integration:
             if not cell.moves_only:
                 allowed = MAX_UNDECIDED * sample.weights @ np.abs(sample.harms[:, [DOWN, LOST]])
                 excess[cell.source.cause] += model.frequency_of(sample) * (cell.undecided - allowed)
-        for index, harm in enumerate((DOWNTIME.harm, WRITES_LOST.harm)):
+        for index, harm in enumerate((DOWNTIME, WRITES_LOST)):
             by_cause = {cause: float(own[index]) for cause, own in excess.items()}
             if sum(by_cause.values()) > MAX_UNDECIDED * NEGLIGIBLE[harm]:
                 return max(by_cause, key=by_cause.__getitem__)

@@ -30,9 +30,6 @@ from sengu.experiments.results.named_values import LazyValues
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.summary import DesignSummary
 
-HARMS: Final = {metric.column: metric.harm for metric in MODELLED}
-"""The harm behind each column of ``runs`` that the model estimates."""
-
 _DATA_METRICS: Final = (SPLIT_BRAIN, WRITES_LOST)
 
 _DETECTING: Final = [MEASURED.index(f"stage:{stage}") for stage in ("detect", "agree")]
@@ -59,13 +56,13 @@ def summarise_year(
 ) -> AnnualSummary:
     """Summarise an estimate of the model, under the names that summaries of whole years use."""
     assert isinstance(year.distribution, DrawnYears)
-    numbers = {f"{column}_per_year": year.interval_of(harm) for column, harm in HARMS.items()}
+    numbers = {f"{metric.column}_per_year": year.interval_of(metric) for metric in MODELLED}
     for metric in (DOWNTIME, CLASS_DOWN):
         numbers[metric.number] = numbers.pop(f"{metric.column}_per_year").scaled(1 / metric.scale)
     for metric in HARM:
-        ranged = year.rate_range_of(metric.harm)
+        ranged = year.rate_range(metric)
         if ranged is not None:
-            numbers[f"{metric.number}_with_unknown_rates"] = ranged.scaled(1 / metric.scale)
+            numbers[f"{metric.number}_with_unknown_rates"] = ranged
 
     # The interval of a percentile is costly, and a sweep prints none.
     percentiles = {
@@ -103,9 +100,8 @@ def summarise_stores(
     for store in year.stores:
         numbers = {}
         for metric in _DATA_METRICS:
-            harm = f"{metric.harm}:{store}"
-            numbers[metric.number] = year.interval_of(harm)
-            if ranged := year.rate_range_of(harm):
+            numbers[metric.number] = year.interval_of(metric.of_store(store))
+            if ranged := year.rate_range_of(metric.of_store(store)):
                 numbers[f"{metric.number}_with_unknown_rates"] = ranged
         if risk := year.store_risk(store, long_split_brain_s):
             numbers[SPLIT_BRAIN_RISK.number] = risk
@@ -120,9 +116,8 @@ def _estimate_percentile(years: DrawnYears, p: float) -> Interval:
 
 def _split_by_cause(year: YearlyTotal, metric: Metric) -> dict[str, Interval]:
     """Return each cause's part of a metric, the largest first."""
-    parts = year.intervals_by_cause(metric.harm)
-    ranked = sorted(parts, key=lambda cause: -parts[cause].estimate)
-    return {cause: parts[cause].scaled(1 / metric.scale) for cause in ranked}
+    parts = year.by_origin(metric)
+    return dict(sorted(parts.items(), key=lambda item: -item[1].estimate))
 
 
 def _estimate_detection_time(years: DrawnYears) -> Interval | None:

@@ -20,6 +20,7 @@ from sengu.experiments.results.metrics import (
     HARM,
     SPLIT_BRAIN,
     WRITES_LOST,
+    Metric,
 )
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.schema import AFTERMATH
@@ -40,9 +41,6 @@ if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
 
 
-HEADLINE: Final = {metric.harm: metric.name for metric in HARM}
-"""The harms of the headline, with their labels."""
-
 MAX_STORES: Final = 3
 """Heuristic: of more data stores, only the worst are named."""
 
@@ -53,35 +51,35 @@ _ROW_METRICS: Final = (CLASS_DOWN, SPLIT_BRAIN, WRITES_LOST, FAILOVERS_NEEDLESS,
 """The metrics of a JSON row, in order."""
 
 
-def formatter_for(harm: str) -> Formatter:
-    """Return the formatter for an annual harm. It prints negligible values as 0."""
-    number = format_seconds if harm.endswith("_s") else short_number
+def formatter_for(metric: Metric) -> Formatter:
+    """Return the formatter for seconds or counts of a metric. It prints negligible values as 0."""
+    number = format_seconds if metric.unit_s else short_number
     return lambda value: number(value if value >= 0.005 else 0.0)
 
 
-def format_mean(year: YearlyTotal, harm: str) -> str:
+def format_mean(year: YearlyTotal, metric: Metric) -> str:
     """Format the mean of a harm: ``2.6 min``."""
-    return formatter_for(harm)(year.mean_of(harm))
+    return formatter_for(metric)(year.mean_of(metric))
 
 
-def format_estimate(year: YearlyTotal, harm: str, separator: str = " ") -> str:
+def format_estimate(year: YearlyTotal, metric: Metric, separator: str = " ") -> str:
     """Format the mean of a harm with its confidence interval: ``2.6 min (2.4 to 2.8 min)``."""
-    return write_mean(year, harm).join(separator)
+    return write_mean(year, metric).join(separator)
 
 
-def write_mean(year: YearlyTotal, harm: str) -> EstimateText:
+def write_mean(year: YearlyTotal, metric: Metric) -> EstimateText:
     """Write the mean of a harm, and its confidence interval."""
-    is_undersampled = year.is_undersampled(harm)
+    is_undersampled = year.is_undersampled(metric)
     return write_estimate(
-        year.interval_of(harm), formatter_for(harm), is_undersampled=is_undersampled
+        year.interval_of(metric), formatter_for(metric), is_undersampled=is_undersampled
     )
 
 
-def format_rate_range(year: YearlyTotal, harm: str) -> str:
+def format_rate_range(year: YearlyTotal, metric: Metric) -> str:
     """Format the range that allows for uncertain failure rates; empty if there is none."""
-    if year.is_undersampled(harm):
+    if year.is_undersampled(metric):
         return ""
-    return format_wide_range(year.rate_range_of(harm), formatter_for(harm))
+    return format_wide_range(year.rate_range_of(metric), formatter_for(metric))
 
 
 def format_wide_range(interval: Interval | None, number: Formatter) -> str:
@@ -115,10 +113,10 @@ def describe_harm_without_fault(year: YearlyTotal) -> str:
     """State the notable harm that follows no fault, since no finding can have a trial of it."""
     faultless = year.restrict_to([each for each in year.faults if each.source.cause == AFTERMATH])
     shares = []
-    for harm, label in HEADLINE.items():
-        amount = faultless.mean_of(harm)
-        if amount and amount >= ANNUAL_SHARE * year.mean_of(harm):
-            shares.append(f"{amount / year.mean_of(harm) * 100:.0f} % of the {label}")
+    for metric in HARM:
+        amount = faultless.mean_of(metric)
+        if amount and amount >= ANNUAL_SHARE * year.mean_of(metric):
+            shares.append(f"{amount / year.mean_of(metric) * 100:.0f} % of the {metric.name}")
 
     if not shares:
         return ""
@@ -153,15 +151,15 @@ def yearly_row(year: YearlyTotal, fault: YearlyFault) -> dict[str, object]:
     alone = year.restrict_to([fault])
     for metric in _ROW_METRICS:
         key = f"{metric.row_key}_per_year"
-        row[key] = round(alone.mean_of(metric.harm), 4)
-        row |= bound_columns(alone, metric.harm, key)
+        row[key] = round(alone.mean_of(metric), 4)
+        row |= bound_columns(alone, metric, key)
     return row
 
 
-def bound_columns(year: YearlyTotal, harm: str, column: str) -> dict[str, float]:
+def bound_columns(year: YearlyTotal, metric: Metric, column: str) -> dict[str, float]:
     """Return the confidence interval of a mean, and its range under uncertain rates, by column."""
-    sampled = year.interval_of(harm)
-    ranged = year.rate_range_of(harm) or sampled
+    sampled = year.interval_of(metric)
+    ranged = year.rate_range_of(metric) or sampled
     bounds = {"low": sampled.low, "high": sampled.high}
     bounds |= {"rates_low": ranged.low, "rates_high": ranged.high}
     return {f"{column}_{end}": round(bound or 0.0, 4) for end, bound in bounds.items()}
@@ -169,14 +167,14 @@ def bound_columns(year: YearlyTotal, harm: str, column: str) -> dict[str, float]
 
 def yearly_table(year: YearlyTotal, title: str) -> Table:
     """Return a table of the most harmful faults, the others in one row, and the total."""
-    harmful = (f for f in year.faults if f.trouble_s >= 3 or f.mean_of(WRITES_LOST.harm) >= 1)
+    harmful = (f for f in year.faults if f.trouble_s >= 3 or f.mean_of(WRITES_LOST) >= 1)
     shown = {fault.name: fault for fault in [*harmful][:_MAX_ROWS]}
     others = [fault for fault in year.faults if fault.name not in shown]
     heads = ("frequency", "downtime each", "downtime a year", "split brain", "lost writes")
     table = number_table(title, heads, "--json has a confidence interval for each figure.")
     for name, fault in shown.items():
         rate = fault.source.per_year
-        downtime_s = fault.mean_of(DOWNTIME.harm)
+        downtime_s = fault.mean_of(DOWNTIME)
         each = format_seconds(downtime_s / rate) if downtime_s else "-"
         table.add_row(name, format_rate(rate), each, *_cells(year.restrict_to([fault])))
     if others:
@@ -187,4 +185,4 @@ def yearly_table(year: YearlyTotal, title: str) -> Table:
 
 
 def _cells(year: YearlyTotal) -> Iterator[str]:
-    return (format_mean(year, harm) for harm in HEADLINE)
+    return (format_mean(year, metric) for metric in HARM)

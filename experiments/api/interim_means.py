@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING
 
 from rich.text import Text
 
-from sengu.experiments.api.annual_table import HEADLINE, write_mean
+from sengu.experiments.api.annual_table import write_mean
+from sengu.experiments.results.metrics import HARM
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
@@ -32,7 +33,7 @@ class InterimMeans:
         name = point.design_name
         if self._has_several_profiles:
             name += f" under {point.profile_name}"
-        means = [f"{label} {write_mean(year, harm).estimate}" for harm, label in HEADLINE.items()]
+        means = [f"{metric.name} {write_mean(year, metric).estimate}" for metric in HARM]
         self._lines.append(f"{name}: {', '.join(means)}")
 
         text = Text("\n".join(self._lines))

@@ -5,17 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.api.annual_table import (
-    HEADLINE,
     MAX_STORES,
-    format_estimate,
-    format_rate_range,
     format_wide_range,
     formatter_for,
 )
 from sengu.experiments.results.estimate_text import write_amount, write_estimate
-from sengu.experiments.results.formatting import format_availability, format_percent, format_seconds
+from sengu.experiments.results.formatting import (
+    Formatter,
+    format_availability,
+    format_percent,
+    format_seconds,
+)
 from sengu.experiments.results.metrics import (
     BOTH_WRITTEN,
     DOWNTIME,
@@ -85,7 +86,7 @@ class YearColumn(NamedTuple):
         """Return the label of a metric's row."""
         if metric in _PERCENTILES:
             return _PERCENTILES[metric]
-        return self.risk_label if metric == SPLIT_BRAIN_RISK else HEADLINE[HARM_OF[metric]]
+        return self.risk_label if metric == SPLIT_BRAIN_RISK else metric.name
 
     def describe_stores(self, metric: Metric) -> str:
         """List the worst stores in a metric: ``orders 41 min, sessions 11 min``."""
@@ -99,59 +100,67 @@ class YearColumn(NamedTuple):
 
 def read_year(year: YearlyTotal, long_split_brain_s: float = LONG_SPLIT_BRAIN_S) -> YearColumn:
     """Return the column of an annual estimate; a risk that was never seen has no row."""
-    estimates = {metric: format_estimate(year, HARM_OF[metric]) for metric in HARM}
+    estimates = {metric: _write_mean(year, metric, _formatter_in_unit(metric)) for metric in HARM}
     if (risk := year.risk(long_split_brain_s)).estimate:
         estimates[SPLIT_BRAIN_RISK] = format_probability(risk)
     by_store: dict[Metric, dict[str, float]] = {}
     if len(year.stores) > 1:
         for metric in (SPLIT_BRAIN, WRITES_LOST):
-            by_store[metric] = {
-                name: year.mean_of(f"{HARM_OF[metric]}:{name}") for name in year.stores
-            }
+            by_store[metric] = {name: year.mean_of(metric.of_store(name)) for name in year.stores}
         risks = {store: year.store_risk(store, long_split_brain_s) for store in year.stores}
         by_store[SPLIT_BRAIN_RISK] = {
             name: p.estimate for name, p in risks.items() if p is not None
         }
     return YearColumn(
         estimates=estimates,
-        ranges={metric: format_rate_range(year, HARM_OF[metric]) for metric in HARM},
+        ranges={metric: _write_range(year, metric, _formatter_in_unit(metric)) for metric in HARM},
         by_store=by_store,
         risk_label=label_risk(long_split_brain_s),
-        down_s=year.mean_of(DOWNTIME.harm),
-        split_s=year.mean_of("split_brain_s"),
-        written_s=year.mean_of("split_written_s"),
+        down_s=year.mean_of(DOWNTIME),
+        split_s=year.mean_of(SPLIT_BRAIN),
+        written_s=year.mean_of(BOTH_WRITTEN),
     )
 
 
 def read_summary(summary: DesignSummary, *, has_stores: bool = True) -> YearColumn:
     """Return the column of a design in a study; without a data store, only its downtime."""
-    estimates = {}
-    ranges = {}
-    means = {}
-    for metric in HARM:
-        mean = summary.estimate(metric.number)
-        is_undersampled = summary.is_undersampled(metric.number)
-        estimates[metric] = "-"
-        if mean is not None:
-            text = write_estimate(mean, metric.format, is_undersampled=is_undersampled)
-            estimates[metric] = text.join()
-        ranges[metric] = ""
-        if not is_undersampled:
-            ranges[metric] = format_wide_range(summary.rate_range(metric.number), metric.format)
-        means[metric] = 0.0 if mean is None or mean.needed else mean.estimate
-    estimates[SPLIT_BRAIN_RISK] = format_probability(summary.estimate(SPLIT_BRAIN_RISK.number))
+    estimates = {metric: _write_mean(summary, metric, metric.format) for metric in HARM}
+    estimates[SPLIT_BRAIN_RISK] = format_probability(summary.estimate(SPLIT_BRAIN_RISK))
     if not has_stores:
         estimates = {DOWNTIME: estimates[DOWNTIME]}
-    written = summary.estimate(BOTH_WRITTEN.number)
+    written = summary.estimate(BOTH_WRITTEN)
     return YearColumn(
         estimates=estimates | _read_percentiles(summary),
-        ranges=ranges,
+        ranges={metric: _write_range(summary, metric, metric.format) for metric in HARM},
         by_store={metric: _read_stores(summary, metric) for metric in STORE_METRICS},
         risk_label=label_risk(summary.long_split_brain_s, summary.period_length),
-        down_s=DOWNTIME.scale * means[DOWNTIME],
-        split_s=means[SPLIT_BRAIN],
+        down_s=_read_seconds(summary, DOWNTIME),
+        split_s=_read_seconds(summary, SPLIT_BRAIN),
         written_s=None if written is None else written.estimate,
     )
+
+
+def _write_mean(result: YearlyTotal | DesignSummary, metric: Metric, number: Formatter) -> str:
+    mean = result.estimate(metric)
+    if mean is None:
+        return "-"
+    return write_estimate(mean, number, is_undersampled=result.is_undersampled(metric)).join()
+
+
+def _write_range(result: YearlyTotal | DesignSummary, metric: Metric, number: Formatter) -> str:
+    if result.is_undersampled(metric):
+        return ""
+    return format_wide_range(result.rate_range(metric), number)
+
+
+def _formatter_in_unit(metric: Metric) -> Formatter:
+    return lambda value: formatter_for(metric)(metric.scale * value)
+
+
+def _read_seconds(summary: DesignSummary, metric: Metric) -> float:
+    """Return the mean of a time; 0 if it is unknown, or needs more years."""
+    mean = summary.estimate(metric)
+    return 0.0 if mean is None or mean.needed else metric.scale * mean.estimate
 
 
 def _read_stores(summary: DesignSummary, metric: Metric) -> dict[str, float]:
@@ -162,7 +171,7 @@ def _read_stores(summary: DesignSummary, metric: Metric) -> dict[str, float]:
 
 
 def _read_percentiles(summary: DesignSummary) -> dict[Metric, str]:
-    years = {metric: summary.estimate(metric.number) for metric in _PERCENTILES}
+    years = {metric: summary.estimate(metric) for metric in _PERCENTILES}
     if any(year is None or year.high is None or year.period == "run" for year in years.values()):
         return {}
     return {metric: number_cell(year, number=metric.format) for metric, year in years.items()}
@@ -187,10 +196,10 @@ def describe_intervals(summaries: Sequence[DesignSummary]) -> str:
     """Return the legend of what the table's headings do not explain; it may be empty."""
     sentences = ["In brackets: 95 % CI."] if len(summaries) > 1 else []
     means = (
-        summary.estimate(metric.number)
+        summary.estimate(metric)
         for summary in summaries
         for metric in HARM
-        if not summary.is_undersampled(metric.number)
+        if not summary.is_undersampled(metric)
     )
     if any(mean is not None and mean.is_rough for mean in means):
         sentences.append(ROUGH_NOTE)
@@ -251,4 +260,4 @@ def _format_part(metric: Metric, amount: float | None) -> str:
         return "-"
     if metric == SPLIT_BRAIN_RISK:
         return write_amount(amount, format_percent)
-    return write_amount(amount, formatter_for(HARM_OF[metric]))
+    return write_amount(amount, formatter_for(metric))

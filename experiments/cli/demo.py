@@ -197,9 +197,10 @@ def _estimate_in_order(
 
 
 def _print_original_year(year: YearlyTotal) -> None:
-    from sengu.experiments.api.annual_table import HEADLINE, write_mean
+    from sengu.experiments.api.annual_table import write_mean
+    from sengu.experiments.results.metrics import HARM
 
-    means = [f"{label} {write_mean(year, harm).estimate}" for harm, label in HEADLINE.items()]
+    means = [f"{metric.name} {write_mean(year, metric).estimate}" for metric in HARM]
     emit(f"Its average year: {', '.join(means)}.")
 
 

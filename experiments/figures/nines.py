@@ -135,12 +135,12 @@ def require_panels(summaries: Sequence[DesignSummary], metrics: Sequence[Metric]
     if len(metrics) > MAX_PANELS:
         raise NotDrawable(f"nines has at most {MAX_PANELS} metrics")
     for metric in metrics:
-        if all(summary.estimate(metric.number) is None for summary in summaries):
+        if all(summary.estimate(metric) is None for summary in summaries):
             raise NotDrawable(f"the study has no value for {metric.word}")
 
 
 def _read_column(points: Sequence[NamedPoint], metric: Metric) -> _Column:
-    values = [point.summary.estimate(metric.number) for point in points]
+    values = [point.summary.estimate(metric) for point in points]
     known = [value for value in values if value is not None]
 
     # A value that needs more years gets no bar.

@@ -49,8 +49,7 @@ class PanelUnit(NamedTuple):
         if self.metric.name == self.metric.number:
             return name  # It includes the unit.
         heading = self.add_unit(name)
-        is_annual = self.metric.total.number.endswith("_per_year")
-        return f"{heading} a year" if is_annual else heading
+        return f"{heading} a year" if self.metric.is_per_year else heading
 
     def add_unit(self, label: str) -> str:
         """Append the unit in words to a heading or to the label of an axis."""

@@ -16,7 +16,7 @@ from sengu.experiments.fixes.attribution import MIN_EFFECT
 from sengu.experiments.fixes.rises import select_causes
 from sengu.experiments.fixes.screening import reduces, replay_worst
 from sengu.experiments.fmea.changes import ENOUGH, measure_alike
-from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, Extent, HarmGroup, group_incidents
+from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM, Extent, HarmGroup, group_incidents
 from sengu.experiments.study.analysis.materiality import WEIGHTS_S
 
 if TYPE_CHECKING:
@@ -83,7 +83,7 @@ def judge_groups(groups: Sequence[HarmGroup], effect: AnnualEffect) -> Trend:
     Such incidents must cost less afterwards. So must their faults on all targets together, since a
     step may only move the harm to another host.
     """
-    harm = ANNUAL_HARMS[groups[0].harm]
+    harm = METRIC_OF_HARM[groups[0].harm]
     amount = sum(group.amount for group in groups)
     least_gain = MIN_EFFECT * amount
     group_gain = amount - _measure_remainder(groups, effect.after)
@@ -152,7 +152,7 @@ def _measure_sample(
     """Return the harm of the sample's incidents of some groups, before and after each step."""
     sources = {f"{group.source.cause} {target}" for group in groups for target in group.targets}
     numbers = [number for number, case in enumerate(sample.cases) if case.first.source in sources]
-    column = list(WEIGHTS_S).index(ANNUAL_HARMS[groups[0].harm])
+    column = list(WEIGHTS_S).index(METRIC_OF_HARM[groups[0].harm])
 
     amounts = []
     previous: Settings = ()

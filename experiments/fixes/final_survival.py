@@ -17,7 +17,7 @@ from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario, S
 from sengu.experiments.fmea.failovers import choose_failover_seeds, measure_failovers
 from sengu.experiments.fmea.failure_modes import possible_faults
 from sengu.experiments.fmea.finding_builder import describe_harm
-from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
+from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.placements import INITIAL, Placement, reached_placements
 from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.survival import (
@@ -244,7 +244,7 @@ def _list_fatal_harms(
     outcome: FaultOutcome, design: DesignSpec, placement: Placement
 ) -> Iterator[Finding]:
     """Yield a finding for a lasting outage, a lasting split brain and a loss of all data."""
-    for harm in ANNUAL_HARMS:
+    for harm in METRIC_OF_HARM:
         finding = describe_harm(outcome, harm, design, placement)
         if finding.is_lasting or finding.loses_all_data:
             yield finding

@@ -6,11 +6,10 @@ from collections.abc import Iterable, Iterator, Sequence
 from string import ascii_uppercase
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.api.annual_table import HEADLINE
 from sengu.experiments.fixes.error_line import describe_errors
 from sengu.experiments.fmea.annual_effect import OBJECTIONS
 from sengu.experiments.fmea.evaluator import Settings
-from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
+from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.regressions import list_costs
 from sengu.experiments.spec.draft_location import DRAFT_NAME, suggest_directory
 from sengu.experiments.spec.overrides import is_replaced
@@ -132,7 +131,7 @@ def describe_steps(plan: Plan) -> list[Proposal]:
         findings = [finding for finding, credit in plan.credits.items() if number in credit.steps]
         harm = ""
         if step.example:
-            harm = HEADLINE[ANNUAL_HARMS[step.example.before.harm]]
+            harm = METRIC_OF_HARM[step.example.before.harm].name
 
         proposal = Proposal(
             label=str(number),

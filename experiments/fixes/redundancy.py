@@ -15,7 +15,6 @@ from sengu.experiments.fixes.candidates import adds_second_site, may_mitigate, p
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario
 from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.wording import fault_row
-from sengu.experiments.results.metrics import DOWNTIME
 from sengu.models.base.changes import combine
 
 if TYPE_CHECKING:
@@ -91,7 +90,7 @@ def find_new_fatal_losses(
 
 def _propose_restorers(design: DesignSpec, losses: Sequence[Fault]) -> Iterator[ProposedChange]:
     """Yield the changes that may mitigate all ``losses``, the most specific first."""
-    changes = [change for change in proposed_changes(design) if change.against == DOWNTIME.harm]
+    changes = [change for change in proposed_changes(design) if change.against == "outage"]
     changes.sort(key=partial(adds_second_site, design))
 
     # `struck` lists the targets that a change is meant for; a general change has none.

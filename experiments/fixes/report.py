@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.annual_table import HEADLINE, format_estimate, formatter_for
+from sengu.experiments.api.annual_table import format_estimate, formatter_for
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.proposals import (
@@ -19,7 +19,7 @@ from sengu.experiments.fixes.proposals import (
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.table import count_columns, wrap_item
 from sengu.experiments.results.estimate_text import write_amount, write_probability
-from sengu.experiments.results.metrics import SPLIT_BRAIN, SPLIT_BRAIN_RISK
+from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN, SPLIT_BRAIN_RISK
 from sengu.experiments.results.number_table import compact_table
 from sengu.experiments.results.wording import format_probability
 from sengu.models.base.instructions import Step, format_steps
@@ -87,13 +87,13 @@ def _format_effect(effect: AnnualEffect) -> Iterator[Table | str]:
     after = effect.after
 
     rows = []
-    for harm, label in HEADLINE.items():
+    for harm in HARM:
         if not (before.mean_of(harm) or after.mean_of(harm)):
             continue
         amount_now = write_amount(before.mean_of(harm), formatter_for(harm))
-        rows.append([label, amount_now, format_estimate(after, harm)])
+        rows.append([harm.name, amount_now, format_estimate(after, harm)])
 
-        if harm == SPLIT_BRAIN.harm and (before.risk().estimate or after.risk().estimate):
+        if harm == SPLIT_BRAIN and (before.risk().estimate or after.risk().estimate):
             risk_now = write_probability(before.risk()).estimate
             rows.append([SPLIT_BRAIN_RISK.name, risk_now, format_probability(after.risk())])
 

@@ -23,7 +23,7 @@ from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.failovers import Failover, list_failovers
 from sengu.experiments.fmea.fault import lose_host
-from sengu.experiments.results.metrics import DOWNTIME
+from sengu.experiments.results.metrics import Metric
 from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE, WEIGHTS_S, Margin
 from sengu.models.base.system import ProposedChange
 
@@ -121,7 +121,7 @@ def _list_settings(evaluator: ChangedEvaluator, host: str) -> list[ProposedChang
     changes = []
     for change in add_joint_changes(involved):
         has_price = change.changes_topology or change.needs_power_control or change.price
-        if not has_price and change.against == DOWNTIME.harm and not evaluator.is_undone_by(change):
+        if not has_price and change.against == "outage" and not evaluator.is_undone_by(change):
             changes.append(change)
     return changes
 
@@ -151,7 +151,7 @@ def _check_harmless(
     return None if find_veto(search.evaluator, step, gain_s) else step
 
 
-def _rises_materially(harm: str, before_s: float, after_s: float) -> bool:
+def _rises_materially(harm: Metric, before_s: float, after_s: float) -> bool:
     """Return whether a weighted annual harm rises by enough to matter."""
     margin = Margin(ANNUAL_SHARE, WEIGHTS_S[harm] * NEGLIGIBLE[harm])
     return after_s > before_s and margin.is_exceeded(after_s - before_s, after_s)

@@ -17,7 +17,7 @@ from sengu.experiments.fixes.rises import AnnualRise, find_rises
 from sengu.experiments.fixes.unlisted import UnlistedTargets, find_unlisted
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.failure_modes import QUICK_RESTART
-from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
+from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.regressions import Regression, find_regression
 from sengu.experiments.fmea.survival import rank_faults
@@ -55,7 +55,7 @@ class RemainingCost(NamedTuple):
 
     def is_part_of(self, rise: AnnualRise) -> bool:
         """Return whether an annual rise includes this cost."""
-        return rise.cause in self.sources and rise.harm == ANNUAL_HARMS.get(self.regression.harm)
+        return rise.cause in self.sources and rise.harm == METRIC_OF_HARM.get(self.regression.harm)
 
     def is_part_of_any(self, rises: Sequence[AnnualRise]) -> bool:
         """Return whether one of some annual rises includes this cost."""

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Container
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.api.annual_table import HEADLINE, formatter_for
+from sengu.experiments.api.annual_table import formatter_for
 from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.results.metrics import COLUMN_OF_HARM
+from sengu.experiments.results.metrics import Metric
 from sengu.experiments.study.analysis.materiality import WEIGHTS_S, judge_harm
 
 if TYPE_CHECKING:
@@ -21,7 +21,7 @@ class AnnualRise(NamedTuple):
     """
 
     cause: str
-    harm: str
+    harm: Metric
     before: float
     after: float
 
@@ -35,14 +35,14 @@ class AnnualRise(NamedTuple):
         """The rise as a sentence."""
         format_amount = formatter_for(self.harm)
         before = format_amount(self.before) if self.before else "none"
-        subject = f"the {HEADLINE[self.harm]} due to {self.cause}"
+        subject = f"the {self.harm.name} due to {self.cause}"
         return f"The steps raise {subject} from {before} to {format_amount(self.after)} a year."
 
     def to_json(self) -> dict[str, object]:
         """Convert to JSON data; the harm has its name in `AnnualEffect.to_json`."""
         return {
             "fault": self.cause,
-            "harm": COLUMN_OF_HARM[self.harm],
+            "harm": self.harm.column,
             "before_per_year": round(self.before, 4),
             "after_per_year": round(self.after, 4),
             "text": self.text,

@@ -39,12 +39,12 @@ if TYPE_CHECKING:
     from sengu.models.base.system import Harm, ProposedChange
 
 TARGETED_HARMS: Final[dict[HarmKind, tuple[Harm, ...]]] = {
-    "outage": ("down_s",),
-    "lost redundancy": ("down_s",),
-    "split brain": ("split_brain_s", "writes_lost"),
-    "lost writes": ("writes_lost", "split_brain_s"),
+    "outage": ("outage",),
+    "lost redundancy": ("outage",),
+    "split brain": ("split brain", "lost writes"),
+    "lost writes": ("lost writes", "split brain"),
 }
-"""The annual harms that a change must reduce to help against each harm, the main one first."""
+"""The changes that may help against each harm, by what they are meant for; the main one first."""
 
 
 def replay_worst(

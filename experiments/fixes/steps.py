@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
-from sengu.experiments.api.annual_table import HEADLINE
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fixes.candidates import omit_applied
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
@@ -14,7 +13,7 @@ from sengu.experiments.fmea.changes import measure_alike
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.finding_builder import describe_harm
 from sengu.experiments.fmea.findings import SHOWN, Finding
-from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
+from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.survey import FaultOutcome
@@ -38,11 +37,11 @@ class StepExample(NamedTuple):
     def text(self) -> str:
         """The fault, and each harm that changes: ``When ...: lost writes 91,000 -> 150.``"""
         changes = []
-        for harm, name in ANNUAL_HARMS.items():
+        for harm, metric in METRIC_OF_HARM.items():
             old = _format_harm(self.before.outcome, harm)
             new = _format_harm(self.after, harm)
             if old != new:
-                changes.append(f"{HEADLINE[name]} {old} -> {new}")
+                changes.append(f"{metric.name} {old} -> {new}")
         return f"{self.before.when}: {'; '.join(changes)}."
 
 
@@ -140,12 +139,12 @@ class _Trial(NamedTuple):
         looks_equal = _format_harm(self.before, harm) == _format_harm(self.after, harm)
         if looks_equal or abs(old - new) < _CLEAR_SHARE * old:
             return 0.0
-        return WEIGHTS_S[ANNUAL_HARMS[harm]] * (old - new)
+        return WEIGHTS_S[METRIC_OF_HARM[harm]] * (old - new)
 
     @property
     def gain_s(self) -> float:
         """The net gain of all harms."""
-        return sum(map(self.measure_gain_s, ANNUAL_HARMS))
+        return sum(map(self.measure_gain_s, METRIC_OF_HARM))
 
 
 def _find_example(
@@ -160,7 +159,7 @@ def _find_example(
 
     # The gain of one trial breaks ties, such as between faults without a rate.
     best = max(helped, key=lambda trial: (trial.per_year * trial.gain_s, trial.gain_s))
-    harm = max(ANNUAL_HARMS, key=best.measure_gain_s)
+    harm = max(METRIC_OF_HARM, key=best.measure_gain_s)
 
     mode = best.before.mode
     has_own_duration = len(mode.faults) == 1 and mode.lasts_ns != evaluator.lasts_ns

@@ -21,7 +21,7 @@ from sengu.experiments.fmea.extents import split_by_extent
 from sengu.experiments.fmea.failovers import measure_failovers
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.harm_groups import (
-    ANNUAL_HARMS,
+    METRIC_OF_HARM,
     HarmGroup,
     group_incidents,
     is_negligible,
@@ -124,7 +124,7 @@ def _explain_groups(
     on_progress: OnProgress,
 ) -> list[Explanation]:
     """Explain the groups that make up nearly all of each harm, and that of the worst loss."""
-    totals = {harm: year.mean_of(name) for harm, name in ANNUAL_HARMS.items()}
+    totals = {harm: year.mean_of(metric) for harm, metric in METRIC_OF_HARM.items()}
     selected = _select_groups(groups, totals, required=loss.group if loss else None)
 
     explanations = []

@@ -8,11 +8,16 @@ from functools import lru_cache
 from math import inf
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.annual.harm import NEGLIGIBLE
-from sengu.experiments.api.annual_table import HEADLINE, format_mean, formatter_for
+from sengu.experiments.api.annual_table import format_mean, formatter_for
 from sengu.experiments.results.formatting import format_percent, format_seconds
-from sengu.experiments.results.metrics import COLUMN_OF_HARM, WORST_YEAR
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    HARM,
+    SPLIT_BRAIN_RISK,
+    WORST_YEAR,
+    Metric,
+)
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.materiality import WEIGHTS_S, judge_harm, may_gain
 from sengu.experiments.study.analysis.recommendation import recommend_by_year
@@ -40,14 +45,10 @@ OBJECTIONS: Final[dict[Objection, str]] = {
 }
 """Each objection as a predicate."""
 
-BAD_YEAR: Final = "bad_year_s"
-_HARMS: Final = HARM_OF | {WORST_YEAR: BAD_YEAR}
-"""The name of each headline metric among the gains and losses of a change."""
 
-
-def measure_year(year: YearlyTotal, harm: str) -> float:
+def measure_year(year: YearlyTotal, harm: Metric) -> float:
     """Return the mean of a harm, or the downtime that one year in twenty exceeds."""
-    if harm != BAD_YEAR:
+    if harm != WORST_YEAR:
         return year.mean_of(harm)
     if not year.distribution:
         return 0.0
@@ -64,24 +65,23 @@ def price_hosts_s(hosts: int, total_s: float) -> float:
     return hosts * min(HOST_GAIN_S, HOST_GAIN_SHARE * total_s)
 
 
-def is_negligible(harm: str, weighted_s: float) -> bool:
+def is_negligible(harm: Metric, weighted_s: float) -> bool:
     """Return whether an annual amount of a harm, in seconds of downtime, is too small to matter."""
     return weighted_s < WEIGHTS_S[harm] * NEGLIGIBLE[harm]
 
 
-def describe_gain(harm: str, gain: float) -> str:
+def describe_gain(harm: Metric, gain: float) -> str:
     """Describe the part of a finding's annual harm that a change removes."""
-    noun = f"of {HEADLINE[harm]}" if harm.endswith("_s") else HEADLINE[harm]
+    noun = f"of {harm.name}" if harm.unit_s else harm.name
     amount = formatter_for(harm)(gain)
     return f"It saves up to {amount} {noun} a year on these faults."
 
 
 @lru_cache(maxsize=4)
-def _list_losses(before: YearlyTotal, after: YearlyTotal) -> tuple[str, ...]:
+def _list_losses(before: YearlyTotal, after: YearlyTotal) -> tuple[Metric, ...]:
     """Return the harms in which the design before a change is decisively better."""
     recommendation = recommend_by_year({"after": after, "before": before})
-    better_before = recommendation.decisive["before", "after"]
-    return tuple(_HARMS[metric] for metric in better_before)
+    return tuple(recommendation.decisive["before", "after"])
 
 
 class AnnualEffect(NamedTuple):
@@ -94,7 +94,7 @@ class AnnualEffect(NamedTuple):
     before: YearlyTotal
     after: YearlyTotal
     is_rough: bool = False
-    expected: str = ""
+    expected: Metric | None = None
 
     def find_objection(self, added_hosts: int, known_gain_s: float = 0.0) -> Objection:
         """Return why a change is not worth making. Every command decides by this rule.
@@ -124,22 +124,17 @@ class AnnualEffect(NamedTuple):
         return seems_worse and not self.is_harmful
 
     @property
-    def may_lose(self) -> bool:
-        """Whether any harm rises significantly, or seems to do so."""
-        return bool(self.losses) or self.is_doubtful
-
-    @property
     def net_gain_s(self) -> float:
         """The weighted sum of the reductions of all harms, in seconds a year."""
         return sum(weight * self._reduction(harm) for harm, weight in WEIGHTS_S.items())
 
     @property
-    def gains(self) -> list[str]:
+    def gains(self) -> list[Metric]:
         """The harms that fall significantly, and by enough to matter."""
         return list(_list_losses(before=self.after, after=self.before))
 
     @property
-    def losses(self) -> list[str]:
+    def losses(self) -> list[Metric]:
         """The harms that rise significantly, and by enough to matter."""
         return list(_list_losses(before=self.before, after=self.after))
 
@@ -164,20 +159,20 @@ class AnnualEffect(NamedTuple):
     def cost(self) -> str:
         """The `losses`, and any other mean that rises clearly, as a clause; or empty."""
         losses = self.losses
-        rising = [harm for harm in HEADLINE if judge_harm(harm, self.before, self.after) == "worse"]
+        rising = [harm for harm in HARM if judge_harm(harm, self.before, self.after) == "worse"]
 
         clauses = []
         means = self._describe(losses + rising, "rise")
         if means:
             clauses.append(means)
-        elif "long_split_brains" in losses:
+        elif SPLIT_BRAIN_RISK in losses:
             old_risk = format_percent(self.before.risk().estimate)
             new_risk = format_percent(self.after.risk().estimate)
             clauses.append(f"the split-brain risk rises from {old_risk} to {new_risk}")
 
-        if BAD_YEAR in losses and "down_s" not in losses:
-            old_time = format_seconds(measure_year(self.before, BAD_YEAR))
-            new_time = format_seconds(measure_year(self.after, BAD_YEAR))
+        if WORST_YEAR in losses and DOWNTIME not in losses:
+            old_time = format_seconds(measure_year(self.before, WORST_YEAR))
+            new_time = format_seconds(measure_year(self.after, WORST_YEAR))
             clauses.append(f"downtime in a bad year rises from {old_time} to {new_time}")
 
         return join_words(clauses)
@@ -202,11 +197,11 @@ class AnnualEffect(NamedTuple):
             "rough": self.is_rough,
         }
 
-    def _reduction(self, harm: str) -> float:
+    def _reduction(self, harm: Metric) -> float:
         """Return how much less of a harm a year has with the change."""
         return self.after.reduction(harm, self.before).estimate
 
-    def _is_any_far_worse(self, harms: Iterable[str]) -> bool:
+    def _is_any_far_worse(self, harms: Iterable[Metric]) -> bool:
         """Return whether one of some harms grows by `FAR_WORSE`, and by enough to matter."""
         for harm in harms:
             before = measure_year(self.before, harm)
@@ -216,12 +211,12 @@ class AnnualEffect(NamedTuple):
                 return True
         return False
 
-    def _describe(self, harms: list[str], verb: str) -> str:
+    def _describe(self, harms: list[Metric], verb: str) -> str:
         """Describe the change of some harms; those that change alike share a clause."""
         labels_by_amount = defaultdict[str, list[str]](list)
-        for harm, label in HEADLINE.items():
+        for harm in HARM:
             if harm in harms:
-                labels_by_amount[self._describe_amount(harm)].append(label)
+                labels_by_amount[self._describe_amount(harm)].append(harm.name)
 
         clauses = []
         for amount, labels in labels_by_amount.items():
@@ -230,7 +225,7 @@ class AnnualEffect(NamedTuple):
             clauses.append(f"{join_words(labels)} {predicate}{amount}")
         return join_words(clauses)
 
-    def _describe_amount(self, harm: str) -> str:
+    def _describe_amount(self, harm: Metric) -> str:
         """Return both means of a harm as a suffix; empty if they are rough."""
         if self.is_rough:
             return ""
@@ -239,4 +234,4 @@ class AnnualEffect(NamedTuple):
 
 def _means_to_json(year: YearlyTotal) -> dict[str, float]:
     """Return the means of the headline under their JSON keys."""
-    return {f"{COLUMN_OF_HARM[harm]}_per_year": round(year.mean_of(harm), 4) for harm in HEADLINE}
+    return {f"{harm.column}_per_year": round(year.mean_of(harm), 4) for harm in HARM}

@@ -6,16 +6,14 @@ from collections.abc import Mapping, Sequence
 from math import isfinite
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.annual.estimate import HARM_OF
-from sengu.experiments.api.annual_table import HEADLINE, formatter_for
-from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, HarmGroup
+from sengu.experiments.api.annual_table import formatter_for
+from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM, HarmGroup
 from sengu.experiments.results.formatting import format_rate
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.materiality import WEIGHTS_S
 
 if TYPE_CHECKING:
     from sengu.experiments.simulation.trials.causes import HarmKind
-    from sengu.experiments.study.analysis.difference_sources import DifferenceSource
 
 
 class AnnualShare(NamedTuple):
@@ -89,15 +87,7 @@ class AnnualShare(NamedTuple):
     @property
     def weighted_s(self) -> float:
         """Its harm in a year, as seconds of downtime."""
-        return sum(WEIGHTS_S[ANNUAL_HARMS[group.harm]] * group.amount for group in self.groups)
-
-    def amount_from(self, source: DifferenceSource) -> float:
-        """Return its part of the annual harm that explains a difference between two designs."""
-        return sum(
-            group.amount
-            for group in self.groups
-            if ANNUAL_HARMS[group.harm] == HARM_OF[source.metric] and source.includes(group.source)
-        )
+        return sum(WEIGHTS_S[METRIC_OF_HARM[group.harm]] * group.amount for group in self.groups)
 
     def share_of(self, harm: HarmKind) -> float:
         """Return its share of the design's annual total of a harm, from 0 to 1."""
@@ -114,7 +104,7 @@ class AnnualShare(NamedTuple):
     def text(self) -> str:
         """The share and the amount of its main harm."""
         harm = self.group.harm
-        format_amount = formatter_for(ANNUAL_HARMS[harm])
+        format_amount = formatter_for(METRIC_OF_HARM[harm])
         share = _describe_share(harm, self.share_of(harm))
         return f"{share}, {format_amount(self.amounts[harm])} a year"
 
@@ -149,4 +139,4 @@ def format_share(share: float) -> str:
 
 
 def _describe_share(harm: HarmKind, share: float) -> str:
-    return f"{format_share(share)} of the {HEADLINE[ANNUAL_HARMS[harm]]}"
+    return f"{format_share(share)} of the {METRIC_OF_HARM[harm].name}"

@@ -10,7 +10,7 @@ from sengu.experiments.fmea.clauses import describe_any
 from sengu.experiments.fmea.examples import Example, is_lost_after_trial
 from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.finding_builder import describe_harm
-from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
+from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.harm_rules import is_lost_by_split_brain
 from sengu.experiments.fmea.rates import RARE_PER_YEAR
 from sengu.experiments.fmea.weaknesses import explain_inherent
@@ -96,7 +96,7 @@ def _build_from_estimate(annual: AnnualShare, example: Example, design: DesignSp
     """Return the finding of incidents that no trial reproduces. Its effect is their mean harm."""
     group = annual.group
     faults = " and then ".join(cause_label(cause) for cause in group.causes)
-    format_amount = formatter_for(ANNUAL_HARMS[group.harm])
+    format_amount = formatter_for(METRIC_OF_HARM[group.harm])
     mean_harm = format_amount(group.amount / group.per_year)
 
     finding = describe_harm(example.outcome, group.harm, design, example.placement)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, Extent, HarmGroup
+from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM, Extent, HarmGroup
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -24,7 +24,7 @@ def split_by_extent(groups: Sequence[HarmGroup], design: DesignSpec) -> list[Har
     for group in groups:
         parts += _split_group(group, extents)
 
-    harms = list(ANNUAL_HARMS)
+    harms = list(METRIC_OF_HARM)
     return sorted(parts, key=lambda part: (harms.index(part.harm), -part.amount))
 
 

@@ -24,7 +24,7 @@ from sengu.experiments.annual.incident_rows import (
     list_pairs,
 )
 from sengu.experiments.fmea.consequences import LONG_S
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST
+from sengu.experiments.results.metrics import DATA_LOST, DOWNTIME, SPLIT_BRAIN, WRITES_LOST, Metric
 from sengu.experiments.study.analysis.materiality import MANY_WRITES, NOTEWORTHY
 from sengu.experiments.study.analysis.year_totals import SimulatedYears
 
@@ -33,12 +33,12 @@ if TYPE_CHECKING:
     from sengu.experiments.annual.sources import IncidentSource
     from sengu.experiments.simulation.trials.causes import HarmKind
 
-ANNUAL_HARMS: Final[Mapping[HarmKind, str]] = {
-    "outage": DOWNTIME.harm,
-    "split brain": SPLIT_BRAIN.harm,
-    "lost writes": WRITES_LOST.harm,
+METRIC_OF_HARM: Final[Mapping[HarmKind, Metric]] = {
+    "outage": DOWNTIME,
+    "split brain": SPLIT_BRAIN,
+    "lost writes": WRITES_LOST,
 }
-"""The annual figure that measures each harm of a trial."""
+"""The metric that measures each harm of a trial."""
 
 SEVERE: Final[Mapping[HarmKind, float]] = {
     "outage": LONG_S,
@@ -177,7 +177,7 @@ def group_incidents(year: YearlyTotal) -> list[HarmGroup]:
     faults_by_source = _collect_interchangeable(year)
 
     groups: list[HarmGroup] = []
-    for harm in ANNUAL_HARMS:
+    for harm in METRIC_OF_HARM:
         harm_groups: list[HarmGroup] = []
         for source, rows in rows_by_source.items():
             harm_groups += _group_rows(rows, harm, faults_by_source[source])
@@ -192,7 +192,7 @@ def group_incidents(year: YearlyTotal) -> list[HarmGroup]:
 
 def is_negligible(harm: HarmKind, totals: Mapping[HarmKind, float]) -> bool:
     """Return whether nobody would change a design for its annual total of a harm."""
-    return totals[harm] < NEGLIGIBLE[ANNUAL_HARMS[harm]]
+    return totals[harm] < NEGLIGIBLE[METRIC_OF_HARM[harm]]
 
 
 def _find_net_share(year: YearlyTotal, harm: HarmKind) -> float:
@@ -200,12 +200,12 @@ def _find_net_share(year: YearlyTotal, harm: HarmKind) -> float:
 
     For example, a dead monitor prevents a split brain, and so has a negative mean.
     """
-    figure = ANNUAL_HARMS[harm]
-    means = [fault.mean_of(figure) for fault in year.faults]
+    metric = METRIC_OF_HARM[harm]
+    means = [fault.mean_of(metric) for fault in year.faults]
     gross = sum(mean for mean in means if mean > 0)
     if not gross:
         return 1.0
-    return min(1.0, year.mean_of(figure) / gross)
+    return min(1.0, year.mean_of(metric) / gross)
 
 
 def _collect_interchangeable(year: YearlyTotal) -> Mapping[str, Sequence[YearlyFault]]:
@@ -225,7 +225,7 @@ def _collect_interchangeable(year: YearlyTotal) -> Mapping[str, Sequence[YearlyF
 
 def count_total_losses(year: YearlyTotal, store: str) -> float:
     """Return how often a store loses all its data in a year; 0 if the incidents do not say."""
-    column = index_of(f"data_lost:{store}", year.stores)
+    column = index_of(DATA_LOST.of_store(store).harm, year.stores)
     if isinstance(year.distribution, DrawnYears):
         # The row of two overlapping faults is their excess, which can be negative.
         model = year.distribution.model
@@ -252,7 +252,7 @@ def _group_rows(
         if _measure(row, harm) >= _LEAST:
             rows_by_severity[_is_severe(row, harm)].append(row)
 
-    total = sum(fault.mean_of(ANNUAL_HARMS[harm]) for fault in faults)
+    total = sum(fault.mean_of(METRIC_OF_HARM[harm]) for fault in faults)
     if not total or not rows_by_severity:
         return
 
@@ -278,13 +278,13 @@ def _group_pairs(
     pairs: Sequence[FaultPair], harm: HarmKind, year: YearlyTotal
 ) -> Iterator[HarmGroup]:
     """Yield the severe and the other overlaps of two faults, if they have a major share."""
-    figure = ANNUAL_HARMS[harm]
-    least_amount = max(MAJOR_SHARE * year.mean_of(figure), NOTEWORTHY[figure])
+    metric = METRIC_OF_HARM[harm]
+    least_amount = max(MAJOR_SHARE * year.mean_of(metric), NOTEWORTHY[metric])
 
     # The estimate counts an overlap towards its first fault, so that fault's total is a limit.
     first_cause = pairs[0].row.source.cause
     first_faults = [fault for fault in year.faults if fault.source.cause == first_cause]
-    first_total = sum(fault.mean_of(figure) for fault in first_faults)
+    first_total = sum(fault.mean_of(metric) for fault in first_faults)
     net = min(first_total, _sum_harm((pair.row for pair in pairs), harm))
 
     harmful = [pair for pair in pairs if _measure(pair.row, harm) >= _LEAST]
@@ -320,4 +320,4 @@ def _is_severe(row: IncidentRow, harm: HarmKind) -> bool:
 
 
 def _measure(row: IncidentRow, harm: HarmKind) -> float:
-    return float(row.harm[MEASURED.index(ANNUAL_HARMS[harm])])
+    return float(row.harm[MEASURED.index(METRIC_OF_HARM[harm].harm)])

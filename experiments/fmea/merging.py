@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.explanation import Explanation, build_explanation
-from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, is_negligible
+from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM, is_negligible
 from sengu.experiments.fmea.ranking import covers, explains, is_example_for
 from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 
@@ -63,7 +63,7 @@ def _merge_targets(
         else:
             merged[key] = explanation
 
-    harms = list(ANNUAL_HARMS)
+    harms = list(METRIC_OF_HARM)
     return sorted(
         merged.values(),
         key=lambda explanation: (harms.index(explanation.harm), -explanation.annual.weighted_s),

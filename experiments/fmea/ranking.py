@@ -6,7 +6,8 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.fmea.findings import SHOWN, Finding
-from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, is_negligible
+from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM, is_negligible
+from sengu.experiments.results.metrics import WRITES_LOST
 from sengu.experiments.study.analysis.materiality import (
     ANNUAL_SHARE,
     MANY_WRITES,
@@ -171,7 +172,7 @@ def _add_faults(finding: Finding, other: Finding) -> Finding:
 def _list_main_sources(findings: Sequence[Finding], least_s: float) -> list[Finding]:
     """Return the largest finding of each harm that matters, the costliest harm first."""
     sources = []
-    for harm in ANNUAL_HARMS:
+    for harm in METRIC_OF_HARM:
         source = _find_main_source(findings, harm)
         if source is None:
             continue
@@ -194,7 +195,7 @@ def _find_main_source(findings: Sequence[Finding], harm: HarmKind) -> _HarmSourc
         if harm != "outage" and is_negligible(harm, finding.annual.totals):
             continue
 
-        weighted_s = WEIGHTS_S[ANNUAL_HARMS[harm]] * finding.amounts[harm]
+        weighted_s = WEIGHTS_S[METRIC_OF_HARM[harm]] * finding.amounts[harm]
         sources.append(_HarmSource(finding=finding, weighted_s=weighted_s))
     return max(sources, key=lambda source: source.weighted_s, default=None)
 
@@ -214,4 +215,4 @@ def _is_trivial(finding: Finding) -> bool:
     """Return whether a finding is about a few dozen lost writes a year."""
     if finding.loses_all_data or list(finding.amounts) != ["lost writes"]:
         return False
-    return finding.amounts["lost writes"] < NOTEWORTHY["writes_lost"]
+    return finding.amounts["lost writes"] < NOTEWORTHY[WRITES_LOST]

@@ -6,9 +6,8 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.annual.estimate import HARM_OF
-from sengu.experiments.api.annual_table import HEADLINE, formatter_for
-from sengu.experiments.results.metrics import HARM
+from sengu.experiments.api.annual_table import formatter_for
+from sengu.experiments.results.metrics import DOWNTIME, HARM, Metric
 from sengu.experiments.results.number_table import compact_table
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.wording import cause_label
@@ -36,15 +35,15 @@ _Column = Mapping[str, float]
 
 def split_by_source(
     years: Sequence[YearlyTotal | DesignSummary],
-    harms: Iterable[str] = HEADLINE,
+    harms: Iterable[Metric] = HARM,
     findings: Iterable[Finding] = (),
-) -> tuple[list[str], dict[str, list[list[float]]]]:
+) -> tuple[list[str], dict[Metric, list[list[float]]]]:
     """Return the labels of the rows, and for each harm a column of amounts for each estimate.
 
     The main source of each harm has a row, as have the faults of ``findings``. `OTHERS` is not the
     largest row of a harm that matters. Overlapping faults count towards the first of them.
     """
-    columns_by_harm: dict[str, Sequence[_Column]] = {}
+    columns_by_harm: dict[Metric, Sequence[_Column]] = {}
     for harm in harms:
         columns = [_sum_by_cause(year, harm) for year in years]
         if any(_is_visible(column, harm) for column in columns):
@@ -63,7 +62,7 @@ def split_by_source(
             if sum(column.values()) >= NOTEWORTHY[harm]:
                 named += _select_more(column, named)
 
-    downtimes = columns_by_harm.get("down_s")
+    downtimes = columns_by_harm.get(DOWNTIME)
     if downtimes:
         named.sort(key=lambda cause: -max(column.get(cause, 0.0) for column in downtimes))
 
@@ -78,19 +77,19 @@ def split_by_source(
     return labels, amounts
 
 
-def _is_visible(column: _Column, harm: str) -> bool:
+def _is_visible(column: _Column, harm: Metric) -> bool:
     """Return whether the total of a harm is too large to be rounded to zero."""
     format_amount = formatter_for(harm)
     return format_amount(sum(column.values())) != format_amount(0.0)
 
 
-def _weigh_causes(columns_by_harm: Mapping[str, Sequence[_Column]]) -> dict[str, float]:
+def _weigh_causes(columns_by_harm: Mapping[Metric, Sequence[_Column]]) -> dict[str, float]:
     """Return each fault's largest share of a harm that matters; 1 for the main source of any."""
     importance = defaultdict[str, float](float)
     for harm, columns in columns_by_harm.items():
         total = max(sum(column.values()) for column in columns)
         largest = max(amount for column in columns for amount in column.values())
-        harm_matters = harm == "down_s" or total >= NOTEWORTHY[harm]
+        harm_matters = harm == DOWNTIME or total >= NOTEWORTHY[harm]
 
         for column in columns:
             for cause, amount in column.items():
@@ -124,13 +123,10 @@ def _list_amounts(column: _Column, named: Sequence[str], others: Sequence[str]) 
     return amounts
 
 
-def _sum_by_cause(year: YearlyTotal | DesignSummary, harm: str) -> dict[str, float]:
+def _sum_by_cause(year: YearlyTotal | DesignSummary, harm: Metric) -> dict[str, float]:
     """Return the annual amount of a harm by the name of the fault."""
-    if isinstance(year, DesignSummary):
-        metric = next(metric for metric in HARM if HARM_OF[metric] == harm)
-        parts = year.by_origin(metric.number).items()
-        return {cause: metric.scale * part.estimate for cause, part in parts if part.estimate}
-    return {cause: part.estimate for cause, part in year.intervals_by_cause(harm).items()}
+    parts = year.by_origin(harm).items()
+    return {cause: harm.scale * part.estimate for cause, part in parts if part.estimate}
 
 
 def format_shares(amounts: Sequence[float]) -> list[str]:
@@ -154,7 +150,7 @@ def list_share_rows(
 
     columns = [["Where it comes from", *labels]]
     for harm, (harm_amounts,) in amounts.items():
-        columns.append([HEADLINE[harm], *format_shares(harm_amounts)])
+        columns.append([harm.name, *format_shares(harm_amounts)])
     return list(zip(*columns, strict=True))
 
 
@@ -176,13 +172,13 @@ def format_study_sources(
         yield from format_sources(summaries[0], profile)
         return
 
-    labels, amounts = split_by_source(summaries, ["down_s"])
+    labels, amounts = split_by_source(summaries, [DOWNTIME])
     if not labels:
         return
 
-    format_downtime = formatter_for("down_s")
+    format_downtime = formatter_for(DOWNTIME)
     columns = [["Where downtime comes from", *labels]]
-    for summary, downtimes_s in zip(summaries, amounts["down_s"], strict=True):
+    for summary, downtimes_s in zip(summaries, amounts[DOWNTIME], strict=True):
         cells = [format_downtime(time_s) if time_s else "-" for time_s in downtimes_s]
         columns.append([summary.design, *cells])
 

@@ -36,6 +36,7 @@ class Metric(NamedTuple):
             placeholder for "year" or "run".
         meaning: a short definition, for the review page.
         hide_if_zero: whether a summary omits its row if it is 0 for every design.
+        is_additive: whether it adds up over a year, although it has no column.
     """
 
     column: str
@@ -52,6 +53,7 @@ class Metric(NamedTuple):
     heading: str = ""
     meaning: str = ""
     hide_if_zero: bool = False
+    is_additive: bool = False
 
     def of_store(self, store: str) -> Metric:
         """Return one of `STORE_METRICS` for a single data store: ``split-brain:cache``."""
@@ -60,6 +62,7 @@ class Metric(NamedTuple):
             word=f"{self.word}:{store}",
             name=f"{self.name} in {store}",
             store=store,
+            harm=f"{self.harm}:{store}",
             frame_key=f"{self.frame_column}:{store}",
             heading="",
         )
@@ -89,6 +92,11 @@ class Metric(NamedTuple):
     def unit_s(self) -> float | None:
         """The unit of the mean in seconds, or None if it is not a duration."""
         return {" min": 60.0, " s": 1.0}.get(self.unit)
+
+    @property
+    def is_per_year(self) -> bool:
+        """Whether its mean is an amount a year, unlike a probability or a percentile."""
+        return bool(self.column) or self.is_additive
 
     def format(self, mean: float) -> str:
         """Format a mean with its unit: ``1 h 45 min``, ``32,000``."""
@@ -171,6 +179,12 @@ ESCALATED: Final = Metric(
     harm="escalated_s",
 )
 
+TROUBLE: Final = Metric(column="", label="down or split, s/year", unit=" s", harm="trouble_s")
+"""The time in which the service is down or has a split brain; only the annual model has it."""
+
+STUCK: Final = Metric(column="", label="stuck, s/year", unit=" s", harm="stage:stuck")
+"""The downtime in the stage "stuck"; only the annual model has it."""
+
 # Split brain and lost writes ---------------------------------------------------------------------
 
 SPLIT_BRAIN: Final = Metric(
@@ -228,6 +242,8 @@ WRITES_LOST: Final = Metric(
     row_key="writes_lost",
     meaning="writes that were acknowledged to the client and then lost",
 )
+DATA_LOST: Final = Metric(column="", label="writes lost with all data/year", harm="data_lost")
+"""The writes that a store loses when it loses all its data; use it with `Metric.of_store`."""
 
 # Failovers ---------------------------------------------------------------------------------------
 
@@ -395,9 +411,6 @@ MODELLED: Final = (
     *MODELLED_COUNTERS,
 )
 """The columns of ``runs`` that the annual model estimates, in the order of its summary."""
-
-COLUMN_OF_HARM: Final = {metric.harm: metric.column for metric in MODELLED}
-"""The column of ``runs`` for each harm of the annual model that has one."""
 
 ESTIMATED: Final = (*HARM, *FAILOVER_COUNTERS, PAGES)
 """The metrics that incident mode and splitting can estimate; the first is the default."""

@@ -28,6 +28,7 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN_RISK,
     SPLIT_UNSERVED,
     WRITES_LOST,
+    Metric,
 )
 from sengu.experiments.results.named_values import LazyValues, NamedValues
 from sengu.experiments.results.parquet import iter_points
@@ -138,33 +139,35 @@ class DesignSummary:
             return f"a {self.period}"
         return format_seconds(self.years / self.runs * YEAR_S)
 
-    def by_cause(self, name: str) -> dict[str, Interval]:
+    def by_cause(self, name: Metric | str) -> dict[str, Interval]:
         """Return each cause's contribution to a metric; empty if that is not known."""
+        name = _key_of(name)
         if name == DOWNTIME.number:
             return self.unserved_minutes_by_cause
         if name == CLASS_DOWN.number:
             return self.downtime_minutes_by_cause
         return self.harm_by_cause.get(name, {})
 
-    def by_origin(self, name: str) -> dict[str, Interval]:
+    def by_origin(self, name: Metric | str) -> dict[str, Interval]:
         """Return `by_cause` as it is printed, with each late effect under the fault before it."""
-        return self.harm_by_origin.get(name) or self.by_cause(name)
+        return self.harm_by_origin.get(_key_of(name)) or self.by_cause(name)
 
-    def estimate(self, name: str) -> Interval | None:
+    def estimate(self, name: Metric | str) -> Interval | None:
         """Return a metric with its confidence interval, or None if it is not available."""
-        return self.numbers.get(name)
+        return self.numbers.get(_key_of(name))
 
     @property
     def sample_warning(self) -> str:
         """The explanation of which means have too few years; empty if none has."""
         return self.too_few or self.too_few_for_stores
 
-    def is_undersampled(self, name: str) -> bool:
+    def is_undersampled(self, name: Metric | str) -> bool:
         """Return whether a mean of split brain or lost writes may lack a rare cause.
 
         Its interval then covers only the causes that occurred, so `write_estimate` leaves it
         out. The downtime has its own mark, `Interval.needed`.
         """
+        name = _key_of(name)
         mean = self.numbers.get(name)
         if mean is None or mean.period == INCIDENT:  # Incident mode samples every cause.
             return False
@@ -172,11 +175,12 @@ class DesignSummary:
         metric = name.removesuffix("_with_unknown_rates")
         return bool(self.too_few_for_stores) and metric in _STORE_MEANS
 
-    def rate_range(self, name: str) -> Interval | None:
+    def rate_range(self, name: Metric | str) -> Interval | None:
         """Return the interval that includes the uncertainty of the failure rates, if any.
 
         Raises KeyError for an unknown metric.
         """
+        name = _key_of(name)
         if self.numbers:
             _ = self.numbers[name]
         return self.numbers.get(f"{name}_with_unknown_rates")
@@ -202,6 +206,11 @@ class DesignSummary:
 
         has_rate_range = f"{DOWNTIME.number}_with_unknown_rates" in self.numbers
         return None if has_rate_range else value
+
+
+def _key_of(metric: Metric | str) -> str:
+    """Return the key of a metric in ``numbers``. Released methods also take that key."""
+    return metric if isinstance(metric, str) else metric.number
 
 
 def summarise_sample(
@@ -266,7 +275,7 @@ def summarise_stored(
 
 
 def _has_late_effects(summary: DesignSummary) -> bool:
-    return any(AFTERMATH in summary.by_cause(metric.number) for metric in HARM)
+    return any(AFTERMATH in summary.by_cause(metric) for metric in HARM)
 
 
 def _read_point(rows: Mapping[str, Iterator[Any]]) -> Sample:

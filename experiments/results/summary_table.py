@@ -95,7 +95,7 @@ def _caption(summaries: Sequence[DesignSummary]) -> str:
 
 def small_sample_note(summaries: Sequence[DesignSummary]) -> str:
     """Return a caption line if an interval was widened for a small sample, and "" otherwise."""
-    means = (summary.estimate(DOWNTIME.number) for summary in summaries)
+    means = (summary.estimate(DOWNTIME) for summary in summaries)
     if not any(mean and mean.has_mean and mean.assumes_longer_outage for mean in means):
         return ""
     return (
@@ -122,7 +122,7 @@ def incident_mode_note(summaries: Sequence[DesignSummary]) -> str:
 
 def _intervals(summary: DesignSummary) -> Iterator[Interval]:
     yield from summary.numbers.values()
-    yield from summary.by_origin(DOWNTIME.number).values()
+    yield from summary.by_origin(DOWNTIME).values()
     yield from summary.seconds_by_class.values()
 
 
@@ -149,7 +149,7 @@ def _metric_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
 
 
 def _cause_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
-    by_cause = [summary.by_origin(DOWNTIME.number) for summary in summaries]
+    by_cause = [summary.by_origin(DOWNTIME) for summary in summaries]
     causes = list(dict.fromkeys(cause for parts in by_cause for cause in parts))
     if causes:
         yield ["downtime a year by cause", *("" for _ in summaries)]

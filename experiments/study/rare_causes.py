@@ -244,7 +244,7 @@ def _mark_stores(summary: DesignSummary, rare: list[RareCause]) -> DesignSummary
 
     explanation = _explain_too_few(summary, rare[0], "split brain and lost writes")
     marked = replace(summary, too_few_for_stores=explanation)
-    is_needed = any(marked.is_undersampled(metric.number) for metric in (SPLIT_BRAIN, WRITES_LOST))
+    is_needed = any(marked.is_undersampled(metric) for metric in (SPLIT_BRAIN, WRITES_LOST))
     return marked if is_needed else summary
 
 

@@ -474,7 +474,7 @@ def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChan
             yield ProposedChange(
                 text,
                 (*host_settings, added),
-                "down_s",
+                "outage",
                 (*used, *block.hosts),
                 labels=(f"a new {kind}",),
                 changes_topology=True,
@@ -488,7 +488,7 @@ def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChan
             yield ProposedChange(
                 text,
                 (setting, f"{path}.{replicas_key}=[{host}]"),
-                "down_s",
+                "outage",
                 (master,),
                 labels=(f"a new {kind}",),
                 changes_topology=True,
@@ -520,7 +520,7 @@ def _propose_pod_changes(
     yield ProposedChange(
         text,
         (host_setting, _format_list_setting(path, (*replicas, new))),
-        "down_s",
+        "outage",
         (*count_by_site, *pods),
         labels=("a new pod",),
         changes_topology=True,
@@ -577,7 +577,7 @@ def propose_host_move(design: DesignSpec, system: System) -> Iterator[ProposedCh
                 yield ProposedChange(
                     text,
                     (move_host(host, site),),
-                    "down_s",
+                    "outage",
                     (current, site),
                     labels=(f"{host} at {site}",),
                     changes_topology=True,
@@ -651,7 +651,7 @@ def propose_supervisor(design: DesignSpec, system: System) -> Iterator[ProposedC
             subject = f"{system.plural} ({name})" if len(groups) > 1 else system.plural
             text = f"Let a supervisor restart {subject} {when}"
             yield ProposedChange(
-                text, (f"{path}.restart=100ms",), "down_s", targets, labels=("a supervisor",)
+                text, (f"{path}.restart=100ms",), "outage", targets, labels=("a supervisor",)
             )
 
 

@@ -91,8 +91,8 @@ def label_route(event: str, fields: Fields) -> str:
     return f"routes to {' and '.join(hosts)}" if hosts else "routes to no server"
 
 
-Harm = Literal["down_s", "split_brain_s", "writes_lost", "hosts"]
-"""The metric that a change may reduce, named as in ``YearlyHarm``; ``hosts`` for cost savings."""
+Harm = Literal["outage", "split brain", "lost writes", "hosts"]
+"""The harm that a change may reduce, named as in a finding; ``hosts`` for cost savings."""
 
 
 class ProposedChange(NamedTuple):
@@ -119,7 +119,7 @@ class ProposedChange(NamedTuple):
 
     text: str
     settings: tuple[str, ...]
-    against: Harm = "down_s"
+    against: Harm = "outage"
     struck: tuple[str, ...] = ()
     slower_ns: int = 0
     price: str = ""

@@ -38,7 +38,7 @@ def propose_synchronous_commit(design: DesignSpec, system: System) -> Iterator[P
             manifest = f"{{method: any, number: 1, dataDurability: {durability}}}"
             settings = (f"{path}={{number: 1, data-durability: {durability}}}",)
             text = f"Set postgresql.synchronous: {manifest} for {name}"
-            yield ProposedChange(text, settings, "writes_lost", (), min(waits))
+            yield ProposedChange(text, settings, "lost writes", (), min(waits))
 
 
 def propose_shorter_delays(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -52,7 +52,7 @@ def propose_shorter_delays(design: DesignSpec, system: System) -> Iterator[Propo
                 "key, so set stopDelay: 180 in its values instead"
             )
             settings = (f"{path}.smart-shutdown-timeout=0s",)
-            yield ProposedChange(text, settings, "split_brain_s", price=price)
+            yield ProposedChange(text, settings, "split brain", price=price)
         if cluster.failover_delay:
             yield ProposedChange(f"Set failoverDelay: 0 for {name}", (f"{path}.failover-delay=0s",))
 

@@ -40,7 +40,7 @@ def propose_super_read_only(design: DesignSpec, system: System) -> Iterator[Prop
         if not group.super_read_only:
             text = f"Set super_read_only in the my.cnf of each member of {name}"
             settings = (f"group-replication.{name}.super-read-only=yes",)
-            yield ProposedChange(text, settings, "split_brain_s")
+            yield ProposedChange(text, settings, "split brain")
 
 
 def _label_member_event(event: str, fields: Fields) -> str:

@@ -85,7 +85,7 @@ def propose_semi_sync(design: DesignSpec, system: System) -> Iterator[ProposedCh
         yield ProposedChange(
             text=f"Turn on semi-synchronous replication in MySQL {name}",
             settings=settings,
-            against="writes_lost",
+            against="lost writes",
             slower_ns=slower_ns,
             note=note,
             labels=("semi-sync",),
@@ -115,7 +115,7 @@ def propose_lossless_semi_sync(design: DesignSpec, system: System) -> Iterator[P
             text=f"Use semi-synchronous replication without a timeout in MySQL {name}, "
             f"enabled on the {master} only",
             settings=tuple(f"mysql.{name}.rpl-semi-sync-{option}" for option in options),
-            against="down_s" if is_blocked else "writes_lost",
+            against="outage" if is_blocked else "lost writes",
             slower_ns=slower_ns if group.semi_sync == "off" else 0,
             note="keep "
             f"rpl_semi_sync_{master}_enabled off on every {replica}, where it blocks the failover, "
@@ -147,7 +147,7 @@ def propose_durable_logs(design: DesignSpec, system: System) -> Iterator[Propose
         yield ProposedChange(
             text=f"Set sync_binlog and innodb_flush_log_at_trx_commit to 1 in MySQL {name}",
             settings=tuple(f"mysql.{name}.{key}=1" for key in keys),
-            against="writes_lost",
+            against="lost writes",
             price="commits wait for the disk",
         )
 

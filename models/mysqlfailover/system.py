@@ -122,7 +122,7 @@ def _propose_read_only_start(
             text=f"Start each server of {store} read-only, and make the new master writable "
             "in --exec-after",
             settings=(f"mysql.{store}.read-only=yes", *hook_settings),
-            against="split_brain_s",
+            against="split brain",
             labels=("read_only at start",),
         )
         actions.append(read_only)

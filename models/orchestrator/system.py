@@ -50,7 +50,7 @@ def propose_advised_settings(design: DesignSpec, system: System) -> Iterator[Pro
         if starts_writable:
             text = f"Start each server of {name} read-only"
             settings = (f"mysql.{name}.read-only=yes", *makes_writable)
-            yield ProposedChange(text, settings, "split_brain_s", price=price)
+            yield ProposedChange(text, settings, "split brain", price=price)
         elif not spec.recover_non_writeable_master:
             text = f"Let Orchestrator make the source of {name} writable after its restart"
             yield ProposedChange(text, tuple(makes_writable), price=price)

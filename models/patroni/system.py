@@ -52,7 +52,7 @@ def propose_synchronous_mode(design: DesignSpec, system: System) -> Iterator[Pro
         mode, slower_ns = ("quorum", min(waits)) if quorum else ("yes", max(waits))
         text = f"Set synchronous_mode of Patroni to {mode.replace('yes', 'on')}"
         settings = (f"patroni.{name}.synchronous-mode={mode}",)
-        yield ProposedChange(text, settings, "writes_lost", (), slower_ns)
+        yield ProposedChange(text, settings, "lost writes", (), slower_ns)
 
 
 def propose_quorum_commit(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -86,7 +86,7 @@ def propose_watchdog(design: DesignSpec, system: System) -> Iterator[ProposedCha
             device = f"patroni.{name}.watchdog={{mode: required, device: /dev/watchdog}}"
             text = "Enable Patroni's watchdog on each database host (mode: required)"
             hosts = design.postgresql[name].hosts
-            yield ProposedChange(text, (device,), "split_brain_s", hosts)
+            yield ProposedChange(text, (device,), "split brain", hosts)
 
 
 def propose_upgrade(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -100,7 +100,7 @@ def propose_upgrade(design: DesignSpec, system: System) -> Iterator[ProposedChan
             yield ProposedChange(
                 "Upgrade Patroni to 3.3",
                 settings,
-                "writes_lost",
+                "lost writes",
                 hosts,
                 labels=("a Patroni upgrade",),
             )

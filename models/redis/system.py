@@ -39,7 +39,7 @@ def propose_min_replicas(design: DesignSpec, system: System) -> Iterator[Propose
             path = f"redis.{name}.min-replicas-to-write=1"
             option = RENDERER.name(("min-replicas-to-write",), group.version)
             text = f"Set {option} to 1 in Redis {name}"
-            yield ProposedChange(text, (path,), "writes_lost")
+            yield ProposedChange(text, (path,), "lost writes")
 
 
 def propose_append_only(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -49,7 +49,7 @@ def propose_append_only(design: DesignSpec, system: System) -> Iterator[Proposed
             block = "redis-cluster" if name in design.redis_cluster else "redis"
             path = f"{block}.{name}.appendonly=yes"
             text = f"Set appendonly to yes in Redis {name}"
-            yield ProposedChange(text, (path,), "writes_lost")
+            yield ProposedChange(text, (path,), "lost writes")
 
 
 def propose_fsync(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -58,7 +58,7 @@ def propose_fsync(design: DesignSpec, system: System) -> Iterator[ProposedChange
         if group.appendonly and group.appendfsync == "everysec" and not group.replicas:
             text = f"Set appendfsync to always in Redis {name}"
             setting = f"redis.{name}.appendfsync=always"
-            yield ProposedChange(text, (setting,), "writes_lost", price="writes wait for the disk")
+            yield ProposedChange(text, (setting,), "lost writes", price="writes wait for the disk")
 
 
 def propose_sentinels(design: DesignSpec, system: System) -> Iterator[ProposedChange]:

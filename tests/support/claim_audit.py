@@ -188,7 +188,7 @@ class Audit:
             yield Claim("version", self._has_options(changed), variant.text)
             for harm in variant.reduced_harms(result.found.baseline):
                 is_less = year.mean_of(harm) < baseline.mean_of(harm)
-                yield Claim("effect", is_less, f"{variant.text}: {harm}")
+                yield Claim("effect", is_less, f"{variant.text}: {harm.name}")
             stated = {regression.fault for regression in variant.regressions}
             after = self._outcomes(changed)
             yield from self._check_costs(self._outcomes(), after, stated, variant.text)

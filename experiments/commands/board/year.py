@@ -10,7 +10,6 @@ from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.annual_table import (
-    HEADLINE,
     format_rate_range,
     write_mean,
 )
@@ -19,7 +18,7 @@ from sengu.experiments.results.formatting import (
     format_seconds,
     short_number,
 )
-from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
+from sengu.experiments.results.metrics import DOWNTIME, HARM, LONG_SPLIT_BRAIN_S, WRITES_LOST
 from sengu.experiments.study.analysis.assumed_rates import (
     describe_mistakes,
     describe_targets,
@@ -48,23 +47,23 @@ def build_yearly_rows(
     """Return each estimate and its 95 % confidence interval, keyed by row label."""
     rows = {}
 
-    for harm, name in HEADLINE.items():
+    for harm in HARM:
         mean = write_mean(year, harm)
-        rows[name] = mean.estimate, mean.remark
-        if harm == "down_s" and (rates := format_rate_range(year, harm)):
+        rows[harm.name] = mean.estimate, mean.remark
+        if harm == DOWNTIME and (rates := format_rate_range(year, harm)):
             rows["… with uncertain rates"] = "", rates
     if len(design.stores) > 1:
-        lost = ((name, year.mean_of(f"writes_lost:{name}")) for name in design.stores)
+        lost = ((name, year.mean_of(WRITES_LOST.of_store(name))) for name in design.stores)
         rows["… by store"] = "", ", ".join(f"{name} {short_number(count)}" for name, count in lost)
     if assumed := design.assumed_hosts:
         assumed_faults = (
             fault for fault in year.faults if fault.source.target.rpartition("@")[2] in assumed
         )
-        down_s = sum(fault.mean_of("down_s") for fault in assumed_faults)
+        down_s = sum(fault.mean_of(DOWNTIME) for fault in assumed_faults)
         rows["downtime of assumed hosts"] = format_seconds(down_s), "included above"
     if prices.host or prices.minute:
         hosts = prices.host * len(list_paid_hosts(design))
-        total = hosts + prices.minute * year.mean_of("down_s") / 60
+        total = hosts + prices.minute * year.mean_of(DOWNTIME) / 60
         rows["cost"] = prices.format_cell(total), f"hosts {short_number(hosts)}" if hosts else ""
     if any(describe_mistakes([profile])):
         rows["operator mistakes"] = "", "excluded by default"

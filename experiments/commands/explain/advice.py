@@ -20,6 +20,7 @@ from sengu.experiments.commands.explain.hypothesis_runner import (
 )
 from sengu.experiments.commands.explain.incidents import Incident
 from sengu.experiments.commands.explain.inferred_design import InferredDesign
+from sengu.experiments.results.metrics import WRITES_LOST
 from sengu.experiments.study.analysis.materiality import (
     NOTABLE_S,
     NOTABLE_WRITES,
@@ -104,7 +105,7 @@ def find_advice(incident: Incident, seed: int = 0) -> list[Advice]:
         saved_writes = [
             old.writes_lost - new.writes_lost for old, new in zip(before, after, strict=True)
         ]
-        benefit = fmean(saved_s) + WEIGHTS_S["writes_lost"] * fmean(saved_writes)
+        benefit = fmean(saved_s) + WEIGHTS_S[WRITES_LOST] * fmean(saved_writes)
         helps = all(
             judge_trials(old.down_s, new.down_s, NOTABLE_S) == "better"
             or judge_trials(old.writes_lost, new.writes_lost, NOTABLE_WRITES) == "better"

@@ -87,7 +87,7 @@ class YearlyFaults(Rows, AnnualResults):
     @property
     def frame(self) -> pd.DataFrame:
         """The rows; downtime_min_per_year is each fault's part of the printed downtime."""
-        minutes = [fault.mean_of(DOWNTIME.harm) / 60 for fault in self.outcomes]
+        minutes = [fault.mean_of(DOWNTIME) / 60 for fault in self.outcomes]
         frame = super().frame.assign(downtime_min_per_year=minutes)
 
         rows = self.rows
@@ -97,11 +97,11 @@ class YearlyFaults(Rows, AnnualResults):
         return frame
 
     def _list_points(self) -> list[PointNumbers]:
-        downtime_minutes = self.year.interval_of(DOWNTIME.harm).scaled(1 / 60)
+        downtime_minutes = self.year.interval_of(DOWNTIME).scaled(1 / 60)
         numbers = {
             DOWNTIME.number: downtime_minutes,
             SPLIT_BRAIN_RISK.number: self.year.risk(),
-            WRITES_LOST.number: self.year.interval_of(WRITES_LOST.harm),
+            WRITES_LOST.number: self.year.interval_of(WRITES_LOST),
         }
         numbers |= uptime_numbers(downtime_minutes)
 

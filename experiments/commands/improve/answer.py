@@ -50,6 +50,14 @@ from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.survey import sort_worst_first
 from sengu.experiments.fmea.table import design_arguments
 from sengu.experiments.results.atomic_write import atomic_write
+from sengu.experiments.results.metrics import (
+    CLASS_DOWN,
+    DOWNTIME,
+    FAILOVERS_NEEDLESS,
+    SPLIT_BRAIN,
+    WRITES_LOST,
+    Metric,
+)
 from sengu.experiments.study.analysis.assumed_rates import describe_mistakes, describe_rates
 from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.experiments.study.worker_map import worker_map
@@ -240,7 +248,7 @@ class Improvements(Rows):
         """A row for each change that helps."""
         return [self._row(variant) for variant in self.found.helpful]
 
-    def _harm_columns(self, variant: Variant, key: str, harm: str) -> dict[str, float]:
+    def _harm_columns(self, variant: Variant, key: str, harm: Metric) -> dict[str, float]:
         less = variant.reduction(harm, self.found.baseline)
         low, high = (less.estimate if end is None else end for end in (less.low, less.high))
         seconds = {
@@ -257,11 +265,11 @@ class Improvements(Rows):
             "change": variant.text,
             "set": list(variant.settings),
             "apply": [step.to_json() for step in self._list_steps(variant)],
-            **self._harm_columns(variant, "downtime", "class_down_s"),
-            **self._harm_columns(variant, "unserved", "down_s"),
-            "split_brain_s_per_year": round(variant.mean_of("split_brain_s"), 3),
-            "writes_lost_per_year": round(variant.mean_of("writes_lost"), 2),
-            "failovers_needless_per_year": round(variant.mean_of("needless_failovers"), 3),
+            **self._harm_columns(variant, "downtime", CLASS_DOWN),
+            **self._harm_columns(variant, "unserved", DOWNTIME),
+            "split_brain_s_per_year": round(variant.mean_of(SPLIT_BRAIN), 3),
+            "writes_lost_per_year": round(variant.mean_of(WRITES_LOST), 2),
+            "failovers_needless_per_year": round(variant.mean_of(FAILOVERS_NEEDLESS), 3),
             "recommended": not variant.is_trade_off(self.found.baseline),
             "steps": self._count_steps(variant),
             "hosts": variant.hosts,

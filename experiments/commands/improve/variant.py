@@ -14,6 +14,7 @@ from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.regressions import Regression
+from sengu.experiments.results.metrics import SPLIT_BRAIN, TROUBLE, Metric
 from sengu.experiments.spec.phrases import lowercase_first
 from sengu.experiments.study.analysis.materiality import judge_harm, may_gain
 from sengu.models.assembly.design.design import DesignSpec
@@ -59,7 +60,7 @@ class Variant(YearlyTotal):
         """The number of hosts that run a program."""
         return len(list_paid_hosts(self.design))
 
-    def list_possible_gains(self, baseline: Variant) -> list[str]:
+    def list_possible_gains(self, baseline: Variant) -> list[Metric]:
         """Return the harms whose estimated reduction is large enough to matter."""
         return [harm for harm in NEGLIGIBLE if may_gain(harm, baseline, self)]
 
@@ -69,11 +70,11 @@ class Variant(YearlyTotal):
             return False
         return self.hosts < baseline.hosts or bool(self.list_possible_gains(baseline))
 
-    def helps(self, harm: str, baseline: Variant) -> bool:
+    def helps(self, harm: Metric, baseline: Variant) -> bool:
         """Return whether a full estimate shows a large enough, significant reduction of a harm."""
         return not self.is_rough and judge_harm(harm, baseline, self) == "better"
 
-    def worse(self, baseline: Variant) -> list[str]:
+    def worse(self, baseline: Variant) -> list[Metric]:
         """Return the harms that increase significantly. Any of them makes a change a trade-off."""
         return AnnualEffect(baseline, self).losses
 
@@ -82,14 +83,14 @@ class Variant(YearlyTotal):
         is_fragile = any(regression.is_serious for regression in self.regressions)
         return is_fragile or bool(self.worse(baseline))
 
-    def reduced_harms(self, baseline: Variant) -> list[str]:
+    def reduced_harms(self, baseline: Variant) -> list[Metric]:
         """Return the harms that are reduced, the most important first.
 
         Less split brain does not count if downtime grows by as much.
         """
         reduced = [harm for harm in NEGLIGIBLE if self.helps(harm, baseline)]
-        if self.mean_of("trouble_s") >= baseline.mean_of("trouble_s"):
-            return [harm for harm in reduced if harm != "split_brain_s"]
+        if self.mean_of(TROUBLE) >= baseline.mean_of(TROUBLE):
+            return [harm for harm in reduced if harm != SPLIT_BRAIN]
         return reduced
 
     def is_worthwhile(self, baseline: Variant, *, has_prices: bool = False) -> bool:

@@ -15,11 +15,20 @@ from sengu.experiments.api.annual_table import (
 )
 from sengu.experiments.api.prices import Prices
 from sengu.experiments.commands.improve.variant import Variant
-from sengu.experiments.fmea.annual_effect import BAD_YEAR, measure_year
+from sengu.experiments.fmea.annual_effect import measure_year
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.regressions import summarise_regressions
 from sengu.experiments.fmea.remedy import NO_RATE
 from sengu.experiments.results.formatting import short_number
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    FAILOVERS_NEEDLESS,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WORST_YEAR,
+    WRITES_LOST,
+    Metric,
+)
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.spec.phrases import capitalise_first, join_words, lowercase_first, pluralise
 from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
@@ -38,25 +47,25 @@ _NOTE: Final = (
 )
 
 _NAMES: Final = {
-    "down_s": "{} of downtime",
-    BAD_YEAR: "{} of downtime in a bad year",
-    "long_split_brains": "{} split brains of over a minute",
-    "split_brain_s": "{} of split brain",
-    "writes_lost": "{} lost writes",
+    DOWNTIME: "{} of downtime",
+    WORST_YEAR: "{} of downtime in a bad year",
+    SPLIT_BRAIN_RISK: "{} split brains of over a minute",
+    SPLIT_BRAIN: "{} of split brain",
+    WRITES_LOST: "{} lost writes",
 }
 
 
 def annual_saving(prices: Prices, variant: Variant, baseline: Variant) -> float:
     """Return the money that a change saves a year; negative if it costs more than it saves."""
-    minutes = variant.reduction("down_s", baseline).estimate / 60
+    minutes = variant.reduction(DOWNTIME, baseline).estimate / 60
     return prices.minute * minutes - prices.host * (variant.hosts - baseline.hosts)
 
 
 def describe_baseline(baseline: Variant) -> str:
     """Name the faults that cause the most downtime; the amount follows once it is precise."""
-    total_s = baseline.mean_of("down_s")
+    total_s = baseline.mean_of(DOWNTIME)
     causes = [
-        fault.name for fault in baseline.faults if fault.mean_of("down_s") > ANNUAL_SHARE * total_s
+        fault.name for fault in baseline.faults if fault.mean_of(DOWNTIME) > ANNUAL_SHARE * total_s
     ]
     if not causes:
         return "No fault costs much downtime."
@@ -65,9 +74,9 @@ def describe_baseline(baseline: Variant) -> str:
 
 def describe_year(baseline: Variant) -> str:
     """Describe the annual downtime of the unchanged design."""
-    downtime = baseline.interval_of("down_s").text(formatter_for("down_s"))
+    downtime = baseline.interval_of(DOWNTIME).text(formatter_for(DOWNTIME))
     reason = f" {describe_method(baseline)}" if baseline.fallback else ""
-    rates = format_rate_range(baseline, "down_s")
+    rates = format_rate_range(baseline, DOWNTIME)
     uncertain = f" With uncertain rates: {rates}." if rates else ""
     return f"The design has {downtime} of downtime a year.{uncertain}{reason}"
 
@@ -77,7 +86,7 @@ def describe_result(variant: Variant, baseline: Variant, name: str = "") -> str:
     helped = variant.reduced_harms(baseline)
     if not helped and variant.hosts >= baseline.hosts:
         # It has significantly less downtime than the best change alone.
-        helped = ["down_s"]
+        helped = [DOWNTIME]
     benefits = [
         f"{_format_harm(harm, variant)} a year instead of {_format_amount(harm, baseline)}"
         for harm in helped
@@ -100,16 +109,17 @@ def describe_costs(variant: Variant, baseline: Variant) -> Iterator[str]:
         yield f"{pluralise(abs(added_hosts), 'host')} {'more' if added_hosts > 0 else 'fewer'}"
     if slower_ns := variant.added_latency_ns - baseline.added_latency_ns:
         yield f"each write takes {short_number(slower_ns / NS_PER_S * 1000)} ms longer"
-    needless = "needless_failovers"
+    needless = FAILOVERS_NEEDLESS
     if variant.mean_of(needless) > baseline.mean_of(needless) + 0.05:
         new, old = format_mean(variant, needless), format_mean(baseline, needless)
         yield f"{new} needless failovers a year instead of {old}"
     for harm in (worse := variant.worse(baseline)):
-        if harm == BAD_YEAR and "down_s" in worse:
+        if harm == WORST_YEAR and DOWNTIME in worse:
             continue
         new, old = _format_amount(harm, variant), _format_amount(harm, baseline)
         comparison = "slightly more than now" if new == old else f"up from {old}"
-        yield f"{_format_harm(harm, variant)}{'' if harm == BAD_YEAR else ' a year'}, {comparison}"
+        period = "" if harm == WORST_YEAR else " a year"
+        yield f"{_format_harm(harm, variant)}{period}, {comparison}"
     if variant.regressions:
         yield summarise_regressions(variant.regressions)
     for change in variant.changes:
@@ -178,7 +188,7 @@ def improvement_table(baseline: Variant, variants: Sequence[Variant], prices: Pr
     table = number_table("", heads, _NOTE)
     for number, variant in enumerate([baseline, *variants]):
         cells = [format_estimate(variant, harm, "\n") for harm in NEGLIGIBLE]
-        cells += [format_mean(variant, "needless_failovers"), str(variant.hosts)]
+        cells += [format_mean(variant, FAILOVERS_NEEDLESS), str(variant.hosts)]
         if is_slower:
             slower_ms = variant.added_latency_ns / NS_PER_S * 1000
             cells.append(f"{short_number(slower_ms)} ms" if slower_ms else "-")
@@ -188,10 +198,10 @@ def improvement_table(baseline: Variant, variants: Sequence[Variant], prices: Pr
     return table
 
 
-def _format_harm(harm: str, variant: Variant) -> str:
+def _format_harm(harm: Metric, variant: Variant) -> str:
     return _NAMES[harm].format(_format_amount(harm, variant))
 
 
-def _format_amount(harm: str, variant: Variant) -> str:
+def _format_amount(harm: Metric, variant: Variant) -> str:
     text = formatter_for(harm)(measure_year(variant, harm))
-    return "no" if harm == "writes_lost" and text == "0" else text
+    return "no" if harm == WRITES_LOST and text == "0" else text

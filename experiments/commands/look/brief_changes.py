@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.annual_table import HEADLINE, formatter_for
+from sengu.experiments.api.annual_table import formatter_for
 from sengu.experiments.api.fields import Field, format_fields, format_heading
 from sengu.experiments.commands.look.brief_verdict import align_with_verdict
 from sengu.experiments.commands.look.brief_year import compare_years
@@ -142,7 +142,7 @@ def _list_costs(plan: Plan) -> Iterator[str]:
 def _describe_rise(rise: AnnualRise) -> str:
     amount = formatter_for(rise.harm)(rise.after - rise.before)
     faults = name_profile_fault(rise.cause)
-    return f"{amount} more {HEADLINE[rise.harm]} a year from {faults} (included below)"
+    return f"{amount} more {rise.harm.name} a year from {faults} (included below)"
 
 
 def _format_result(plan: Plan, verdict: DesignVerdict) -> Iterator[Table | str]:

@@ -6,7 +6,6 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import (
-    HEADLINE,
     format_wide_range,
     formatter_for,
     write_mean,
@@ -22,7 +21,9 @@ from sengu.experiments.results.formatting import (
     short_number,
 )
 from sengu.experiments.results.metrics import (
+    DATA_LOST,
     DOWNTIME,
+    HARM,
     LONG_SPLIT_BRAIN_S,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
@@ -88,7 +89,7 @@ def format_year(year: YearlyTotal, profile: Profile, condition: str = "") -> Ite
     yield compact_table(*rows, text_columns=None)
 
     legend = []
-    if year.mean_of(DOWNTIME.harm):
+    if year.mean_of(DOWNTIME):
         legend.append(f"{format_availability(year.availability)} available.")
     if SPLIT_BRAIN_RISK in column.estimates:
         legend.append(RISK_LEGEND)
@@ -123,14 +124,14 @@ def _list_loss_rows(year: YearlyTotal) -> Iterator[list[str]]:
         if store in erased:
             yield [f"  all data of {store}{_describe_total_losses(year, store)}"]
         else:
-            yield [f"  {store}", *_write_harm(year, f"{WRITES_LOST.harm}:{store}")]
+            yield [f"  {store}", *_write_harm(year, WRITES_LOST.of_store(store))]
 
 
 def _compare_losses(before: YearlyTotal, after: YearlyTotal) -> Iterator[list[str]]:
     def write(year: YearlyTotal, store: str) -> _Cells:
         if store in list_erased_stores(year):
             return _Cells(f"all data{_describe_total_losses(year, store)}")
-        return _write_harm(year, f"{WRITES_LOST.harm}:{store}")
+        return _write_harm(year, WRITES_LOST.of_store(store))
 
     has_several = len(before.stores) > 1
     if has_several:
@@ -146,15 +147,15 @@ def _describe_total_losses(year: YearlyTotal, store: str) -> str:
     per_year = count_total_losses(year, store)
     text = f", {format_rate(per_year)}" if per_year else ""
 
-    others = year.mean_of(f"{WRITES_LOST.harm}:{store}") - year.mean_of(f"data_lost:{store}")
-    if others >= NOTEWORTHY[WRITES_LOST.harm]:
+    others = year.mean_of(WRITES_LOST.of_store(store)) - year.mean_of(DATA_LOST.of_store(store))
+    if others >= NOTEWORTHY[WRITES_LOST]:
         text += f"; also {short_number(others)} a year"
     return text
 
 
 def _write_metric(year: YearlyTotal, metric: Metric) -> _Cells:
     if metric != SPLIT_BRAIN_RISK:
-        return _write_harm(year, metric.harm)
+        return _write_harm(year, metric)
 
     risk = year.risk()
     text = write_probability(risk)
@@ -164,7 +165,7 @@ def _write_metric(year: YearlyTotal, metric: Metric) -> _Cells:
     return _Cells(*text)
 
 
-def _write_harm(year: YearlyTotal, harm: str) -> _Cells:
+def _write_harm(year: YearlyTotal, harm: Metric) -> _Cells:
     mean = year.interval_of(harm)
     if not mean.estimate:
         return _write_unseen(write_mean(year, harm))
@@ -188,9 +189,9 @@ def _write_unseen(text: EstimateText) -> _Cells:
     return _Cells(text.estimate, f"({text.remark})" if text.remark else "")
 
 
-def _choose_unit(harm: str, amount: float) -> tuple[str, float]:
+def _choose_unit(harm: Metric, amount: float) -> tuple[str, float]:
     """Return the unit for an amount of a harm, and its size; a count has no unit."""
-    if not harm.endswith("_s"):
+    if not harm.unit_s:
         return "", 1.0
     for unit, size_s, least in _UNITS:
         if amount >= least * size_s:
@@ -229,11 +230,11 @@ def _list_guessed_shares(year: YearlyTotal, profile: ProfileSpec) -> list[str]:
     guessed_part = year.restrict_to(guessed_faults)
 
     phrases = []
-    for harm, label in HEADLINE.items():
+    for harm in HARM:
         total = year.mean_of(harm)
         share = min(1.0, guessed_part.mean_of(harm) / (total or 1.0))
         percent = round(100 * share)
-        is_notable = harm == DOWNTIME.harm or (share >= ANNUAL_SHARE and total >= NOTEWORTHY[harm])
+        is_notable = harm == DOWNTIME or (share >= ANNUAL_SHARE and total >= NOTEWORTHY[harm])
         if is_notable and percent != 0:
-            phrases.append(f"{percent} % of the {label}")
+            phrases.append(f"{percent} % of the {harm.name}")
     return phrases

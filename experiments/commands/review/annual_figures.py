@@ -4,14 +4,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.api.annual_table import (
-    HEADLINE,
     formatter_for,
 )
 from sengu.experiments.api.year_table import list_year_rows, read_year
-from sengu.experiments.fmea.annual_effect import BAD_YEAR, measure_year
+from sengu.experiments.fmea.annual_effect import measure_year
 from sengu.experiments.fmea.changes import FEW_WRITES
 from sengu.experiments.results.estimate_text import write_amount, write_estimate
 from sengu.experiments.results.formatting import format_percent, format_seconds
@@ -19,7 +17,6 @@ from sengu.experiments.results.metrics import (
     DOWNTIME,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
-    WORST_YEAR,
     WRITES_LOST,
     Metric,
 )
@@ -54,8 +51,8 @@ def list_headline_numbers(review: Review, year: YearlyTotal) -> list[HeadlineNum
     The remarks of the last two name the data stores that are affected most.
     """
     long_s = review.plan.long_split_brain_s
-    downtime = _build_mean(year, DOWNTIME.harm)
-    lost_writes = _build_mean(year, WRITES_LOST.harm)
+    downtime = _build_mean(year, DOWNTIME)
+    lost_writes = _build_mean(year, WRITES_LOST)
     risk = _build_risk(year, long_s)
 
     column = read_year(year, long_s)
@@ -82,7 +79,7 @@ def list_annual_rows(review: Review) -> list[list[str]]:
     year = review.annual[point]
     rows = list_year_rows(profile, read_year(year, review.plan.long_split_brain_s))
 
-    if year.mean_of(SPLIT_BRAIN.harm) < NEGLIGIBLE[SPLIT_BRAIN.harm]:
+    if year.mean_of(SPLIT_BRAIN) < NEGLIGIBLE[SPLIT_BRAIN]:
         number = find_unrated_split_brain(review)
         if number is not None:
             rows.append([f"The figures exclude finding {number}, a split brain that has no rate."])
@@ -99,20 +96,18 @@ def find_unrated_split_brain(review: Review) -> int | None:
 
 def loses_many_writes(review: Review) -> bool:
     """Return whether any design loses more than a few writes a year."""
-    return any(year.mean_of(WRITES_LOST.harm) > FEW_WRITES for year in review.annual.values())
+    return any(year.mean_of(WRITES_LOST) > FEW_WRITES for year in review.annual.values())
 
 
 def measure(review: Review, year: YearlyTotal, metric: Metric) -> float:
     """Return the estimate of a headline metric, in its unit."""
     if metric == SPLIT_BRAIN_RISK:
         return year.risk(review.plan.long_split_brain_s).estimate
-    if metric == WORST_YEAR:
-        return measure_year(year, BAD_YEAR) / WORST_YEAR.scale
-    return year.mean_of(HARM_OF[metric]) / metric.scale
+    return measure_year(year, metric) / metric.scale
 
 
-def _build_mean(year: YearlyTotal, harm: str) -> HeadlineNumber:
-    return build_number(f"{HEADLINE[harm]} a year", year.interval_of(harm), formatter_for(harm))
+def _build_mean(year: YearlyTotal, harm: Metric) -> HeadlineNumber:
+    return build_number(f"{harm.name} a year", year.interval_of(harm), formatter_for(harm))
 
 
 def build_number(label: str, value: Interval, formatter: Formatter) -> HeadlineNumber:
@@ -135,7 +130,7 @@ def build_bad_year(year: YearlyTotal) -> HeadlineNumber:
 def build_cost(year: YearlyTotal, hosts: int, prices: Prices) -> tuple[float, HeadlineNumber]:
     """Return the annual cost of downtime and hosts, as a value and as a cell."""
     hosts_cost = hosts * prices.host
-    downtime_cost = prices.minute * year.mean_of(DOWNTIME.harm) / 60
+    downtime_cost = prices.minute * year.mean_of(DOWNTIME) / 60
     total = hosts_cost + downtime_cost
 
     # The hosts' part takes the place of an interval, below the total.
@@ -149,7 +144,7 @@ def describe_yearly_cost(year: YearlyTotal, hosts: int, prices: Prices) -> str:
     """Describe the annual cost of downtime and hosts; empty without prices."""
     parts = []
     if prices.minute:
-        downtime_cost = year.interval_of(DOWNTIME.harm).scaled(prices.minute / 60)
+        downtime_cost = year.interval_of(DOWNTIME).scaled(prices.minute / 60)
         estimate, interval = downtime_cost.text_parts(prices.format_cell, brief=True)
         suffix = f" ({interval})" if interval else ""
         parts.append(f"{estimate} for downtime{suffix}")

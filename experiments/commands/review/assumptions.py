@@ -119,7 +119,7 @@ def _list_profile_caveats(review: Review, name: str) -> Iterator[Caveat]:
     design_with_most_sites = max(review.specs.values(), key=lambda design: len(design.sites))
     rates = describe_assumed_sites(design_with_most_sites, name, profile)
     if is_comparison:
-        downtime = format_rate_range(year, DOWNTIME.harm)
+        downtime = format_rate_range(year, DOWNTIME)
         if downtime:
             rates += f" Their uncertainty puts the downtime of “{review.subject}” at {downtime}."
     mistakes = "".join(describe_mistakes([profile]))
@@ -193,7 +193,7 @@ def _find_uncounted_loss(review: Review) -> FaultOutcome | None:
     if any(profile.planned for profile in review.profiles.values()):
         return None
 
-    annual_loss = review.annual[review.subject, review.first_profile].mean_of(WRITES_LOST.harm)
+    annual_loss = review.annual[review.subject, review.first_profile].mean_of(WRITES_LOST)
     notable_loss = min(MANY_WRITES, FEW_WRITES + annual_loss)
     return worst if worst.writes_lost >= notable_loss else None
 
@@ -238,7 +238,7 @@ def main_cause(year: YearlyTotal, profile: ProfileSpec) -> str:
         return ""
 
     entry = max(entries, key=lambda entry: seconds[entry.name])
-    share = format_percent(round(seconds[entry.name] / year.mean_of(DOWNTIME.harm), 2))
+    share = format_percent(round(seconds[entry.name] / year.mean_of(DOWNTIME), 2))
     doubt = " Its rate is a guess." if entry.provenance.is_guess else ""
     return f"{cause_label(entry.name)}, with {share} of the downtime.{doubt}"
 

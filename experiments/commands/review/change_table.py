@@ -11,22 +11,28 @@ from sengu.experiments.commands.review.annual_figures import (
     build_bad_year,
     build_cost,
     list_headline_numbers,
+    measure,
 )
 from sengu.experiments.fixes.proposals import (
     Proposal,
     describe_separate_fixes,
     describe_steps,
 )
-from sengu.experiments.fmea.annual_effect import BAD_YEAR, AnnualEffect, measure_year
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
+from sengu.experiments.fmea.annual_effect import AnnualEffect
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    SPLIT_BRAIN_RISK,
+    WORST_YEAR,
+    WRITES_LOST,
+    Metric,
+)
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.commands.review.review import Review
     from sengu.models.assembly.design.design import DesignSpec
 
-_HARMS: Final = (DOWNTIME.harm, BAD_YEAR, SPLIT_BRAIN_RISK.harm, WRITES_LOST.harm)
-"""The harm of each column."""
+_COLUMNS: Final = (DOWNTIME, WORST_YEAR, SPLIT_BRAIN_RISK, WRITES_LOST)
+"""The metric of each column."""
 
 
 class ChangeCell(NamedTuple):
@@ -56,8 +62,8 @@ def list_change_rows(
     rows = list(_list_rows(review, profile))
 
     largest = {}
-    for harm in _HARMS:
-        largest[harm] = max(_measure(review, row.effect.after, harm) for row in rows)
+    for harm in _COLUMNS:
+        largest[harm] = max(measure(review, row.effect.after, harm) for row in rows)
 
     for row in rows:
         yield row.proposal, list(_list_cells(review, row, largest))
@@ -79,21 +85,15 @@ def _list_rows(review: Review, profile: str) -> Iterator[_Row]:
         yield _Row(fix, design, AnnualEffect(unchanged, years[profile]))
 
 
-def _measure(review: Review, year: YearlyTotal, harm: str) -> float:
-    if harm == SPLIT_BRAIN_RISK.harm:
-        return year.risk(review.plan.long_split_brain_s).estimate
-    return measure_year(year, harm)
-
-
-def _list_cells(review: Review, row: _Row, largest: dict[str, float]) -> Iterator[ChangeCell]:
+def _list_cells(review: Review, row: _Row, largest: dict[Metric, float]) -> Iterator[ChangeCell]:
     """Yield a cell for each harm, and one for the cost if there are prices."""
     year = row.effect.after
     marks = dict.fromkeys(row.effect.gains, "better") | dict.fromkeys(row.effect.losses, "worse")
     downtime, risk, lost_writes = list_headline_numbers(review, year)
     numbers = downtime, build_bad_year(year), risk, lost_writes
 
-    for number, harm in zip(numbers, _HARMS, strict=True):
-        bar_share = _measure(review, year, harm) / (largest[harm] or 1.0)
+    for number, harm in zip(numbers, _COLUMNS, strict=True):
+        bar_share = measure(review, year, harm) / (largest[harm] or 1.0)
         yield ChangeCell(number, mark=marks.get(harm, ""), bar_share=bar_share)
 
     prices = review.plan.prices

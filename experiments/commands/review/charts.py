@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.api.annual_table import HEADLINE, formatter_for
+from sengu.experiments.api.annual_table import formatter_for
 from sengu.experiments.figures.palette import DESIGNS
 from sengu.experiments.figures.ticks import log_tick_values
 from sengu.experiments.fmea.findings import Finding
@@ -37,9 +37,9 @@ _RAREST: Final = 100
 """The exceedance curve ends at one year in this many; rarer years depend on overlapping faults."""
 
 _HARM_COLOURS: Final = {
-    DOWNTIME.harm: "var(--down)",
-    SPLIT_BRAIN.harm: "var(--split-brain)",
-    WRITES_LOST.harm: "var(--lost-writes)",
+    DOWNTIME: "var(--down)",
+    SPLIT_BRAIN: "var(--split-brain)",
+    WRITES_LOST: "var(--lost-writes)",
 }
 
 _LOG_FROM_RATIO: Final = 8
@@ -197,12 +197,12 @@ def _describe_bad_year(years: Sequence[YearlyTotal]) -> str:
 
 def plot_trade_off(years: Mapping[str, YearlyTotal], long_s: float) -> Chart | None:
     """Plot downtime against split-brain risk or, if no design has any, against lost writes."""
-    downtimes = [year.interval_of(DOWNTIME.harm) for year in years.values()]
+    downtimes = [year.interval_of(DOWNTIME) for year in years.values()]
     risks = [year.risk(long_s) for year in years.values()]
 
     formatter: Callable[[float], str]
     if max(float(risk) for risk in risks) < 0.001:
-        harms = [year.interval_of(WRITES_LOST.harm) for year in years.values()]
+        harms = [year.interval_of(WRITES_LOST) for year in years.values()]
         harm_name = "lost writes"
         axis_title = "lost writes a year"
         formatter = short_number
@@ -330,7 +330,7 @@ def list_source_bars(
     One design has shares. Several have amounts, since their totals differ.
     """
     labels, amounts = split_by_source(years, findings=findings)
-    table = {label: {HEADLINE[harm]: list[CauseBar]() for harm in amounts} for label in labels}
+    table = {label: {harm.name: list[CauseBar]() for harm in amounts} for label in labels}
 
     for harm, columns in amounts.items():
         longest = max(max(column) for column in columns)
@@ -344,7 +344,7 @@ def list_source_bars(
                 texts = [formatter(amount) for amount in column]
 
             for label, amount, text in zip(labels, column, texts, strict=True):
-                table[label][HEADLINE[harm]].append(CauseBar(amount / longest, text, colour))
+                table[label][harm.name].append(CauseBar(amount / longest, text, colour))
     return table
 
 

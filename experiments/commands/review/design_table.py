@@ -130,7 +130,7 @@ def _list_cells(review: Review, name: str, profile: str, hosts: int) -> Iterator
     prices = review.plan.prices
     if prices.host or prices.minute:
         cost, number = build_cost(year, hosts, prices)
-        outages = year.interval_of(DOWNTIME.harm).scaled(prices.minute / 60)
+        outages = year.interval_of(DOWNTIME).scaled(prices.minute / 60)
         fixed = cost - outages.estimate
         bounds = fixed + (outages.low or 0.0), fixed + (outages.high or outages.estimate)
         yield DesignCell(cost, number, bounds=bounds)

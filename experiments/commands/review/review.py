@@ -31,6 +31,7 @@ from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.survey import load_operators
 from sengu.experiments.fmea.verdict import DesignVerdict
+from sengu.experiments.results.metrics import TROUBLE
 from sengu.experiments.simulation.maps import map_nested
 from sengu.experiments.simulation.trials.trial import TrialConfig
 from sengu.experiments.study.analysis.model_estimates import ModelEstimates
@@ -335,7 +336,7 @@ def _choose_subject(
     """Return the recommended design, or else the one with the least downtime plus split brain."""
     trouble_s = defaultdict[str, float](float)
     for (name, _), year in annual.items():
-        trouble_s[name] += year.mean_of("trouble_s")
+        trouble_s[name] += year.mean_of(TROUBLE)
 
     recommended = {advice.design for advice in recommendations.values()}
     for name in trouble_s:

@@ -72,7 +72,7 @@ def _judge_design(review: Review) -> PageVerdict:
     years = list(review.annual.values())
 
     if len(years) > 1:
-        means_s = [year.mean_of(DOWNTIME.harm) for year in years]
+        means_s = [year.mean_of(DOWNTIME) for year in years]
         amount = format_range(min(means_s), max(means_s), format_seconds)
         title = f"On average {amount} of downtime a year, depending on the profile"
         lines = []
@@ -87,21 +87,21 @@ def _judge_design(review: Review) -> PageVerdict:
 
 def _summarise_year(review: Review, year: YearlyTotal, *, has_single_points: bool) -> str:
     """Return the mean downtime for the title, with a notable risk or else lost writes and SLO."""
-    downtime = f"On average {format_mean(year, DOWNTIME.harm)} of downtime"
+    downtime = f"On average {format_mean(year, DOWNTIME)} of downtime"
     slo_results = review.results.slo_results
 
     risk = year.risk(review.plan.long_split_brain_s).estimate
     risk_threshold = _HIGH_RISK if slo_results else _NOTABLE_RISK
     if risk >= risk_threshold:
         return f"{downtime} a year, and a split brain {format_odds(risk, 'year')}"
-    if not year.mean_of(DOWNTIME.harm):
+    if not year.mean_of(DOWNTIME):
         return "No simulated fault of this profile causes downtime"
     if has_single_points:
         return f"{downtime} a year"
 
     lost_writes = ""
-    if year.mean_of(WRITES_LOST.harm) >= MANY_WRITES:
-        lost_writes = f" and {format_mean(year, WRITES_LOST.harm)} lost writes"
+    if year.mean_of(WRITES_LOST) >= MANY_WRITES:
+        lost_writes = f" and {format_mean(year, WRITES_LOST)} lost writes"
     slo_verdict = "".join(_name_slo_verdict(slo) for slo in slo_results)
     return f"{downtime}{lost_writes} a year{slo_verdict}"
 

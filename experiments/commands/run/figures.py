@@ -258,7 +258,7 @@ def _measure_panels(study: StoredStudy, names: str) -> tuple[StoredStudy, list[M
 
 def _choose_default_panels(study: StoredStudy) -> list[Metric]:
     """Return the metrics of ``nines``. A study that lacks the risk shows the split brain."""
-    has_risk = all(point.estimate(SPLIT_BRAIN_RISK.number) for point in study.finished_summaries)
+    has_risk = all(point.estimate(SPLIT_BRAIN_RISK) for point in study.finished_summaries)
     return [DOWNTIME, SPLIT_BRAIN_RISK if has_risk else SPLIT_BRAIN, WRITES_LOST]
 
 
@@ -443,7 +443,7 @@ def _choose_pareto_metric(study: StoredStudy) -> tuple[StoredStudy, Metric]:
     """Return the study with the metric to draw against downtime, and that metric."""
     study, metrics = _choose_panels(study, default=[SPLIT_BRAIN])
     first, *others = [metric for metric in metrics if metric != DOWNTIME] or [DOWNTIME]
-    is_known = all(point.estimate(first.number) for point in _select_finished(study).summaries)
+    is_known = all(point.estimate(first) for point in _select_finished(study).summaries)
     if first != DOWNTIME and is_known and not others:
         return study, first
 

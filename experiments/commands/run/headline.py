@@ -85,7 +85,7 @@ def _suggest_own_rate(
     if not points:
         return
 
-    downtime_by_cause = summaries[0].by_origin(DOWNTIME.number)
+    downtime_by_cause = summaries[0].by_origin(DOWNTIME)
     main_cause = next(iter(downtime_by_cause), "")
     if main_cause:
         yield from suggest_own_rate(main_cause, points[0].profile_name, points[0].profile)

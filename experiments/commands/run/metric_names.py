@@ -51,7 +51,15 @@ def _find_total(name: str, numbers: Collection[str]) -> Metric:
             if metric.number == name:
                 return metric
         heading = METRICS[name].label if name in METRICS else ""
-        return Metric(column="", label=name, number=name, word=name, name=name, heading=heading)
+        return Metric(
+            column="",
+            label=name,
+            number=name,
+            word=name,
+            name=name,
+            heading=heading,
+            is_additive=name.endswith("_per_year"),
+        )
 
     known = {metric.word: metric for metric in SWEPT}
     return known[read_choice("metric", canonical_spelling(name, known), list(known))]

@@ -95,7 +95,7 @@ class Overview(Summary):
 
 def _is_seen(metric: Metric, summaries: Sequence[DesignSummary]) -> bool:
     """Return whether a metric's estimate is not 0 for some design."""
-    return any(float(summary.estimate(metric.number) or 0) for summary in summaries)
+    return any(float(summary.estimate(metric) or 0) for summary in summaries)
 
 
 class StudyOverview(Overview):

@@ -101,7 +101,7 @@ class Sensitivity(Answer):
     def _describe_rare_causes(self, summary: DesignSummary) -> str:
         if self._metric == DOWNTIME:
             return summary.too_few
-        if self._metric and summary.is_undersampled(self._metric.number):
+        if self._metric and summary.is_undersampled(self._metric):
             return summary.too_few_for_stores
         return ""
 

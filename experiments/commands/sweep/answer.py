@@ -318,6 +318,6 @@ class Sweep(Results):
             point["reference"] = reference.design
             point["differences"] = differences
             for metric in TRIAL_METRICS:
-                if outage := summary.estimate(metric.number):
+                if outage := summary.estimate(metric):
                     point[metric.number] = asdict(outage)
         return points

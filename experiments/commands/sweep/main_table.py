@@ -146,7 +146,7 @@ def _format_side_line(record: SweepRecord, sweep: SweptPoints, metric: Metric) -
         name += f" of {sweep.outages.store}"
     if metric in TRIAL_METRICS:
         name += f" (median, if {record.dead_host} dies)"
-    elif metric.number.endswith("_per_year"):
+    elif metric.is_per_year and not metric.store:
         name += " a year"
     return f"{name}, by row: {'; '.join(groups)}"
 

@@ -65,9 +65,7 @@ def choose_columns(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> list[Met
     columns.extend(metric for metric in asked if metric in LOAD_METRICS)
 
     return [
-        metric
-        for metric in columns
-        if any(point.estimate(metric.number) for point in sweep.summaries)
+        metric for metric in columns if any(point.estimate(metric) for point in sweep.summaries)
     ]
 
 
@@ -102,7 +100,7 @@ def render_differences(sweep: SweptPoints, metrics: Sequence[Metric]) -> Table:
 
 def _is_seen(sweep: SweptPoints, metric: Metric) -> bool:
     """Return whether a metric's estimate is not 0 at some point."""
-    return any(float(point.estimate(metric.number) or 0.0) for point in sweep.summaries)
+    return any(float(point.estimate(metric) or 0.0) for point in sweep.summaries)
 
 
 def _render(
@@ -150,7 +148,7 @@ def format_missing(metric: Metric) -> str:
 
 def _format_level(point: DesignSummary, metric: Metric, scale: Scale, width: int) -> str:
     """Format a point's estimate above its confidence interval."""
-    value = point.estimate(metric.number)
+    value = point.estimate(metric)
     if value is None:
         return format_missing(metric)
 

@@ -65,6 +65,7 @@ from sengu.experiments.results.metrics import (
     FAILOVERS_NEEDLESS,
     SPLIT_BRAIN,
     WRITES_LOST,
+    Metric,
 )
 from sengu.experiments.study.analysis.assumed_rates import describe_mistakes, describe_rates
 from sengu.experiments.study.analysis.sweep.grid import read_variation
@@ -85,12 +86,12 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 _INTERVAL_COLUMNS: Final = {
-    f"{metric.column}_per_year": metric.harm
+    f"{metric.column}_per_year": metric
     for metric in (CLASS_DOWN, DOWNTIME, SPLIT_BRAIN, FAILOVERS_NEEDLESS, WRITES_LOST)
 }
 """The yearly metrics that get a confidence interval, by their column."""
 
-BOUNDS: Final = {"needless-failovers": "needless_failovers", "writes-lost": "writes_lost"}
+BOUNDS: Final = {"needless-failovers": FAILOVERS_NEEDLESS, "writes-lost": WRITES_LOST}
 """The metrics that ``at_most`` can limit, by their name on the command line."""
 
 
@@ -146,7 +147,7 @@ def tune_timeouts(
     )
 
 
-def _parse_bounds(at_most: Bounds | None) -> Iterator[tuple[str, float]]:
+def _parse_bounds(at_most: Bounds | None) -> Iterator[tuple[Metric, float]]:
     """Yield each bounded metric with its maximum per year."""
     for metric, limit in parse_pairs("at_most", at_most or (), "needless-failovers=1/year"):
         match = _BOUND.fullmatch(limit.replace(" ", ""))
@@ -337,11 +338,11 @@ class Tuning(Rows):
         row |= {
             "wait_median_s": round(result.wait_s, 3),
             "wait_p90_s": round(result.long_wait_s, 3),
-            "downtime_s_per_year": round(result.mean_of("class_down_s"), 3),
-            "unserved_s_per_year": round(result.mean_of("down_s"), 3),
-            "split_brain_s_per_year": round(result.mean_of("split_brain_s"), 3),
-            "failovers_needless_per_year": round(result.mean_of("needless_failovers"), 4),
-            "writes_lost_per_year": round(result.mean_of("writes_lost"), 1),
+            "downtime_s_per_year": round(result.mean_of(CLASS_DOWN), 3),
+            "unserved_s_per_year": round(result.mean_of(DOWNTIME), 3),
+            "split_brain_s_per_year": round(result.mean_of(SPLIT_BRAIN), 3),
+            "failovers_needless_per_year": round(result.mean_of(FAILOVERS_NEEDLESS), 4),
+            "writes_lost_per_year": round(result.mean_of(WRITES_LOST), 1),
         }
         for column, metric in _INTERVAL_COLUMNS.items():
             row |= bound_columns(result, metric, column)

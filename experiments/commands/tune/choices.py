@@ -10,6 +10,7 @@ from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measured
 from sengu.experiments.commands.tune.search import TuningGoal
 from sengu.experiments.commands.tune.timeouts import STEPS
+from sengu.experiments.results.metrics import DOWNTIME, FAILOVERS_NEEDLESS, TROUBLE
 from sengu.experiments.simulation.recording.failovers import SHORT_NS
 from sengu.experiments.simulation.trials.waits import find_master_hosts
 from sengu.models.assembly.design.design import DesignSpec
@@ -54,14 +55,13 @@ def select_choices(
         changes = sum(
             a != b for a, b in zip(candidate.values, evaluator.current_values, strict=True)
         )
-        return round(candidate.wait_s), changes, candidate.mean_of("trouble_s")
+        return round(candidate.wait_s), changes, candidate.mean_of(TROUBLE)
 
     fastest = min(candidates, key=sort_key)
     calm = [
         candidate
         for candidate in candidates
-        if candidate.mean_of("needless_failovers")
-        <= _CALMER_SHARE * best.mean_of("needless_failovers")
+        if candidate.mean_of(FAILOVERS_NEEDLESS) <= _CALMER_SHARE * best.mean_of(FAILOVERS_NEEDLESS)
     ]
     calmest = min(calm, key=sort_key, default=best)
     chosen = {CURRENT: evaluator.current_values, BEST: best.values}
@@ -125,7 +125,7 @@ def _compute_break_even_factor(best: Measured, other: Measured) -> float:
         other.trouble_s(times) - best.trouble_s(times) for times in (0.0, 1.0)
     )
     return (
-        (gap_at_zero_s + NEGLIGIBLE["down_s"]) / (gap_at_zero_s - gap_at_base_s)
+        (gap_at_zero_s + NEGLIGIBLE[DOWNTIME]) / (gap_at_zero_s - gap_at_base_s)
         if gap_at_base_s < gap_at_zero_s
         else 0.0
     )

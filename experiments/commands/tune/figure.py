@@ -14,6 +14,7 @@ from sengu.experiments.figures.palette import GREEN, INK, MUTED, WHITE
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style
+from sengu.experiments.results.metrics import FAILOVERS_NEEDLESS
 from sengu.experiments.study.analysis.materiality import judge_harm
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE, STILL_DOWN
 
@@ -83,7 +84,7 @@ def _compose_title(choices: Mapping[str, Measured], unit: PanelUnit) -> str:
     if best is current:
         return "No tested timeouts beat the current ones"
 
-    failovers = judge_harm("needless_failovers", current, best)
+    failovers = judge_harm(FAILOVERS_NEEDLESS, current, best)
     before = _format_wait(current, unit)
     after = _format_wait(best, unit)
     if before != after and best.wait_s < current.wait_s:
@@ -106,7 +107,7 @@ def _format_wait(candidate: Measured, unit: PanelUnit) -> str:
 
 def _get_coordinates(candidates: Sequence[Measured]) -> tuple[list[float], list[float]]:
     return [candidate.wait_s for candidate in candidates], [
-        candidate.mean_of("needless_failovers") for candidate in candidates
+        candidate.mean_of(FAILOVERS_NEEDLESS) for candidate in candidates
     ]
 
 
@@ -114,7 +115,7 @@ def _label_points(ax: Axes, choices: Mapping[str, Measured], unit: PanelUnit) ->
     """Label each point above it, or below it if that place is taken."""
     taken: list[Bbox] = []
     for name, candidate in choices.items():
-        point = (candidate.wait_s, candidate.mean_of("needless_failovers"))
+        point = (candidate.wait_s, candidate.mean_of(FAILOVERS_NEEDLESS))
         text = f"{name}: {_format_wait(candidate, unit)}"
         label = ax.annotate(text, point, (0, 0), ha="center",
                             va="center", textcoords="offset points", zorder=5, in_layout=False,
@@ -133,7 +134,7 @@ def _label_values(ax: Axes, candidates: Sequence[Measured], varies: Sequence[boo
     for candidate in candidates:
         label = ax.annotate(
             " / ".join(compress(candidate.values, varies)),
-            (candidate.wait_s, candidate.mean_of("needless_failovers")),
+            (candidate.wait_s, candidate.mean_of(FAILOVERS_NEEDLESS)),
             (0, -0.7 * em(ax)),
             textcoords="offset points",
             ha="center",

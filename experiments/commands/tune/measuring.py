@@ -22,6 +22,7 @@ from sengu.experiments.annual.incident_rows import list_pairs
 from sengu.experiments.annual.released import MeanYear, list_years
 from sengu.experiments.annual.sources import IncidentSource, list_sources
 from sengu.experiments.commands.tune.timeouts import Values
+from sengu.experiments.results.metrics import DOWNTIME, FAILOVERS_NEEDLESS, SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.simulation.maps import MapInOrder, map_nested
 from sengu.experiments.simulation.trials.waits import measure_wait_s
 from sengu.experiments.spec.profile import ProfileSpec
@@ -32,7 +33,7 @@ from sengu.sim.distributions import Exponential
 _MIN_SENSITIVITY_SHARE: Final = 0.02
 """Heuristic: a fault is sensitive if it accounts for over this share of the timeouts' effect."""
 
-_IMPACT_METRICS: Final = ("down_s", "split_brain_s", "writes_lost", "needless_failovers")
+_IMPACT_METRICS: Final = (DOWNTIME, SPLIT_BRAIN, WRITES_LOST, FAILOVERS_NEEDLESS)
 
 _ROUGH_TRIALS: Final = 8
 _TRIALS: Final = 32

@@ -17,6 +17,7 @@ from typing import Final
 
 from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measured
 from sengu.experiments.commands.tune.timeouts import TunableOption, Values, compute_distance
+from sengu.experiments.results.metrics import TROUBLE, WRITES_LOST, Metric
 from sengu.experiments.study.analysis.materiality import NOTABLE_S, judge_harm, judge_trials
 
 MAX_ROUNDS: Final = 4
@@ -41,16 +42,16 @@ class TuningGoal:
     """
 
     baseline: Measured
-    at_most: Mapping[str, float] = field(default_factory=dict)
+    at_most: Mapping[Metric, float] = field(default_factory=dict)
 
     def excess(self, candidate: Measured) -> float:
         """Return by how much the candidate exceeds the bounds, or 0 if it meets them."""
         excess = sum(
             max(0.0, candidate.mean_of(metric) - limit) for metric, limit in self.at_most.items()
         )
-        is_lossier = judge_harm("writes_lost", self.baseline, candidate) == "worse"
-        if is_lossier and "writes_lost" not in self.at_most:
-            excess -= candidate.reduction("writes_lost", self.baseline).estimate
+        is_lossier = judge_harm(WRITES_LOST, self.baseline, candidate) == "worse"
+        if is_lossier and WRITES_LOST not in self.at_most:
+            excess -= candidate.reduction(WRITES_LOST, self.baseline).estimate
         return excess
 
     def sort_key(self, candidate: Measured) -> tuple[float, float]:
@@ -69,7 +70,7 @@ class TuningGoal:
         if self.excess(candidate) != self.excess(other):
             return self.excess(candidate) < self.excess(other)
         if not self.at_most:
-            return judge_harm("trouble_s", other, candidate) == "better"
+            return judge_harm(TROUBLE, other, candidate) == "better"
         savings = [b - a for a, b in zip(candidate.waits_s, other.waits_s, strict=True)]
         is_significant = fmean(savings) > _SIGNIFICANCE_Z * stdev(savings) / sqrt(len(savings))
         waits_s = fmean(other.waits_s), fmean(candidate.waits_s)

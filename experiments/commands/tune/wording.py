@@ -11,6 +11,7 @@ from sengu.experiments.commands.tune.measuring import Measured
 from sengu.experiments.commands.tune.timeouts import TunableOption
 from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.results.formatting import format_rate, format_seconds
+from sengu.experiments.results.metrics import DOWNTIME, FAILOVERS_NEEDLESS, SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
 from sengu.experiments.spec.phrases import join_words
@@ -25,10 +26,10 @@ _UNTIL_REPAIR_S: Final = 0.95 * FAILURE_DURATION_S
 """The length above which an outage is taken to last until the repair."""
 
 _ANNUAL_ROWS: Final = {
-    "down_s": "downtime a year",
-    "split_brain_s": "split brain a year",
-    "needless_failovers": "needless failovers a year",
-    "writes_lost": "acknowledged writes lost a year",
+    DOWNTIME: "downtime a year",
+    SPLIT_BRAIN: "split brain a year",
+    FAILOVERS_NEEDLESS: "needless failovers a year",
+    WRITES_LOST: "acknowledged writes lost a year",
 }
 
 _NOTE: Final = (
@@ -77,14 +78,14 @@ def describe_result(
     baseline, best = choices[CURRENT], choices.get(BEST, choices[CURRENT])
     outage = _describe_outage(best)
     outage_sentence = f"When the {master_term}'s host dies, users wait {outage}"
-    has_split_brain = best.mean_of("split_brain_s") >= 1 or baseline.mean_of("split_brain_s") >= 1
+    has_split_brain = best.mean_of(SPLIT_BRAIN) >= 1 or baseline.mean_of(SPLIT_BRAIN) >= 1
     split_brain_clause = (
-        f", {format_mean(best, 'split_brain_s')} of split brain" if has_split_brain else ""
+        f", {format_mean(best, SPLIT_BRAIN)} of split brain" if has_split_brain else ""
     )
-    failover_count = format_mean(best, "needless_failovers")
+    failover_count = format_mean(best, FAILOVERS_NEEDLESS)
     failover_noun = "failover" if failover_count == "1" else "failovers"
     year_sentence = (
-        f"An average year has {format_mean(best, 'down_s')} of downtime{split_brain_clause} and "
+        f"An average year has {format_mean(best, DOWNTIME)} of downtime{split_brain_clause} and "
         f"{failover_count} needless {failover_noun}"
     )
     if best is baseline:
@@ -107,7 +108,7 @@ def describe_result(
 
 
 def _format_yearly(result: Measured, *, has_split_brain: bool) -> list[str]:
-    harms = ("down_s", *(["split_brain_s"] * has_split_brain), "needless_failovers")
+    harms = (DOWNTIME, *([SPLIT_BRAIN] * has_split_brain), FAILOVERS_NEEDLESS)
     return [format_mean(result, harm) for harm in harms]
 
 

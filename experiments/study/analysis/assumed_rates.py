@@ -298,7 +298,7 @@ def describe_study_rates(stored: StudyResult) -> list[str]:
     # Minutes of downtime a year, by profile, design and cause.
     downtime_by_profile: dict[str, dict[str, Counter[str]]] = {}
     for summary in stored.estimates.summaries:
-        means = summary.by_origin(DOWNTIME.number)
+        means = summary.by_origin(DOWNTIME)
         minutes = {cause: mean.estimate for cause, mean in means.items() if mean.estimate}
         downtime_by_design = downtime_by_profile.setdefault(summary.profile, {})
         downtime_by_design[summary.design] = Counter(minutes)

@@ -63,7 +63,7 @@ def split_metric(estimates: AnnualEstimates, metric: Metric, by: str) -> dict[Po
 
 def _split_data_harm(summary: DesignSummary, metric: Metric) -> Breakdown:
     """Split the split brain or lost writes by cause; any remainder is `UNATTRIBUTED`."""
-    means = summary.by_origin(metric.number)
+    means = summary.by_origin(metric)
     parts = {
         cause: Part(mean.estimate, is_rough=mean.thin, is_largest=leads_all_others(cause, means))
         for cause, mean in means.items()

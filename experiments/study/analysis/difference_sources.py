@@ -70,7 +70,7 @@ def _find_main_source(metric: Metric, better: YearlyTotal, worse: YearlyTotal) -
     excess_by_target: dict[str, dict[str, float]] = defaultdict(lambda: defaultdict(float))
     for sign, year in ((-1, better), (1, worse)):
         for fault in year.faults:
-            amount = sign * fault.mean_of(metric.harm) / metric.scale
+            amount = sign * fault.mean_of(metric) / metric.scale
             excess_by_cause[fault.source.cause] += amount
             excess_by_target[fault.source.cause][fault.source.target] += amount
     whole = sum(excess_by_cause.values())

@@ -11,7 +11,7 @@ from math import sqrt
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.results.formatting import format_percent, format_seconds
-from sengu.experiments.results.metrics import DOWNTIME, ESCALATED, WRITES_LOST
+from sengu.experiments.results.metrics import DATA_LOST, DOWNTIME, ESCALATED, WRITES_LOST
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE, FIRST_YEAR_S
 
@@ -29,7 +29,7 @@ _COLUMNS: Final = ("design", "profile", "replication", "service_year", "status",
 
 def describe_escalation(year: YearlyTotal) -> str:
     """State the share of the downtime that rests on the assumed time to escalate, if notable."""
-    share = year.mean_of(ESCALATED.harm) / (year.mean_of(DOWNTIME.harm) or 1.0)
+    share = year.mean_of(ESCALATED) / (year.mean_of(DOWNTIME) or 1.0)
     if share < ANNUAL_SHARE:
         return ""
     return (
@@ -41,8 +41,8 @@ def describe_escalation(year: YearlyTotal) -> str:
 def list_erased_stores(year: YearlyTotal) -> list[str]:
     """Return the stores that can lose all data, if that adds much to the lost writes."""
     stores = year.faults[0].stores if year.faults else ()
-    lost_by_store = {store: year.mean_of(f"data_lost:{store}") for store in stores}
-    if sum(lost_by_store.values()) <= ANNUAL_SHARE * year.mean_of(WRITES_LOST.harm):
+    lost_by_store = {store: year.mean_of(DATA_LOST.of_store(store)) for store in stores}
+    if sum(lost_by_store.values()) <= ANNUAL_SHARE * year.mean_of(WRITES_LOST):
         return []
     return [store for store, lost in lost_by_store.items() if lost]
 
@@ -63,7 +63,7 @@ def describe_data_loss(year: YearlyTotal, designs: Sequence[str] = ()) -> str:
 def describe_first_year(year: YearlyTotal) -> str:
     """Describe the first year if it differs materially from the mean; otherwise return ""."""
     first_s = year.first_year_down_s
-    mean_s = year.mean_of(DOWNTIME.harm)
+    mean_s = year.mean_of(DOWNTIME)
     if first_s is None or not _differs_materially(first_s, mean_s):
         return ""
     sentence = f"The first year has {format_seconds(first_s)} of downtime."

@@ -1,7 +1,7 @@
 """Whether a difference matters: between annual figures, and between the trials of one fault.
 
 A difference is *significant* if its confidence interval excludes 0, and *material* if it exceeds a
-`Margin`. A *harm* is downtime, split brain or lost writes, given by its `Metric.harm`.
+`Margin`. A *harm* is downtime, split brain or lost writes.
 Commands only word the `Judgement`.
 """
 
@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from sengu.experiments.annual.estimate import HARM_OF
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -30,10 +29,10 @@ Judgement = Literal["better", "worse", "small", "unknown"]
 MANY_WRITES: Final = 1000
 """Heuristic: the number of lost writes that is as serious as an outage of a minute."""
 
-WEIGHTS_S: Final = {DOWNTIME.harm: 1.0, SPLIT_BRAIN.harm: 1.0, WRITES_LOST.harm: 60 / MANY_WRITES}
+WEIGHTS_S: Final = {DOWNTIME: 1.0, SPLIT_BRAIN: 1.0, WRITES_LOST: 60 / MANY_WRITES}
 """The seconds of downtime that one unit of each harm is worth."""
 
-NOTEWORTHY: Final = NEGLIGIBLE | {WRITES_LOST.harm: 100.0}
+NOTEWORTHY: Final = NEGLIGIBLE | {WRITES_LOST: 100.0}
 """Heuristic: the smallest annual amount of each harm that the brief output mentions."""
 
 
@@ -52,11 +51,11 @@ ANNUAL_SHARE: Final = 0.05
 """Heuristic: the share of an annual figure that a material difference exceeds."""
 
 _ANNUAL_AMOUNTS: Final = {
-    DOWNTIME: NEGLIGIBLE[DOWNTIME.harm] / DOWNTIME.scale,
-    WORST_YEAR: NEGLIGIBLE[DOWNTIME.harm] / WORST_YEAR.scale,
-    SPLIT_BRAIN: NEGLIGIBLE[SPLIT_BRAIN.harm],
+    DOWNTIME: NEGLIGIBLE[DOWNTIME] / DOWNTIME.scale,
+    WORST_YEAR: NEGLIGIBLE[DOWNTIME] / WORST_YEAR.scale,
+    SPLIT_BRAIN: NEGLIGIBLE[SPLIT_BRAIN],
     SPLIT_BRAIN_RISK: 0.01,
-    WRITES_LOST: NEGLIGIBLE[WRITES_LOST.harm],
+    WRITES_LOST: NEGLIGIBLE[WRITES_LOST],
 }
 """Heuristic: the amount that a material annual difference exceeds, in the unit of its metric."""
 
@@ -79,7 +78,7 @@ def weigh(metric: Metric, amount: float) -> float:
     """Return an amount of a harm as seconds of downtime; 0 for any other metric."""
     if metric not in HARM:
         return 0.0
-    return WEIGHTS_S[metric.harm] * metric.scale * amount
+    return WEIGHTS_S[metric] * metric.scale * amount
 
 
 def is_material(metric: Metric, difference: float, level: float) -> bool:
@@ -88,33 +87,28 @@ def is_material(metric: Metric, difference: float, level: float) -> bool:
     return margin.is_exceeded(difference, level)
 
 
-def judge_harm(harm: str, before: YearlyTotal, after: YearlyTotal) -> Judgement:
-    """Judge how one annual harm changes from ``before`` to ``after``."""
-    metric = _find_metric(harm)
-    gain = after.reduction(harm, before).scaled(1 / metric.scale)
-    level = max(before.mean_of(harm), after.mean_of(harm)) / metric.scale
+def judge_harm(metric: Metric, before: YearlyTotal, after: YearlyTotal) -> Judgement:
+    """Judge how one annual mean changes from ``before`` to ``after``."""
+    gain = after.reduction(metric, before)
+    level = max(before.mean_of(metric), after.mean_of(metric))
 
     if not gain.is_significant:
         return "unknown"
-    if not is_material(metric, gain.estimate, level):
+    if not _is_material_mean(metric, gain.estimate, level):
         return "small"
     return "better" if gain.estimate > 0 else "worse"
 
 
-def may_gain(harm: str, before: YearlyTotal, after: YearlyTotal) -> bool:
-    """Return whether the estimated reduction of a harm would matter, significant or not."""
-    metric = _find_metric(harm)
-    gain = after.reduction(harm, before).estimate / metric.scale
-    level = before.mean_of(harm) / metric.scale
-    return gain > 0 and is_material(metric, gain, level)
+def may_gain(metric: Metric, before: YearlyTotal, after: YearlyTotal) -> bool:
+    """Return whether the estimated reduction of a mean would matter, significant or not."""
+    gain = after.reduction(metric, before).estimate
+    return gain > 0 and _is_material_mean(metric, gain, before.mean_of(metric))
 
 
-def _find_metric(harm: str) -> Metric:
-    """Return the metric whose margin applies to a harm; any other duration counts like downtime."""
-    for metric, metric_harm in HARM_OF.items():
-        if metric_harm == harm:
-            return metric
-    return DOWNTIME
+def _is_material_mean(metric: Metric, difference: float, level: float) -> bool:
+    """Apply `is_material` to seconds or counts. A metric without a margin has that of downtime."""
+    judged_as = metric if metric in _ANNUAL_AMOUNTS else DOWNTIME
+    return is_material(judged_as, difference / judged_as.scale, level / judged_as.scale)
 
 
 def judge_trials(before: float, after: float, margin: Margin) -> Judgement:

@@ -65,13 +65,13 @@ def _heading(summary: DesignSummary, metric: Metric) -> str:
     if metric == SPLIT_BRAIN_RISK:
         # Break the line before the part in brackets.
         return re.sub(r" (?=\()", "\n", summary.label_of(metric.number))
-    if metric.number.endswith("_per_year"):
+    if metric.is_per_year and not metric.store:
         return f"{metric.name}\na year"
     return metric.name.replace(" ", "\n", 1)
 
 
 def _cell(summary: DesignSummary, metric: Metric, width: int) -> str:
-    value = summary.estimate(metric.number)
+    value = summary.estimate(metric)
     if metric == SPLIT_BRAIN_RISK:
         return format_probability(value, "\n")
     return stacked_cell(value, metric.format, width=width)

@@ -11,9 +11,15 @@ import numpy as np
 
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.annual.harm import Floats
-from sengu.experiments.annual.summary import HARMS, minutes_by_stage, summarise_year
+from sengu.experiments.annual.summary import minutes_by_stage, summarise_year
 from sengu.experiments.results.downtime_breakdown import tabulate_parts
-from sengu.experiments.results.metrics import DOWNTIME, HARM, SPLIT_BRAIN_RISK, WORST_YEAR, Metric
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    HARM,
+    SPLIT_BRAIN_RISK,
+    STUCK,
+    Metric,
+)
 from sengu.experiments.results.statistics.differences import change_confidence
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary, Point
@@ -40,12 +46,6 @@ if TYPE_CHECKING:
 
 _QUANTILES: Final = 1000
 """The number of evenly spaced quantiles that stand for the drawn years in a plot."""
-
-
-def _name_harm(metric: Metric) -> str:
-    """Return the annual model's name for a metric."""
-    harm = HARMS[metric.column]
-    return f"{harm}:{metric.store}" if metric.store else harm
 
 
 class ModelEstimates(AnnualEstimates):
@@ -77,20 +77,10 @@ class ModelEstimates(AnnualEstimates):
         ]
 
     def estimate(self, point: Point, metric: Metric) -> Interval | None:
-        year = self.totals[point]
-        if metric == WORST_YEAR:
-            if not year.distribution:
-                return None
-            return year.distribution.quantile(0.95).scaled(1 / metric.scale)
-
-        if metric.store and metric.total == SPLIT_BRAIN_RISK:
-            return year.store_risk(metric.store, self._long_split_brain_s)
-        if metric == SPLIT_BRAIN_RISK:
-            return year.risk(self._long_split_brain_s)
-        return self._mean(point, metric)
+        return self.totals[point].estimate(metric, self._long_split_brain_s)
 
     def _mean(self, point: Point, metric: Metric) -> Interval:
-        return self.totals[point].interval_of(_name_harm(metric)).scaled(1 / metric.scale)
+        return self.totals[point].interval_of(metric).scaled(1 / metric.scale)
 
     def _subtract(
         self, metric: Metric, first: Point, second: Point, confidence: float
@@ -116,8 +106,8 @@ class ModelEstimates(AnnualEstimates):
             return second.risk_reduction(first, self._long_split_brain_s)
         if metric.total == SPLIT_BRAIN_RISK:
             return second.store_risk_reduction(metric.store, first, self._long_split_brain_s)
-        if metric.column in HARMS:
-            return second.reduction(_name_harm(metric), first)
+        if metric.harm:
+            return second.reduction(metric, first)
         return None
 
     def rank(self, points: Sequence[Point], metric: Metric, confidence: float = 0.95) -> Ranking:
@@ -152,7 +142,7 @@ class ModelEstimates(AnnualEstimates):
         return sample / DOWNTIME.scale
 
     def mean_with_error(self, point: Point, metric: Metric) -> tuple[float, float]:
-        estimate = self.totals[point].estimate_of(_name_harm(metric))
+        estimate = self.totals[point].estimate_of(metric)
         return estimate.value / metric.scale, np.sqrt(estimate.variance) / metric.scale
 
     def split_downtime(self, by: str) -> pd.DataFrame:
@@ -167,9 +157,9 @@ class ModelEstimates(AnnualEstimates):
     def measure_stuck_shares(self) -> dict[Point, float]:
         shares = {}
         for point, year in self.totals.items():
-            downtime_s = year.mean_of(DOWNTIME.harm)
+            downtime_s = year.mean_of(DOWNTIME)
             if downtime_s:
-                shares[point] = year.mean_of("stage:stuck") / downtime_s
+                shares[point] = year.mean_of(STUCK) / downtime_s
         return shares
 
     def describe_years(self) -> Iterator[str]:
@@ -236,7 +226,7 @@ class ModelEstimates(AnnualEstimates):
         """Yield a sentence for each harm whose interval in whole years misses the model's."""
         for metric in HARM:
             modelled = self._mean(years.point, metric)
-            counted = years.estimate(metric.number)
+            counted = years.estimate(metric)
             if counted is None or counted.low is None or counted.high is None:
                 continue
             if counted.needed:  # There are too few years to trust the interval.

@@ -33,7 +33,7 @@ def compute_three_faults_s(year: YearlyTotal) -> float:
 def describe_three_faults(year: YearlyTotal) -> str:
     """Say that three faults at once are left out, if they could matter; otherwise return ""."""
     three_faults_s = compute_three_faults_s(year)
-    material_s = max(NEGLIGIBLE[DOWNTIME.harm], ANNUAL_SHARE * year.mean_of(DOWNTIME.harm))
+    material_s = max(NEGLIGIBLE[DOWNTIME], ANNUAL_SHARE * year.mean_of(DOWNTIME))
     if year.fallback or three_faults_s < material_s:
         return ""
     return (

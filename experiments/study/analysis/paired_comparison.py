@@ -125,7 +125,7 @@ def rank_risks(estimates: AnnualEstimates) -> list[Ranking]:
     """Rank the designs by their split-brain risk, under each profile."""
     by_profile: dict[str, dict[str, Interval]] = {}
     for summary in estimates.summaries:
-        if risk := summary.estimate(SPLIT_BRAIN_RISK.number):
+        if risk := summary.estimate(SPLIT_BRAIN_RISK):
             by_profile.setdefault(summary.profile, {})[summary.design] = risk
 
     return [_rank_risk(estimates, profile, risks) for profile, risks in by_profile.items()]
@@ -202,7 +202,7 @@ def subtract_years(
         return difference
 
     # Widen the interval by the uncertainty of the failure rates (``unknown``), if it is stated.
-    means_by_cause = first.by_cause(metric.number), second.by_cause(metric.number)
+    means_by_cause = first.by_cause(metric), second.by_cause(metric)
     if first.unknown is None or second.unknown is None or not any(means_by_cause):
         return difference
 

@@ -26,7 +26,6 @@ from sengu.experiments.annual.incident_rows import IncidentRow
 from sengu.experiments.annual.lives import Lives
 from sengu.experiments.annual.model import random_signs
 from sengu.experiments.annual.sources import IncidentSource
-from sengu.experiments.annual.summary import HARMS
 from sengu.experiments.results.aftermath import IS_LATE, iter_attributed_points
 from sengu.experiments.results.metrics import (
     BOTH_WRITTEN,
@@ -43,6 +42,7 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN_RISK,
     SPLIT_UNSERVED,
     WRITES_LOST,
+    Metric,
 )
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.statistics.clustering import design_effect, widen_for_clustering
@@ -100,7 +100,7 @@ class SimulatedYears(HarmDistribution):
         store_ranges = _read_stores(summary, "_with_unknown_rates")
         self.rate_ranges = _read_totals(summary.rate_range) | store_ranges
         self.undersampled = frozenset(
-            HARMS[metric.column] for metric in ESTIMATED if summary.is_undersampled(metric.number)
+            metric.harm for metric in ESTIMATED if summary.is_undersampled(metric)
         )
 
     @property
@@ -183,13 +183,13 @@ def _read_tables(stored: StoredYears, tables: Sequence[str]) -> list[list[Row]]:
     return rows_by_table
 
 
-def _read_totals(read: Callable[[str], Interval | None]) -> dict[str, Interval]:
+def _read_totals(read: Callable[[Metric], Interval | None]) -> dict[str, Interval]:
     """Return the intervals of a summary, by harm."""
     intervals = {}
     for metric in (*ESTIMATED, CLASS_DOWN):
-        interval = read(metric.number)
+        interval = read(metric)
         if interval is not None:
-            intervals[HARMS[metric.column]] = interval.scaled(metric.scale)
+            intervals[metric.harm] = interval.scaled(metric.scale)
     return intervals
 
 

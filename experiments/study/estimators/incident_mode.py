@@ -20,7 +20,6 @@ from sengu.experiments.annual.incidents import NotIntegrable
 from sengu.experiments.annual.integration import Integration
 from sengu.experiments.annual.model import AnnualModel
 from sengu.experiments.annual.sources import list_sources
-from sengu.experiments.annual.summary import HARMS
 from sengu.experiments.results.metrics import DOWNTIME, Metric
 from sengu.experiments.results.parquet import count_rows
 from sengu.experiments.results.statistics.clustering import design_effect
@@ -164,21 +163,20 @@ def _read_values(year: YearlyTotal, metric: Metric) -> tuple[AnnualModel, Floats
     """Return the model of an estimate, and the value of a metric in each of its rows."""
     assert isinstance(year.distribution, DrawnYears)
     model = year.distribution.model
-    return model, model.harms @ coefficients_of(HARMS[metric.column], model.table.stores)
+    return model, model.harms @ coefficients_of(metric.harm, model.table.stores)
 
 
 def estimate_metric(year: YearlyTotal, metric: Metric) -> Estimate:
     """Return the mean of a metric in an estimate of the annual model."""
     model, values = _read_values(year, metric)
-    harm = HARMS[metric.column]
     terms = model.frequencies * values
-    variance = year.estimate_of(harm).variance
+    variance = year.estimate_of(metric).variance
     size = year.sample_size + model.table.overlaps.weights.size
     # In whole years, incidents form a Poisson process, so each adds its square to the variance.
     year_variance = float(terms @ values)
     plain_variance = year_variance * float(model.rates.sum()) / size
     return Estimate(
-        replace(year.interval_of(harm), n=size, events=int(np.count_nonzero(terms))),
+        replace(year.interval_of(metric), n=size, events=int(np.count_nonzero(terms))),
         math.sqrt(variance),
         _count_effective(terms),
         year_variance,
@@ -193,12 +191,11 @@ def estimate_excess(year: YearlyTotal, other: YearlyTotal, metric: Metric) -> In
     Pairing cancels common errors, but not an outcome that one of the samples missed. Each bound
     therefore allows for as much as that skews the interval of the mean.
     """
-    harm = HARMS[metric.column]
-    excess = other.reduction(harm, year)
+    excess = other.reduction(metric, year)
     reach = (excess.high or 0.0) - excess.estimate
     above, below = (
         math.hypot(reach, (mean.high or 0.0) + (mean.low or 0.0) - 2 * mean.estimate)
-        for mean in (year.interval_of(harm), other.interval_of(harm))
+        for mean in (year.interval_of(metric), other.interval_of(metric))
     )
     return replace(excess, low=excess.estimate - below, high=excess.estimate + above)
 

@@ -39,7 +39,7 @@ def propose_power_off(store: str, hook: HookSetting, spec: FencingSpec) -> Itera
         yield ProposedChange(
             f"Fence the old master of {store}: power it off out of band in {hook.key}",
             (*added, f"{options}.power-control=out-of-band"),
-            "split_brain_s",
+            "split brain",
             note="this needs a management network (IPMI) or a cloud API that works during a "
             "partition. An operator must power the host on again, with its server read-only",
             labels=("fencing",),
@@ -47,7 +47,7 @@ def propose_power_off(store: str, hook: HookSetting, spec: FencingSpec) -> Itera
         )
     if is_present and spec.on_failure != "abort":
         text = f"Abort the failover of {store} if the old master cannot be fenced"
-        yield ProposedChange(text, (f"{options}.on-failure=abort",), "split_brain_s")
+        yield ProposedChange(text, (f"{options}.on-failure=abort",), "split brain")
     if is_present and spec.on_failure != "continue":
         text = f"Continue the failover of {store} if the old master cannot be fenced"
         yield ProposedChange(text, (f"{options}.on-failure=continue",))

@@ -14,6 +14,7 @@ from sengu.experiments.annual.incidents import History, Incident, simulate
 from sengu.experiments.annual.sampling import Injection, PointSequence
 from sengu.experiments.annual.setup import Setup
 from sengu.experiments.api.annual_table import describe_method, format_estimate
+from sengu.experiments.results.metrics import WRITES_LOST
 from sengu.experiments.results.statistics.markov_chain import occupancy, occupancy_gradient
 from sengu.experiments.simulation.recording import driven_world
 from sengu.experiments.study.analysis.first_year import describe_first_year
@@ -380,7 +381,7 @@ def test_an_outcome_that_was_not_seen_has_an_upper_bound() -> None:
     year = estimate(ONE_WAY, profile(blip=fault("isolate", ["a"], "1y", "2s")))
     lost = year.interval_of("writes_lost")
     assert lost.estimate == 0 < lost.high
-    assert "none seen (at most" in format_estimate(year, "writes_lost")
+    assert "none seen (at most" in format_estimate(year, WRITES_LOST)
 
 
 def test_a_difference_is_that_of_the_two_estimates() -> None:

@@ -145,7 +145,6 @@ def test_released_members_of_an_outcome_work():
     assert outcome.ends_by_hand(what=lambda trial: "by a person")
     assert outcome.cause_of("outage", hints=True) == outcome.trials[0].causes["outage"]
     assert outcome.trials[0].causes["outage"].startswith(outcome.cause_of("outage"))
-    assert AnnualEffect(year_with(down_s=60), year_with(down_s=600)).may_lose
 
 
 def test_a_stopped_cluster_needs_a_bootstrap():

@@ -14,6 +14,7 @@ from sengu.experiments.fmea.evaluator import TRIALS, FixEvaluator, Scenario
 from sengu.experiments.fmea.finding_builder import build_finding
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.verdict import design_verdict
+from sengu.experiments.results.metrics import DOWNTIME
 from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.instructions import format_steps
 from sengu.models.base.system import ProposedChange
@@ -73,7 +74,7 @@ NO_RECOVERY = Design.of(ORCHESTRATOR, ["orchestrator.db.recover-master-cluster-f
 
 
 def find_fixes(design: Design, words: str) -> list[ProposedChange]:
-    return [fix for fix in candidate_fixes(design.spec, ["down_s"]) if words in fix.text]
+    return [fix for fix in candidate_fixes(design.spec, ["outage"]) if words in fix.text]
 
 
 @pytest.mark.parametrize(
@@ -231,7 +232,7 @@ def test_a_new_host_shows_its_gain() -> None:
     """If this fails, a host is advised without a gain, where the annual estimates are imprecise."""
     same = AnnualEffect(year_with(down_s=6000), year_with(down_s=6000))
     remedy = Remedy(ProposedChange("Add a host", ()), "all is well", annual=same)
-    text = remedy._replace(gain=describe_gain("down_s", 70)).text
+    text = remedy._replace(gain=describe_gain(DOWNTIME, 70)).text
     assert text.endswith("It saves up to 70 s of downtime a year on these faults.")
 
 

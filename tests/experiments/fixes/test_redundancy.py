@@ -77,7 +77,7 @@ class GivenEvaluator:
 def test_the_restorer_leaves_the_fewest_fatal_losses(monkeypatch, fatal, chosen):
     """A fix would add a single point of failure that another variant avoids."""
     restorers = [
-        change_of("unrelated", against="writes_lost"),
+        change_of("unrelated", against="lost writes"),
         change_of("unhelpful"),
         change_of("general"),
         change_of("specific", struck=("a",)),

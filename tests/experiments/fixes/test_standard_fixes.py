@@ -42,7 +42,7 @@ applications: {shop: [app]}
 def find_fixes(text: str, words: str, sets: tuple[str, ...] = ()) -> list[ProposedChange]:
     """Return the candidate fixes of an outage whose sentence has some words."""
     return [
-        fix for fix in candidate_fixes(parse_design(text, sets), ["down_s"]) if words in fix.text
+        fix for fix in candidate_fixes(parse_design(text, sets), ["outage"]) if words in fix.text
     ]
 
 

@@ -33,6 +33,7 @@ from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
 from sengu.experiments.fmea.finding_builder import describe_harm
 from sengu.experiments.fmea.remedy import Remedy
+from sengu.experiments.results.metrics import SPLIT_BRAIN
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.base.stores.cause import Cause
@@ -85,7 +86,7 @@ def test_the_fix_of_a_finding_has_the_year_of_its_own_steps(faults):
     assert plan.reduced_by[1] < len(plan.steps)
     annual = faults.findings[0].remedy.annual
     assert annual.before is plan.effect.before
-    assert "split_brain_s" in annual.gains
+    assert SPLIT_BRAIN in annual.gains
     assert weigh_year(annual.after) > weigh_year(plan.effect.after)
 
 

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 import pytest
 
-from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
+from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.ranking import covers, explains, is_example_for, rank_findings
 from sengu.experiments.study.analysis.materiality import WEIGHTS_S
 
@@ -51,7 +51,7 @@ class GivenFinding(NamedTuple):
 
     @property
     def weighted_s(self):
-        return WEIGHTS_S[ANNUAL_HARMS[self.harm]] * self.amounts.get(self.harm, 0)
+        return WEIGHTS_S[METRIC_OF_HARM[self.harm]] * self.amounts.get(self.harm, 0)
 
 
 def limit(fault, amount=None, harm="outage", *, causes="", lost=0, split_s=0, **fields):

@@ -6,7 +6,7 @@ import pytest
 
 import sengu
 from sengu.experiments.commands.board.year import describe_yearly_change
-from sengu.experiments.fmea.annual_effect import BAD_YEAR, AnnualEffect
+from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WORST_YEAR, WRITES_LOST
 from sengu.experiments.study.analysis.materiality import (
     Margin,
@@ -25,7 +25,7 @@ from tests.support.single_faults import year_with
 )
 def test_small_and_not_significant_are_distinct(before_s, after_s, judgement):
     """A real but small gain would be denied, or noise would be called a small gain."""
-    assert judge_harm("down_s", year_with(down_s=before_s), year_with(down_s=after_s)) == judgement
+    assert judge_harm(DOWNTIME, year_with(down_s=before_s), year_with(down_s=after_s)) == judgement
 
 
 def test_the_board_and_fixes_count_the_bad_year():
@@ -41,7 +41,7 @@ def test_the_board_and_fixes_count_the_bad_year():
     x, y = (estimate_year(sengu.parse_design(design % (on, on)).spec, profile) for on in "xy")
     verdict = describe_yearly_change(y, x)
     assert verdict.startswith("Trade-off") and "more downtime in a bad year" in verdict
-    assert BAD_YEAR in AnnualEffect(x, y).losses
+    assert WORST_YEAR in AnnualEffect(x, y).losses
     assert "downtime in a bad year rises from 0 s to " in AnnualEffect(x, y).text
 
 
@@ -79,19 +79,19 @@ def test_a_difference_must_exceed_both_parts_of_a_margin(before, after, judgemen
 @pytest.mark.parametrize(
     ("harm", "before", "after", "is_gain"),
     [
-        ("down_s", 1000, 949, True),
-        ("down_s", 1000, 951, False),
-        ("down_s", 500, 1000, False),
-        ("down_s", 10, 3, True),
-        ("down_s", 10, 5, False),
-        ("writes_lost", 10, 8, True),
-        ("writes_lost", 1, 0.5, False),
+        (DOWNTIME, 1000, 949, True),
+        (DOWNTIME, 1000, 951, False),
+        (DOWNTIME, 500, 1000, False),
+        (DOWNTIME, 10, 3, True),
+        (DOWNTIME, 10, 5, False),
+        (WRITES_LOST, 10, 8, True),
+        (WRITES_LOST, 1, 0.5, False),
     ],
 )
 def test_each_annual_harm_has_its_own_margin(harm, before, after, is_gain):
     """The share would be that of the smaller value, or the amount would have another unit."""
-    old = year_with(**{harm: before})
-    new = year_with(**{harm: after})
+    old = year_with(**{harm.harm: before})
+    new = year_with(**{harm.harm: after})
     assert may_gain(harm, old, new) == is_gain
     assert (judge_harm(harm, old, new) == "better") == is_gain
 

@@ -21,7 +21,7 @@ from sengu.experiments.commands.faults.answer import Faults
 from sengu.experiments.commands.look.brief_changes import format_advice
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fmea.findings import Finding
-from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS
+from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.violations import list_violations
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.base.changes import is_voter, merge_settings
@@ -73,7 +73,7 @@ def _check_unreduced(text: str, faults: Faults, path: Path) -> Iterator[tuple[st
 
 def _find_annual_gain(finding: Finding, faults: Faults, path: Path) -> str:
     """Describe a gain on a finding's faults that leaves less than half of the finding's harm."""
-    harm = ANNUAL_HARMS[finding.harm]
+    harm = METRIC_OF_HARM[finding.harm]
     groups = [group for group in finding.groups if group.harm == finding.harm]
     causes = {group.source.cause for group in groups}
 

@@ -15,7 +15,7 @@ from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.harm import MEASURED, NEGLIGIBLE
 from sengu.experiments.commands.board.year import describe_yearly_change
 from sengu.experiments.fmea.findings import SHOWN
-from sengu.experiments.fmea.harm_groups import ANNUAL_HARMS, SEVERE, HarmGroup
+from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM, SEVERE, HarmGroup
 from sengu.experiments.fmea.source_table import OTHERS, list_share_rows, split_by_source
 from sengu.experiments.fmea.table import finding_command
 from sengu.experiments.fmea.wording import fault_row
@@ -93,7 +93,7 @@ def check_screen(analysis: Analysis, year: YearlyTotal) -> None:
                 raise Disagreement("a finding has no source", f"{finding.heading} {labels}")
     for harm, (column,) in amounts.items():
         if sum(column) >= NOTEWORTHY[harm] and labels[np.argmax(column)] == OTHERS:
-            raise Disagreement("the other faults are the largest source", harm)
+            raise Disagreement("the other faults are the largest source", harm.name)
 
 
 def _states_fatal_loss(finding: Finding) -> bool:
@@ -122,7 +122,7 @@ def _check_main_sources(analysis: Analysis, year: YearlyTotal) -> None:
     total_s = sum(weight * year.mean_of(name) for name, weight in WEIGHTS_S.items())
     explained = []
     missing = []
-    for harm, name in ANNUAL_HARMS.items():
+    for harm, name in METRIC_OF_HARM.items():
         if year.mean_of(name) < NEGLIGIBLE[name]:
             continue
         means = {fault.name: fault.mean_of(name) for fault in year.faults}
@@ -175,7 +175,7 @@ def _check_group(group: HarmGroup, year: YearlyTotal, heading: str) -> None:
     if group.pairs:  # They are booked under any interchangeable target.
         names = {fault.name for fault in year.faults if fault.source.cause == group.source.cause}
     faults = [fault for fault in year.faults if fault.name in names]
-    if group.amount > 1.001 * sum(fault.mean_of(ANNUAL_HARMS[group.harm]) for fault in faults):
+    if group.amount > 1.001 * sum(fault.mean_of(METRIC_OF_HARM[group.harm]) for fault in faults):
         raise Disagreement("a share exceeds that of its fault", heading)
     if group.pairs:  # One long fault can meet several others.
         faults = [fault for fault in year.faults if fault.source.cause == group.causes[1]]
@@ -194,7 +194,7 @@ def _check_frequency(finding: Finding, year: YearlyTotal) -> None:
         return
     model, first = year.distribution.model, finding.annual.group
     singles = sum(cell.size for cell in model.table.cells)
-    amounts = model.harms[:, MEASURED.index(ANNUAL_HARMS[first.harm])]
+    amounts = model.harms[:, MEASURED.index(METRIC_OF_HARM[first.harm].harm)]
     is_own = (amounts >= 0.5) & ((amounts >= SEVERE[first.harm]) == first.is_severe)
     if finding.is_pair:
         causes = np.array([source.cause for source in model.sources])

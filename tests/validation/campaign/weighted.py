@@ -35,7 +35,9 @@ from tests.validation.campaign.symmetry import find_difference
 
 _CLOSE: Final = 0.1
 _FAULTS: Final = 4
-_NEGLIGIBLE: Final = NEGLIGIBLE | {"risk": 0.001}
+_NEGLIGIBLE: Final = {metric.harm: amount for metric, amount in NEGLIGIBLE.items()} | {
+    "risk": 0.001
+}
 _PARTIAL: Final = ("zone-outage", "zone-network")
 
 
@@ -100,7 +102,8 @@ def _estimate(setup: Setup) -> tuple[dict[str, Interval], frozenset[str]]:
     integration = Integration(setup.design, setup.profile, sources, setup.seed)
     integration.run(ROUGH._replace(max_events=1), lambda share: None)
     year = summarise_table(integration.table(), sources, setup.seed, rough=True)
-    figures = {harm: year.interval_of(harm) for harm in NEGLIGIBLE} | {"risk": year.risk()}
+    figures = {metric.harm: year.interval_of(metric) for metric in NEGLIGIBLE}
+    figures["risk"] = year.risk()
     return figures, integration.unweighted
 
 

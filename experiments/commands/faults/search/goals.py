@@ -30,7 +30,7 @@ class Goal(NamedTuple):
     measure: Callable[[Trial], float]
     threshold: float
     kind: HarmKind = "outage"
-    remedied_as: Harm = "down_s"
+    remedied_as: Harm = "outage"
     after_ns: int = AFTER_NS
 
     def with_threshold(self, threshold: float) -> Goal:
@@ -108,14 +108,14 @@ GOALS: Final = {
             measure=split_brain_s,
             threshold=10.0,
             kind="split brain",
-            remedied_as="split_brain_s",
+            remedied_as="split brain",
         ),
         Goal(
             name="lost-writes",
             measure=writes_lost,
             threshold=50.0,
             kind="lost writes",
-            remedied_as="writes_lost",
+            remedied_as="lost writes",
         ),
         Goal(name="outage", measure=unrepaired_outage_s, threshold=0.0),
     )

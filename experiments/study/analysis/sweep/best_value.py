@@ -30,7 +30,7 @@ def can_rank(sweep: SweptPoints, points: Sequence[DesignSummary]) -> bool:
 
 def weigh_point(point: DesignSummary) -> float:
     """Return the weighted harm of a point, in seconds a year."""
-    return sum(weigh(metric, float(point.estimate(metric.number) or 0.0)) for metric in HARM)
+    return sum(weigh(metric, float(point.estimate(metric) or 0.0)) for metric in HARM)
 
 
 def is_tied(sweep: SweptPoints, point: DesignSummary, leader: DesignSummary) -> bool:

@@ -85,8 +85,8 @@ def _reacts_faster(sweep: SweptPoints, own: DesignSummary, other: DesignSummary)
         return True
 
     # A number of retries may be no timer of `sengu tune`.
-    detection = own.estimate(DETECTION_TIME.number)
-    other_detection = other.estimate(DETECTION_TIME.number)
+    detection = own.estimate(DETECTION_TIME)
+    other_detection = other.estimate(DETECTION_TIME)
     if detection is None or other_detection is None:
         return False
     saved_s = other_detection.estimate - detection.estimate
@@ -108,9 +108,9 @@ def _list_deciding_guesses(
     """Return the faults with guessed rates, if most of the gain over ``other`` comes from them."""
     gains_s = defaultdict[str, float](float)
     for metric in HARM:
-        for cause, part in other.by_origin(metric.number).items():
+        for cause, part in other.by_origin(metric).items():
             gains_s[cause] += weigh(metric, part.estimate)
-        for cause, part in own.by_origin(metric.number).items():
+        for cause, part in own.by_origin(metric).items():
             gains_s[cause] -= weigh(metric, part.estimate)
 
     faults = inputs.profile.faults

@@ -114,7 +114,7 @@ class SweptPoints:
         if len(self.summaries[0].stores) < 2:
             return []
         risks = [SPLIT_BRAIN_RISK.of_store(store) for store in self.stores]
-        return [risk for risk in risks if self.summaries[0].estimate(risk.number)]
+        return [risk for risk in risks if self.summaries[0].estimate(risk)]
 
     @property
     def store_metrics(self) -> list[Metric]:
@@ -139,7 +139,7 @@ class SweptPoints:
 
     def fit_scale(self, metric: Metric) -> Scale:
         """Return the scale for a metric's display values."""
-        values = (point.estimate(metric.number) for point in self.summaries)
+        values = (point.estimate(metric) for point in self.summaries)
         return Scale.fit(metric, (to_display(value, metric).estimate for value in values if value))
 
     def compare(
@@ -154,8 +154,8 @@ class SweptPoints:
     def _measure(
         self, metric: Metric, start: DesignSummary, end: DesignSummary
     ) -> MetricChange | None:
-        before = start.estimate(metric.number)
-        after = end.estimate(metric.number)
+        before = start.estimate(metric)
+        after = end.estimate(metric)
         if before is None or after is None:
             return None
 

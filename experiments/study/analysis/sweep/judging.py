@@ -139,10 +139,10 @@ def _read_point(
 ) -> SweepPoint:
     estimates = {}
     for metric in metrics:
-        value = summary.estimate(metric.number)
+        value = summary.estimate(metric)
         if value is None:
             continue
-        if summary.is_undersampled(metric.total.number):
+        if summary.is_undersampled(metric.total):
             # Its interval covers only the causes that occurred.
             value = replace(value, low=None, high=None, thin=True, p_any_high=None)
         estimates[metric] = value

@@ -71,6 +71,7 @@ OVERLOAD: Final = Metric(
     word="overload",
     name="overload",
     unit=" min",
+    is_additive=True,
 )
 
 FAILOVER_LIMIT: Final = format_seconds(FAILURE_DURATION_S)
@@ -187,7 +188,7 @@ def name_with_unit(metric: Metric, unit: str) -> str:
         return metric.title
 
     name = name_briefly(metric)
-    period = " a year" if metric.total.number.endswith("_per_year") else ""
+    period = " a year" if metric.is_per_year else ""
     if metric.store:
         suffix = f", {unit}{period}" if unit else period
         return f"{metric.total.name}\nin {metric.store}{suffix}"

@@ -66,7 +66,7 @@ def _have_equal_results(estimates: AnnualEstimates, line: Sequence[DesignSummary
         numbers = [{**summary.numbers, **summary.unserved_minutes_by_cause} for summary in line]
         return bool(first.numbers) and all(other == numbers[0] for other in numbers)
 
-    loads = {repr(summary.estimate(BUSIEST_SHARE.number)) for summary in line}
+    loads = {repr(summary.estimate(BUSIEST_SHARE)) for summary in line}
     if len(loads) > 1:
         return False
 

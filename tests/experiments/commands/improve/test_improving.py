@@ -17,6 +17,7 @@ from sengu.experiments.commands.improve.answer import build_changed_design
 from sengu.experiments.commands.improve.variant import Variant
 from sengu.experiments.commands.improve.wording import describe_result
 from sengu.experiments.fixes.candidates import proposed_changes
+from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from tests.support.shipped_specs import design_of
 from tests.support.site_designs import TWO_ROOMS
 
@@ -90,7 +91,7 @@ def test_a_second_change_reports_the_joint_benefit() -> None:
 def test_an_uncertain_benefit_is_reported_as_uncertain() -> None:
     """The table would show half the downtime, and the sentence above it would not."""
     baseline, improved = variant_with(250, 90, 50), variant_with(120, 45, 2)
-    assert improved.reduced_harms(baseline) == ["writes_lost"]
+    assert improved.reduced_harms(baseline) == [WRITES_LOST]
     ending = "lost writes a year instead of 50, perhaps also 2 min of downtime instead of 4.2 min."
     assert describe_result(improved, baseline).endswith(ending)
 
@@ -98,7 +99,7 @@ def test_an_uncertain_benefit_is_reported_as_uncertain() -> None:
 def test_a_rough_estimate_recommends_nothing() -> None:
     """A harm that a small sample happens to miss would be reported as removed."""
     baseline, improved = variant_with(250, 5), variant_with(120, 5)
-    assert improved.reduced_harms(baseline) == ["down_s"]
+    assert improved.reduced_harms(baseline) == [DOWNTIME]
     assert replace(improved, is_rough=True).reduced_harms(baseline) == []
 
 

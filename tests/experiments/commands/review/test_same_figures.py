@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 import sengu
-from sengu.experiments.api.annual_table import HEADLINE, format_estimate
+from sengu.experiments.api.annual_table import format_estimate
 from sengu.experiments.cli import main
 from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.simulator import Simulator
@@ -16,6 +16,7 @@ from sengu.experiments.commands.board.state import BoardState
 from sengu.experiments.commands.review import appendix
 from sengu.experiments.fixes import remedies, search
 from sengu.experiments.results.formatting import format_seconds, short_number
+from sengu.experiments.results.metrics import HARM
 from sengu.experiments.study.analysis.recommendation import recommend_by_year
 from sengu.experiments.study.workers import InlineExecutor
 from sengu.sim.process_lock import PROCESS_LOCK
@@ -45,12 +46,13 @@ def test_every_output_prints_the_same_annual_figures(
     design.write_text(DESIGN)
     profile.write_text(PROFILE)
     year = sengu.faults(design, profile=profile, workers=1).year
-    assert all(year.mean_of(harm) for harm in HEADLINE)
-    expected = {label: format_estimate(year, harm) for harm, label in HEADLINE.items()}
+    assert all(year.mean_of(harm) for harm in HARM)
+    expected = {harm.name: format_estimate(year, harm) for harm in HARM}
 
     main([str(design), "--profile", str(profile), "--workers", "1"])
     terminal = " ".join(capsys.readouterr().out.split())
-    for harm, label in HEADLINE.items():
+    for harm in HARM:
+        label = harm.name
         interval = year.interval_of(harm)
         unit, printed = read_row(terminal, label)
         values = (interval.estimate, interval.low, interval.high)
