@@ -6,6 +6,8 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
+from sengu.experiments.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import EstimateText, write_estimate
 from sengu.experiments.results.formatting import (
     Formatter,
@@ -26,13 +28,11 @@ from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.schema import AFTERMATH
 from sengu.experiments.results.wording import is_informative
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
-from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.first_year import (
     describe_data_loss,
     describe_escalation,
     describe_first_year,
 )
-from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.experiments.study.analysis.model_limits import describe_three_faults, describe_wide_risk
 
 if TYPE_CHECKING:

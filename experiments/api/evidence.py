@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.phrases import join_words
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.evidence import Level
 from sengu.models.base.system import System

@@ -29,6 +29,7 @@ from sengu.experiments.api.arguments import (
 )
 from sengu.experiments.api.designs import Design, Profile, format_yaml_value, list_arguments
 from sengu.experiments.api.profile_targets import fit_profile
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.statistics.stopping import FIRST_CHECK_SIZE
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.trials.trial import list_targets
@@ -39,7 +40,6 @@ from sengu.experiments.simulation.world.faults import (
 )
 from sengu.experiments.simulation.world.unmodelled import describe_unmodelled_faults
 from sengu.experiments.spec.catalogue import restore_profile_prefix, split_overrides
-from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.sweep.grid import Variation, read_variation
 from sengu.experiments.study.decision import DECIDABLE, DEFAULT_MARGIN, MIN_YEARS, Decision, Goal
 from sengu.experiments.study.frequent_faults import describe_frequent_faults

@@ -21,7 +21,7 @@ from sengu.experiments.api.argument_types import (
     Role,
     analyse_annotation,
 )
-from sengu.experiments.spec.phrases import capitalise_first
+from sengu.experiments.phrases import capitalise_first
 from sengu.models.base.aliases import keep_released_signature
 
 P = ParamSpec("P")

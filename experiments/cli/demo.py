@@ -207,7 +207,7 @@ def _print_original_year(year: YearlyTotal) -> None:
 def _print_problems(design: Design, year: YearlyTotal | None, workers: int) -> None:
     """Print the worst findings of a design. Without a year, single faults alone rank them."""
     from sengu.experiments.commands.faults.answer import analyse_design
-    from sengu.experiments.commands.look.brief_findings import format_problems
+    from sengu.experiments.commands.overview.brief_findings import format_problems
     from sengu.experiments.fmea.analysis import analyse, find_weaknesses
     from sengu.experiments.fmea.evaluator import FixEvaluator
     from sengu.experiments.spec.catalogue import load_profile
@@ -232,7 +232,7 @@ def _print_changes() -> None:
 
 
 def _print_comparison(result: StudyResult) -> None:
-    from sengu.experiments.commands.look.brief_year import RISK_LEGEND, compare_years
+    from sengu.experiments.commands.overview.brief_year import RISK_LEGEND, compare_years
 
     totals = result.estimates.totals
     if totals:

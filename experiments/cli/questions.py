@@ -49,7 +49,7 @@ from sengu.experiments.commands.improve.question import improve
 from sengu.experiments.commands.incidents.question import incidents, replay, shrink
 from sengu.experiments.commands.inject.question import inject
 from sengu.experiments.commands.learn.question import learn
-from sengu.experiments.commands.look.question import look
+from sengu.experiments.commands.overview.question import look
 from sengu.experiments.commands.plan.question import plan
 from sengu.experiments.commands.plot.question import plot
 from sengu.experiments.commands.resume.question import resume

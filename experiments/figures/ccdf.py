@@ -26,10 +26,10 @@ from sengu.experiments.figures.size import em, is_narrow
 from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.figures.text_size import space_px, text_width_px
 from sengu.experiments.figures.ticks import set_log_ticks
+from sengu.experiments.phrases import lowercase_first
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR
 from sengu.experiments.results.statistics.quantiles import quantile
-from sengu.experiments.spec.phrases import lowercase_first
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:

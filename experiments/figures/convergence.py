@@ -24,11 +24,11 @@ from sengu.experiments.figures.size import SMALL, em, em_px, figure_dpi
 from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.figures.text_size import PADDING_EMS, wrap_name
 from sengu.experiments.figures.ticks import format_tick, set_log_ticks
+from sengu.experiments.phrases import capitalise_first, join_words
 from sengu.experiments.results.formatting import Formatter, short_number
 from sengu.experiments.results.metrics import HARM, RECOVERY_DEBT
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.wording import choose_formatter, metric_title
-from sengu.experiments.spec.phrases import capitalise_first, join_words
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -21,9 +21,9 @@ from sengu.experiments.figures.point_labels import LabelPlacer
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour, series_style
 from sengu.experiments.figures.ticks import format_tick
+from sengu.experiments.phrases import capitalise_first, pluralise
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.statistics.interval import NONE_SEEN
-from sengu.experiments.spec.phrases import capitalise_first, pluralise
 from sengu.experiments.study.analysis.sweep.conclusion import describe_fatal_hosts
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_LIMIT,

@@ -8,17 +8,17 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.decisions.recommendation import HEADLINE
 from sengu.experiments.figures.labels import choose_title
 from sengu.experiments.figures.panel_unit import PanelUnit
+from sengu.experiments.phrases import capitalise_first, join_words
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
-from sengu.experiments.spec.phrases import capitalise_first, join_words
-from sengu.experiments.study.analysis.recommendation import HEADLINE
 from sengu.experiments.study.analysis.sweep.metrics import name_briefly
 
 if TYPE_CHECKING:
+    from sengu.experiments.decisions.recommendation import Recommendation
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.recommendation import Recommendation
 
 _MAX_PERCENTAGE: Final = 0.95
 """Heuristic: a larger reduction says more about the sample than about the design."""

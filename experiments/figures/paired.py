@@ -20,9 +20,9 @@ from sengu.experiments.figures.sample_text import describe_sample, infer_period_
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.figures.ticks import log_tick_values
+from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.metrics import Metric
 from sengu.experiments.results.statistics.differences import subtract_paired
-from sengu.experiments.spec.phrases import capitalise_first
 from sengu.experiments.study.analysis.paired_comparison import paired_years
 from sengu.experiments.study.analysis.verdict import Verdict
 

@@ -7,11 +7,11 @@ from math import floor, log10
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.ticks import format_tick, log_tick_values
+from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
-from sengu.experiments.spec.phrases import capitalise_first
 from sengu.experiments.study.analysis.sweep.metrics import name_briefly
 
 if TYPE_CHECKING:

@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
+from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.wording import cause_label
-from sengu.experiments.spec.phrases import capitalise_first
 from sengu.experiments.study.analysis.sweep.grid import find_swept_paths, parse_numeric_values
 from sengu.experiments.study.analysis.sweep.labels import collect_values, quote_label, varies_shape
 from sengu.models.assembly.systems import SYSTEMS

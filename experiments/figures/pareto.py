@@ -22,8 +22,8 @@ from sengu.experiments.figures.size import em, is_narrow
 from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.figures.text_size import wrap_name
 from sengu.experiments.figures.ticks import format_tick, log_tick_values
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, Metric
-from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.sweep.metrics import name_briefly
 
 if TYPE_CHECKING:

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_range
-from sengu.experiments.spec.phrases import join_words
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:

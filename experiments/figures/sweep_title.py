@@ -18,11 +18,11 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.labels import TITLE_COLUMNS
 from sengu.experiments.figures.parameter_names import as_noun, list_subjects
+from sengu.experiments.phrases import capitalise_first, join_words
 from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.wrapping import count_columns
-from sengu.experiments.spec.phrases import capitalise_first, join_words
 from sengu.experiments.study.analysis.sweep.conclusion import format_bound
 from sengu.experiments.study.analysis.sweep.labels import quote_label
 from sengu.experiments.study.analysis.sweep.metrics import (

@@ -33,12 +33,12 @@ from sengu.experiments.figures.timeline_marks import (
     merge_repeats,
     place_labels,
 )
+from sengu.experiments.phrases import capitalise_first, join_words, pluralise
 from sengu.experiments.results.formatting import format_elapsed
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.simulation.timeline.timeline import Timeline, record_timeline
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import TrialConfig
-from sengu.experiments.spec.phrases import capitalise_first, join_words, pluralise
 from sengu.sim.clock import format_duration, to_seconds
 
 if TYPE_CHECKING:

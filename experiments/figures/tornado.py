@@ -23,8 +23,8 @@ from sengu.experiments.figures.sample_text import NO_SAMPLE, SampleText
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour
 from sengu.experiments.figures.text_size import space_px, wrap_name
+from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.metrics import ESTIMATED
-from sengu.experiments.spec.phrases import capitalise_first
 from sengu.experiments.study.analysis.sweep.metrics import name_briefly
 
 if TYPE_CHECKING:

@@ -10,9 +10,9 @@ from itertools import product
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.labels import choose_title
+from sengu.experiments.phrases import capitalise_first, join_words
 from sengu.experiments.results import wording
 from sengu.experiments.results.formatting import format_percent
-from sengu.experiments.spec.phrases import capitalise_first, join_words
 
 if TYPE_CHECKING:
     from sengu.experiments.results.metrics import Metric

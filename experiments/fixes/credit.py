@@ -12,12 +12,12 @@ from collections.abc import Sequence
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
+from sengu.experiments.decisions.materiality import WEIGHTS_S
 from sengu.experiments.fixes.attribution import MIN_EFFECT
 from sengu.experiments.fixes.rises import select_causes
 from sengu.experiments.fixes.screening import reduces, replay_worst
 from sengu.experiments.fmea.changes import ENOUGH, measure_alike
 from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM, Extent, HarmGroup, group_incidents
-from sengu.experiments.study.analysis.materiality import WEIGHTS_S
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal

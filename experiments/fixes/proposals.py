@@ -11,9 +11,9 @@ from sengu.experiments.fmea.annual_effect import OBJECTIONS
 from sengu.experiments.fmea.evaluator import Settings
 from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.regressions import list_costs
+from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.spec.draft_location import DRAFT_NAME, suggest_directory
 from sengu.experiments.spec.overrides import is_replaced
-from sengu.experiments.spec.phrases import join_words, pluralise
 from sengu.models.base import local_shell
 
 if TYPE_CHECKING:

@@ -7,6 +7,7 @@ from functools import reduce
 from itertools import pairwise
 
 from sengu.experiments.annual.harm import Floats
+from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fixes.candidates import measure_change, proposed_changes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.incident_sample import IncidentSample
@@ -18,7 +19,6 @@ from sengu.experiments.fixes.vetoes import find_veto
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.remedy import Remedy
-from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.changes import combine
 from sengu.models.base.system import ProposedChange

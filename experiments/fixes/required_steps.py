@@ -12,6 +12,7 @@ from statistics import median_high
 from typing import Final
 
 from sengu.experiments.annual.harm import NEGLIGIBLE
+from sengu.experiments.decisions.materiality import ANNUAL_SHARE, WEIGHTS_S, Margin
 from sengu.experiments.fixes.candidates import add_joint_changes, candidate_fixes, select_involved
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.errors import CheckError, adds_error, count_errors, list_error_fixes
@@ -24,7 +25,6 @@ from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.failovers import Failover, list_failovers
 from sengu.experiments.fmea.fault import lose_host
 from sengu.experiments.results.metrics import Metric
-from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE, WEIGHTS_S, Margin
 from sengu.models.base.system import ProposedChange
 
 MAX_FAILOVER_S: Final = 60.0

@@ -24,7 +24,7 @@ from sengu.experiments.fmea.survival import rank_faults
 from sengu.experiments.fmea.survival_wording import describe_survival
 from sengu.experiments.fmea.verdict_lines import list_fault_lines, list_loss_lines
 from sengu.experiments.fmea.wording import PERSON, fault_row
-from sengu.experiments.spec.phrases import pluralise
+from sengu.experiments.phrases import pluralise
 
 if TYPE_CHECKING:
     from sengu.experiments.fixes.steps import PlanStep

@@ -8,7 +8,7 @@ from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.fmea.wording import fault_row
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.phrases import join_words
 
 
 def describe_result(finding: Finding, after: FaultOutcome) -> str:

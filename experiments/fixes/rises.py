@@ -6,9 +6,9 @@ from collections.abc import Container
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.api.annual_table import formatter_for
+from sengu.experiments.decisions.materiality import WEIGHTS_S, judge_harm
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.results.metrics import Metric
-from sengu.experiments.study.analysis.materiality import WEIGHTS_S, judge_harm
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal

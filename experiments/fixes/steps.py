@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from sengu.experiments.api.prices import list_paid_hosts
+from sengu.experiments.decisions.materiality import WEIGHTS_S
 from sengu.experiments.fixes.candidates import omit_applied
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.screening import list_moves, list_regressions, replay_worst
@@ -20,7 +21,6 @@ from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.fmea.wording import REPAIR, fault_row
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.simulation.trials.causes import HarmKind
-from sengu.experiments.study.analysis.materiality import WEIGHTS_S
 from sengu.models.base.system import ProposedChange
 
 _CLEAR_SHARE: Final = 0.2

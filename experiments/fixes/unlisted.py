@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.fmea.failure_modes import resolve_faults
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.phrases import join_words
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.fault import Fault

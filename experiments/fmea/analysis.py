@@ -13,6 +13,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
+from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fmea.annual_share import AnnualShare
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
 from sengu.experiments.fmea.examples import SIMILAR, find_example
@@ -35,7 +36,6 @@ from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
 from sengu.experiments.fmea.weaknesses import list_weaknesses, survey_placements, survey_slow_losses
 from sengu.experiments.fmea.worst_loss import FatalLoss, find_worst_loss
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
-from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.experiments.study.annual_study import estimate_year
 
 if TYPE_CHECKING:

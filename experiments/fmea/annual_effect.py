@@ -3,24 +3,26 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from functools import lru_cache
 from math import inf
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.api.annual_table import format_mean, formatter_for
+from sengu.experiments.decisions.materiality import WEIGHTS_S, judge_harm, may_gain
+from sengu.experiments.decisions.recommendation import Recommendation, recommend
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_percent, format_seconds
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     HARM,
+    LONG_SPLIT_BRAIN_S,
     SPLIT_BRAIN_RISK,
     WORST_YEAR,
     Metric,
 )
-from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.materiality import WEIGHTS_S, judge_harm, may_gain
-from sengu.experiments.study.analysis.recommendation import recommend_by_year
+from sengu.experiments.study.analysis.model_estimates import ModelEstimates
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
@@ -75,6 +77,12 @@ def describe_gain(harm: Metric, gain: float) -> str:
     noun = f"of {harm.name}" if harm.unit_s else harm.name
     amount = formatter_for(harm)(gain)
     return f"It saves up to {amount} {noun} a year on these faults."
+
+
+def recommend_by_year(years: Mapping[str, YearlyTotal]) -> Recommendation:
+    """Call `recommend` for designs whose annual estimates are given by name."""
+    totals = {(name, ""): year for name, year in years.items()}
+    return recommend(ModelEstimates(totals, LONG_SPLIT_BRAIN_S), list(totals))
 
 
 @lru_cache(maxsize=4)

@@ -7,10 +7,10 @@ from math import isfinite
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.api.annual_table import formatter_for
+from sengu.experiments.decisions.materiality import WEIGHTS_S
 from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM, HarmGroup
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_rate
-from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.materiality import WEIGHTS_S
 
 if TYPE_CHECKING:
     from sengu.experiments.simulation.trials.causes import HarmKind

@@ -10,6 +10,16 @@ from collections.abc import Sequence
 from statistics import fmean
 from typing import Final, NamedTuple
 
+from sengu.experiments.decisions.materiality import (
+    LARGE_S,
+    LARGE_WRITES,
+    MANY_WRITES,
+    NOTABLE_S,
+    NOTABLE_WRITES,
+    SERIOUS_WRITES,
+    Margin,
+    judge_trials,
+)
 from sengu.experiments.fmea.consequences import LONG_S, Consequences
 from sengu.experiments.fmea.counterparts import SurveyedDesign, match_faults
 from sengu.experiments.fmea.survey import FaultOutcome
@@ -20,18 +30,8 @@ from sengu.experiments.fmea.wording import (
     fault_row,
     recovery_rank,
 )
+from sengu.experiments.phrases import pluralise
 from sengu.experiments.simulation.trials.causes import HarmKind
-from sengu.experiments.spec.phrases import pluralise
-from sengu.experiments.study.analysis.materiality import (
-    LARGE_S,
-    LARGE_WRITES,
-    MANY_WRITES,
-    NOTABLE_S,
-    NOTABLE_WRITES,
-    SERIOUS_WRITES,
-    Margin,
-    judge_trials,
-)
 
 BETTER: Final = -1
 UNCHANGED: Final = 0

@@ -10,8 +10,8 @@ from sengu.experiments.fmea.consequences import LASTING_RETURNS, LONG_S, Consequ
 from sengu.experiments.fmea.failure_modes import QUICK_RESTART, UPGRADE, FailureMode
 from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.wording import PERSON, OutageDuration, fault_row
+from sengu.experiments.phrases import join_first, join_words
 from sengu.experiments.results.formatting import format_seconds, short_number
-from sengu.experiments.spec.phrases import join_first, join_words
 from sengu.models.assembly.faults.kinds import POD_KINDS
 from sengu.models.base.spec.host_ranges import compress_names
 from sengu.models.base.stores.cause import NO_CAUSE

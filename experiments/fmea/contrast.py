@@ -13,6 +13,7 @@ from enum import IntEnum
 from itertools import permutations
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.decisions.materiality import MANY_WRITES
 from sengu.experiments.fmea.changes import Change, is_serious, worsened_harm
 from sengu.experiments.fmea.clauses import FaultClause, build_clause, describe_effect
 from sengu.experiments.fmea.counterparts import MatchedFault, match_faults
@@ -20,8 +21,7 @@ from sengu.experiments.fmea.harm_cells import summarise_harms
 from sengu.experiments.fmea.harm_rules import harms_of
 from sengu.experiments.fmea.verdict_table import list_stores_by_master
 from sengu.experiments.fmea.wording import LONG, fault_row
-from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.materiality import MANY_WRITES
+from sengu.experiments.phrases import join_words
 from sengu.models.base.spec.host_ranges import compress_names
 
 if TYPE_CHECKING:

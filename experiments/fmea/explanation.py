@@ -14,9 +14,9 @@ from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.harm_rules import is_lost_by_split_brain
 from sengu.experiments.fmea.rates import RARE_PER_YEAR
 from sengu.experiments.fmea.weaknesses import explain_inherent
+from sengu.experiments.phrases import join_first
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.trials.trial import list_targets
-from sengu.experiments.spec.phrases import join_first
 from sengu.models.base.stores.cause import NO_CAUSE
 
 if TYPE_CHECKING:

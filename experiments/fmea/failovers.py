@@ -11,12 +11,12 @@ from sengu.experiments.fmea.clauses import explain_slow_failover, hosts_of_maste
 from sengu.experiments.fmea.fault import lose_host
 from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.wording import SLOW, SOME_TIME, FaultRow, OutageDuration, failover_row
+from sengu.experiments.phrases import join_words
 from sengu.experiments.simulation.trials.slow_failovers import (
     FAILOVER_TRIALS,
     SlowCase,
     find_slow_case,
 )
-from sengu.experiments.spec.phrases import join_words
 from sengu.models.base.stores.cause import NO_CAUSE
 
 if TYPE_CHECKING:

@@ -13,7 +13,7 @@ from sengu.experiments.fmea.clauses import (
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.harm_rules import harms_of
 from sengu.experiments.fmea.placements import INITIAL, UNTIL_MOVED, Placement
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.phrases import join_words
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.survey import FaultOutcome

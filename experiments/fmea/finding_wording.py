@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.annual_share import AnnualShare, describe_shares
 from sengu.experiments.fmea.clauses import describe_any
+from sengu.experiments.phrases import capitalise_first, join_words, lowercase_first
 from sengu.experiments.results.formatting import format_seconds
-from sengu.experiments.spec.phrases import capitalise_first, join_words, lowercase_first
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:

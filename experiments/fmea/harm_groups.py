@@ -23,9 +23,9 @@ from sengu.experiments.annual.incident_rows import (
     list_incident_rows,
     list_pairs,
 )
+from sengu.experiments.decisions.materiality import MANY_WRITES, NOTEWORTHY
 from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.results.metrics import DATA_LOST, DOWNTIME, SPLIT_BRAIN, WRITES_LOST, Metric
-from sengu.experiments.study.analysis.materiality import MANY_WRITES, NOTEWORTHY
 from sengu.experiments.study.analysis.year_totals import SimulatedYears
 
 if TYPE_CHECKING:

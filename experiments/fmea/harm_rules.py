@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from sengu.experiments.decisions.materiality import MANY_WRITES
 from sengu.experiments.fmea.changes import FEW_WRITES
 from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.wording import LONG, fault_row
-from sengu.experiments.study.analysis.materiality import MANY_WRITES
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.survey import FaultOutcome

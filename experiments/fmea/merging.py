@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
+from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.explanation import Explanation, build_explanation
 from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM, is_negligible
 from sengu.experiments.fmea.ranking import covers, explains, is_example_for
-from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.annual_share import AnnualShare

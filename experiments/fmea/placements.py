@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.phrases import join_words
 from sengu.models.base.override import format_names, quote_name
 
 if TYPE_CHECKING:

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.fmea.findings import SHOWN, Finding
-from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM, is_negligible
-from sengu.experiments.results.metrics import WRITES_LOST
-from sengu.experiments.study.analysis.materiality import (
+from sengu.experiments.decisions.materiality import (
     ANNUAL_SHARE,
     MANY_WRITES,
     NOTEWORTHY,
     WEIGHTS_S,
 )
+from sengu.experiments.fmea.findings import SHOWN, Finding
+from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM, is_negligible
+from sengu.experiments.results.metrics import WRITES_LOST
 
 if TYPE_CHECKING:
     from sengu.experiments.simulation.trials.causes import HarmKind

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.failure_modes import resolve_faults
 from sengu.experiments.fmea.fault import Fault, lose_site, simplify_partition
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.phrases import join_words
 from sengu.models.assembly.faults.options import FaultOptions
 from sengu.sim.clock import YEAR_S
 

@@ -10,7 +10,7 @@ from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.failure_modes import FailureMode, lasting_stops
 from sengu.experiments.fmea.regressions import summarise_regressions
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.phrases import join_words
 from sengu.experiments.spec.safeguards import Safeguard, assumed_safeguards
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange

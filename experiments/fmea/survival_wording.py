@@ -9,7 +9,7 @@ from sengu.experiments.fmea.failure_modes import QUICK_RESTART, STOP_ALL, UPGRAD
 from sengu.experiments.fmea.placements import UNTIL_MOVED
 from sengu.experiments.fmea.survival import rank_faults
 from sengu.experiments.fmea.verdict_table import MAX_NAMED
-from sengu.experiments.spec.phrases import join_words, lowercase_first
+from sengu.experiments.phrases import join_words, lowercase_first
 from sengu.models.base.spec.host_ranges import compress_names
 
 if TYPE_CHECKING:

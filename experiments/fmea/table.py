@@ -12,9 +12,9 @@ from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.harm_rules import harms_of
 from sengu.experiments.fmea.survey import FaultOutcome, sort_worst_first
 from sengu.experiments.fmea.wording import REPAIR, FaultRow, fault_row
+from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.wrapping import fill
-from sengu.experiments.spec.phrases import pluralise
 from sengu.models.base import local_shell
 from sengu.models.script.code import available_files, format_script_args
 

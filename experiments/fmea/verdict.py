@@ -20,13 +20,13 @@ from sengu.experiments.fmea.survival_wording import describe_survival
 from sengu.experiments.fmea.verdict_table import VerdictTable, build_verdict_table
 from sengu.experiments.fmea.violations import list_violations
 from sengu.experiments.fmea.weaknesses import Tables, measure_severity
+from sengu.experiments.phrases import join_first, join_words, lowercase_first
 from sengu.experiments.spec.blocking_errors import (
     BlockingError,
     find_design_errors,
     format_condition,
 )
 from sengu.experiments.spec.fault_names import name_profile_fault
-from sengu.experiments.spec.phrases import join_first, join_words, lowercase_first
 from sengu.models.base.files.findings import finding_sort_key
 
 if TYPE_CHECKING:

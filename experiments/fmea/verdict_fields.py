@@ -18,8 +18,8 @@ from sengu.experiments.fmea.verdict_lines import (
     mark_new,
     select_named,
 )
+from sengu.experiments.phrases import join_words, lowercase_first
 from sengu.experiments.results.formatting import format_seconds
-from sengu.experiments.spec.phrases import join_words, lowercase_first
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:

@@ -12,8 +12,8 @@ from sengu.experiments.fmea.failure_modes import REPAIRED_NS
 from sengu.experiments.fmea.placements import UNTIL_MOVED
 from sengu.experiments.fmea.survival import select_lasting_trials
 from sengu.experiments.fmea.wording import fault_row
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_range, format_rate, format_seconds
-from sengu.experiments.spec.phrases import join_words
 from sengu.models.base.spec.host_ranges import compress_names
 
 if TYPE_CHECKING:

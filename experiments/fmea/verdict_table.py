@@ -23,8 +23,8 @@ from sengu.experiments.fmea.harm_cells import (
 )
 from sengu.experiments.fmea.placements import INITIAL, UNTIL_MOVED, Placement
 from sengu.experiments.fmea.wording import fault_row
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.number_table import compact_table
-from sengu.experiments.spec.phrases import join_words
 from sengu.models.base.spec.host_ranges import compress_names
 
 if TYPE_CHECKING:

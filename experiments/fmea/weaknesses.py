@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from itertools import islice
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.decisions.materiality import MANY_WRITES
 from sengu.experiments.fmea.changes import worsened_harm
 from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario
@@ -19,7 +20,6 @@ from sengu.experiments.fmea.harm_rules import weaknesses_of
 from sengu.experiments.fmea.placements import INITIAL, Placement, host_signature, reached_placements
 from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.wording import LONG, PERSON, SOME_TIME, OutageDuration, fault_row
-from sengu.experiments.study.analysis.materiality import MANY_WRITES
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.failure_modes import FailureMode

@@ -18,10 +18,10 @@ from sengu.experiments.fmea.consequences import (
     Return,
 )
 from sengu.experiments.fmea.survey import FaultOutcome
+from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
-from sengu.experiments.spec.phrases import pluralise
 
 NO_TIME, SOME_TIME, REPAIR, PERSON = range(4)
 """How an outage ends, from best to worst: there is none, by itself, by repair, by an operator."""

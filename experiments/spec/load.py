@@ -15,6 +15,7 @@ from typing import Any, NamedTuple, TypeVar, cast
 
 from pydantic import ValidationError
 
+from sengu.experiments.phrases import join_words
 from sengu.experiments.spec.completion import Completed, complete_document
 from sengu.experiments.spec.error_wording import (
     add_subject,
@@ -34,7 +35,6 @@ from sengu.experiments.spec.nodes import (
     to_node,
 )
 from sengu.experiments.spec.overrides import apply_override, override_mark, read_override, set_value
-from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.spec.positions import Place, key_mark, locate, root_place
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.publishing import REASON

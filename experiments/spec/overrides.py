@@ -12,6 +12,7 @@ from dataclasses import replace
 from functools import lru_cache
 from typing import Final
 
+from sengu.experiments.phrases import pluralise
 from sengu.experiments.spec.host_aliases import resolve_aliases
 from sengu.experiments.spec.nodes import (
     Entry,
@@ -23,7 +24,6 @@ from sengu.experiments.spec.nodes import (
     to_node,
     to_plain,
 )
-from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.spec.positions import Place, path_text, root_place
 from sengu.experiments.spec.short_forms import exponential, is_mean
 from sengu.experiments.spec.yaml_document import parse_value

@@ -12,9 +12,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import cache
 from typing import Any, Final, Literal, NamedTuple
 
+from sengu.experiments.phrases import join_words
 from sengu.experiments.spec.catalogue import find, load_profile
 from sengu.experiments.spec.inheritance import ASSUMED, RATE_KEYS
-from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.spec.profile import FaultSpec, PeopleSpec, PlannedSpec, ProfileSpec
 from sengu.experiments.spec.resolved import resolved_tree
 from sengu.experiments.spec.shipped import shipped_directory

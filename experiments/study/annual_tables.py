@@ -31,10 +31,10 @@ from sengu.experiments.annual.incidents import NotIntegrable
 from sengu.experiments.annual.sources import IncidentSource, list_sources
 from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample, PairDetails
 from sengu.experiments.cache.memoize import is_cached
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.atomic_write import atomic_replace
 from sengu.experiments.results.checksums import digest
 from sengu.experiments.simulation.maps import MapInOrder
-from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.model_estimates import ModelEstimates
 from sengu.experiments.study.context import StudyContext
 from sengu.experiments.study.pace import TaskProgress

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
+from sengu.experiments.decisions.materiality import LARGE_S, NOTABLE_S, judge_trials
 from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.results.statistics.quantiles import quantile
 from sengu.experiments.simulation.trials.slow_failovers import (
@@ -28,7 +29,6 @@ from sengu.experiments.simulation.trials.waits import (
     measure_host_loss,
     measure_waits_s,
 )
-from sengu.experiments.study.analysis.materiality import LARGE_S, NOTABLE_S, judge_trials
 from sengu.experiments.study.analysis.sweep.labels import label_names
 from sengu.experiments.study.swept_parts import find_first_hosts, find_swept_stores
 from sengu.experiments.study.worker_map import worker_map

@@ -18,7 +18,7 @@ from tests.support.paths import ROOT
         ("experiments/study/analysis/sweep/grid.py", "tests/experiments/study"),
         ("experiments/commands/plan/question.py", "tests/experiments/commands/plan"),
         ("experiments/commands/tune/question.py", "tests/experiments/cli/test_tune.py"),
-        ("experiments/commands/look/answer.py", "tests/experiments/cli/test_look.py"),
+        ("experiments/commands/overview/answer.py", "tests/experiments/cli/test_overview.py"),
         ("experiments/commands/sweep/answer.py", "tests/experiments/study/test_sweep_agreement.py"),
         ("models/sentinel/config/reader.py", "tests/models/assembly"),
     ],

@@ -29,6 +29,11 @@ MIN_DOCSTRING_WORDS = 4
 BANNED_NAMES = {"util", "utils", "helper", "helpers", "common", "misc", "manager", "managers"}
 NO_EFFECT = {"VrrpInstanceSpec": {"state"}, "VipManagerSpec": {"retry_num", "retry_after"}}
 """Options that the real program ignores too; the reference says so."""
+METRIC_BY_NAME = re.compile(
+    r"\.(mean_of|interval_of|estimate_of|rate_range_of|intervals_by_cause|reduction)"
+    r"\((f?[\"']|[A-Z_]+\.harm)"
+)
+NAMED_METRICS = {"experiments/annual/released.py"}
 RANDOM_MODULE = "sim/streams.py"
 SIMULATED_TIME_PACKAGES = ("sim/", "models/")
 
@@ -388,6 +393,15 @@ def find_unread_options(sources: Sequence[Source]) -> Iterator[str]:
                 yield source.at(node, f"nothing reads the option {cls.name}.{name}")
 
 
+def find_metrics_by_name(sources: Sequence[Source]) -> Iterator[str]:
+    """Released methods also take a metric's name, so mypy would not notice a wrong one."""
+    for source in sources:
+        if not source.path.startswith("experiments/") or source.path in NAMED_METRICS:
+            continue
+        for line, match in source.matches(METRIC_BY_NAME):
+            yield f"{source.path}:{line} {match[0]}: pass the Metric"
+
+
 def find_leftover_markers(sources: Sequence[Source]) -> Iterator[str]:
     for source in sources:
         for line, match in source.matches(LEFTOVER_MARKER):
@@ -414,6 +428,11 @@ def assert_clean(rule: Rule, sources: Sequence[Source]) -> None:
 def test_every_directory_is_read(directory: str) -> None:
     """If this fails, the rules below check no files and pass vacuously."""
     assert any(source.path.startswith(f"{directory}/") for source in read_repository())
+
+
+def test_metrics_are_passed_as_records() -> None:
+    """If this fails, a misspelt name or a wrong unit is found only at run time."""
+    assert_clean(find_metrics_by_name, read_repository())
 
 
 def test_functions_fit_on_a_screen() -> None:
@@ -533,6 +552,7 @@ BAD: list[tuple[Rule, str, str]] = [
         "models/a.py",
         SPEC + "    @field_validator('q')\n    def f(a): a.quorum",
     ),
+    (find_metrics_by_name, "experiments/a.py", 'year.mean_of("down_s")'),
     (find_leftover_markers, "docs/a.md", "a\nTODO: b"),
     (find_leftover_markers, "sim/a.py", "x = 1  # FIXME later"),
     (find_leftover_markers, "sim/a.py", "x = 'XXX'"),
@@ -583,6 +603,7 @@ GOOD: list[tuple[Rule, str, str]] = [
         "class A(StrictModel):\n    kind: Literal['a']\n    _x: int",
     ),
     (find_unread_options, "models/a.py", "class A(StrictModel):\n    kind: ClassVar[str] = ''"),
+    (find_metrics_by_name, "experiments/a.py", "year.mean_of(DOWNTIME)"),
     (find_leftover_markers, "docs/a.md", "methodology, todos"),
     (find_issue_numbers, "docs/a.md", "a tissue 3 cm wide; the issue of 12 hosts"),
     (find_issue_numbers, "docs/a.md", "as in redis issue 12865 and (hashicorp/consul issue #1)"),

@@ -10,7 +10,7 @@ from rich.console import Console, Group, RenderableType
 from rich.markup import escape
 from rich.table import Table
 
-from sengu.experiments.spec.phrases import pluralise
+from sengu.experiments.phrases import pluralise
 from tests.validation.comparison import (
     MEDIAN_WITHIN_S,
     P90_WITHIN_S,

@@ -12,10 +12,10 @@ from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.figures.drawings.scene import ProcessState, Scene, record_scenes
 from sengu.experiments.figures.style import PALETTE
 from sengu.experiments.fmea.survey import AFTER_NS
+from sengu.experiments.phrases import join_first
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
-from sengu.experiments.spec.phrases import join_first
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:

@@ -14,6 +14,8 @@ from sengu.experiments.api.annual_table import (
     write_mean,
 )
 from sengu.experiments.api.prices import list_paid_hosts
+from sengu.experiments.decisions.recommendation import recommend
+from sengu.experiments.decisions.recommendation_reasons import describe_difference
 from sengu.experiments.results.formatting import (
     format_seconds,
     short_number,
@@ -26,8 +28,6 @@ from sengu.experiments.study.analysis.assumed_rates import (
     mtbf_path,
 )
 from sengu.experiments.study.analysis.model_estimates import ModelEstimates
-from sengu.experiments.study.analysis.recommendation import recommend
-from sengu.experiments.study.analysis.recommendation_reasons import describe_difference
 from sengu.sim.clock import parse_duration, to_seconds
 
 if TYPE_CHECKING:

@@ -11,9 +11,9 @@ from typing import Final
 
 from sengu.experiments.api.client_paths import describe_paths
 from sengu.experiments.api.designs import Design, Profile
+from sengu.experiments.phrases import pluralise
 from sengu.experiments.spec.catalogue import Document, find, is_path
 from sengu.experiments.spec.completion import format_assumptions, list_assumed_values
-from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.safeguards import assumed_safeguards
 from sengu.experiments.spec.shipped import Kind, shipped

@@ -16,12 +16,13 @@ from sengu.experiments.api.studies import derive_exit_status
 from sengu.experiments.commands.compare.headline import format_comparison
 from sengu.experiments.commands.compare.single_faults import FaultContrast
 from sengu.experiments.commands.compare.survival import Resilience, describe_survivor
+from sengu.experiments.decisions.recommendation import Recommendation, recommend
 from sengu.experiments.figures.plot_options import join_metrics
 from sengu.experiments.figures.stored_study import count_hosts
 from sengu.experiments.fmea.source_table import format_study_sources
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.metrics import DOWNTIME, HARM, SPLIT_BRAIN_RISK
 from sengu.experiments.results.summary_table import replace_infinities
-from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.assumed_rates import (
     describe_mistakes,
     describe_profile_guess,
@@ -40,7 +41,6 @@ from sengu.experiments.study.analysis.comparison_table import (
 from sengu.experiments.study.analysis.difference_sources import explain_differences
 from sengu.experiments.study.analysis.paired_comparison import Ranking, rank_risks, rankings
 from sengu.experiments.study.analysis.promise import AT_MOST
-from sengu.experiments.study.analysis.recommendation import Recommendation, recommend
 from sengu.experiments.study.plan import StudyPoint
 from sengu.experiments.study.result import StudyResult
 from sengu.experiments.study.stored_years import read_provenance

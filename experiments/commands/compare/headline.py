@@ -10,9 +10,9 @@ from sengu.experiments.api.year_table import describe_intervals, read_summary, y
 if TYPE_CHECKING:
     from rich.table import Table
 
+    from sengu.experiments.decisions.recommendation import Recommendation
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.analysis.paired_comparison import Ranking
-    from sengu.experiments.study.analysis.recommendation import Recommendation
 
 
 def format_comparison(

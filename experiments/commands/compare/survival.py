@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.survival import judge_losses
-from sengu.experiments.spec.phrases import join_first, join_words
+from sengu.experiments.phrases import join_first, join_words
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.survey import FaultOutcome

@@ -20,13 +20,13 @@ from sengu.experiments.commands.explain.hypothesis_runner import (
 )
 from sengu.experiments.commands.explain.incidents import Incident
 from sengu.experiments.commands.explain.inferred_design import InferredDesign
-from sengu.experiments.results.metrics import WRITES_LOST
-from sengu.experiments.study.analysis.materiality import (
+from sengu.experiments.decisions.materiality import (
     NOTABLE_S,
     NOTABLE_WRITES,
     WEIGHTS_S,
     judge_trials,
 )
+from sengu.experiments.results.metrics import WRITES_LOST
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.changes import groups_of

@@ -46,7 +46,7 @@ from sengu.experiments.commands.explain.restarts import (
     is_start,
 )
 from sengu.experiments.commands.explain.stated_faults import find_explicit_faults
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.phrases import join_words
 
 _MISSED_LOOPS: Final = 3
 """Heuristic: Patroni logs in every loop, so a silence of this many loops indicates a fault."""

@@ -15,7 +15,7 @@ from sengu.experiments.commands.explain.causes import (
 from sengu.experiments.commands.explain.log_events import Event
 from sengu.experiments.commands.explain.log_merge import Logs
 from sengu.experiments.commands.explain.peers import Report
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.phrases import join_words
 from sengu.models.base.log_lines import LogLine
 
 SIMULTANEOUS_S: Final = 3.0

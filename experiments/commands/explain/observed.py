@@ -16,8 +16,8 @@ from sengu.experiments.commands.explain.log_events import Event, LogSource, iden
 from sengu.experiments.commands.explain.log_merge import Logs
 from sengu.experiments.commands.explain.peers import Peers
 from sengu.experiments.commands.explain.primaries import PrimaryTenure
+from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import format_elapsed
-from sengu.experiments.spec.phrases import join_words, pluralise
 
 NO_ERRORS_CAVEAT: Final = (
     "Clients that wait log nothing, so an outage can occur without any logged error."

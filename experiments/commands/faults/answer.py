@@ -75,7 +75,7 @@ from sengu.experiments.fmea.table import (
 )
 from sengu.experiments.fmea.weaknesses import list_weaknesses
 from sengu.experiments.fmea.wording import headline
-from sengu.experiments.spec.phrases import join_first, join_words
+from sengu.experiments.phrases import join_first, join_words
 from sengu.experiments.study.analysis.assumed_rates import describe_profile_guess
 from sengu.experiments.study.analysis.sweep.grid import label
 from sengu.experiments.study.size_limit import refuse_large_design

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.decisions.materiality import MANY_WRITES
 from sengu.experiments.figures.labels import choose_title, ensure_height, set_footnote, set_heading
 from sengu.experiments.figures.palette import (
     AT_RISK,
@@ -30,7 +31,6 @@ from sengu.experiments.fmea.wording import (
     fault_row,
     headline,
 )
-from sengu.experiments.study.analysis.materiality import MANY_WRITES
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

@@ -15,10 +15,12 @@ from sengu.experiments.api.annual_table import (
 )
 from sengu.experiments.api.prices import Prices
 from sengu.experiments.commands.improve.variant import Variant
+from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fmea.annual_effect import measure_year
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.regressions import summarise_regressions
 from sengu.experiments.fmea.remedy import NO_RATE
+from sengu.experiments.phrases import capitalise_first, join_words, lowercase_first, pluralise
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -30,8 +32,6 @@ from sengu.experiments.results.metrics import (
     Metric,
 )
 from sengu.experiments.results.number_table import number_table
-from sengu.experiments.spec.phrases import capitalise_first, join_words, lowercase_first, pluralise
-from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.models.assembly.instructions import list_steps
 from sengu.sim.clock import NS_PER_S
 

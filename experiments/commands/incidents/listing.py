@@ -12,10 +12,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
+from sengu.experiments.phrases import join_first
 from sengu.experiments.results.metrics import HARM_COLUMNS
 from sengu.experiments.results.paths import path_exists
 from sengu.experiments.results.schema import INCIDENTS
-from sengu.experiments.spec.phrases import join_first
 from sengu.models.base.errors import SenguError
 
 if TYPE_CHECKING:

@@ -7,9 +7,9 @@ from itertools import dropwhile
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.markdown import escape_markdown, format_code, table
+from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.formatting import format_clock, format_elapsed, short_number
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE
-from sengu.experiments.spec.phrases import pluralise
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.local_shell import quote
 from sengu.models.base.stores.stages import STAGES, Stage

@@ -33,6 +33,7 @@ from sengu.experiments.commands.inject.tables import (
     describe_user_impact,
     format_csv,
 )
+from sengu.experiments.phrases import pluralise
 from sengu.experiments.simulation.logs.formats import Form
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.trials.event_log import Milestones, as_events
@@ -46,7 +47,6 @@ from sengu.experiments.simulation.trials.trial import (
     settle_time_ns,
 )
 from sengu.experiments.spec.catalogue import split_overrides
-from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.worker_map import worker_map
 from sengu.models.base.aliases import aliases
 from sengu.models.base.attribute_hints import hint_attributes

@@ -7,11 +7,11 @@ from dataclasses import replace
 from functools import cache, cached_property
 from typing import Final
 
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_elapsed
 from sengu.experiments.simulation.trials.still_failing import describe_failures
 from sengu.experiments.simulation.trials.trial import Trial, run_trial
 from sengu.experiments.simulation.world.world import World
-from sengu.experiments.spec.phrases import join_words
 from sengu.sim.clock import NS_PER_S, format_duration
 
 _HOUR_NS: Final = 3600 * NS_PER_S

@@ -9,6 +9,7 @@ from itertools import pairwise
 from typing import Final
 
 from sengu.experiments.commands.inject.outlook import Outlook, has_split_brain, is_degraded, is_down
+from sengu.experiments.phrases import join_words
 from sengu.experiments.simulation.timeline.marks import is_marked
 from sengu.experiments.simulation.trials.harm import (
     AffectedApplications,
@@ -18,7 +19,6 @@ from sengu.experiments.simulation.trials.harm import (
 from sengu.experiments.simulation.trials.name_events import trace_names
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
 from sengu.experiments.simulation.world.world import World
-from sengu.experiments.spec.phrases import join_words
 from sengu.sim.clock import NS_PER_S, to_seconds
 from sengu.sim.trace import Record
 from sengu.sim.watch import Watch

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from sengu.experiments.commands.learn.host_records import REBOOT
-from sengu.experiments.spec.phrases import join_first
+from sengu.experiments.phrases import join_first
 from sengu.experiments.spec.profile import FaultSpec
 from sengu.models.base.spec.quantities import format_value
 

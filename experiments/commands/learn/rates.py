@@ -18,9 +18,9 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.commands.learn.fault_effects import FaultEffect
 from sengu.experiments.commands.learn.outage import Outage
+from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.statistics.rates import poisson_rate
-from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.spec.profile import FaultSpec
 from sengu.sim.clock import YEAR_S
 from sengu.sim.distributions import Counted, Distribution, Empirical, Exponential, Lognormal, Ranged

@@ -15,8 +15,8 @@ from typing import Final
 
 from sengu.experiments.commands.learn.observation_period import YEAR, ObservationPeriod
 from sengu.experiments.commands.learn.outage import Outage
+from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.formatting import format_seconds
-from sengu.experiments.spec.phrases import pluralise
 
 _MIN_YEAR_FRACTION: Final = 0.25
 """The share of the last year that must have passed; otherwise the year before is tested."""

@@ -20,8 +20,8 @@ from sengu.experiments.commands.plan.runbook import (
     list_health_checks,
 )
 from sengu.experiments.commands.plan.strategies import RolloutStrategy, compute_longest_wait_s
+from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.formatting import format_seconds
-from sengu.experiments.spec.phrases import pluralise
 from sengu.models.base import local_shell
 from sengu.models.base.aliases import aliases
 

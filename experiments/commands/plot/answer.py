@@ -18,7 +18,7 @@ from sengu.experiments.commands.run.figure_options import (
 from sengu.experiments.commands.run.figures import KINDS, OF_WHOLE_YEARS, draw_figure
 from sengu.experiments.figures.picture import NotDrawable, make_target, save
 from sengu.experiments.figures.plot_options import PlotOptions
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.phrases import join_words
 from sengu.experiments.study.annual_tables import estimate_study
 from sengu.experiments.study.context import read_context
 from sengu.experiments.study.errors import StudyRefused

@@ -11,6 +11,7 @@ from sengu.experiments.api.annual_table import (
 from sengu.experiments.api.year_table import list_year_rows, read_year
 from sengu.experiments.fmea.annual_effect import measure_year
 from sengu.experiments.fmea.changes import FEW_WRITES
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import write_amount, write_estimate
 from sengu.experiments.results.formatting import format_percent, format_seconds
 from sengu.experiments.results.metrics import (
@@ -20,7 +21,6 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
-from sengu.experiments.spec.phrases import join_words
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal

@@ -13,8 +13,8 @@ from sengu.experiments.api.studies import derive_exit_status
 from sengu.experiments.commands.review.appendix import render_images
 from sengu.experiments.commands.review.page import render_page
 from sengu.experiments.commands.review.review import Review, add_changes
+from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.atomic_write import atomic_write, is_special_file
-from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.analysis.assumed_rates import (
     describe_profile_guess,
     describe_profile_mismatch,

@@ -8,9 +8,11 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.api.annual_table import describe_method, format_rate_range
 from sengu.experiments.api.latent_faults import describe_latent_faults
 from sengu.experiments.commands.review.contrast_table import list_avoided_findings
+from sengu.experiments.decisions.materiality import MANY_WRITES
 from sengu.experiments.fmea.changes import FEW_WRITES
 from sengu.experiments.fmea.clauses import describe_effect, describe_fault
 from sengu.experiments.fmea.rates import FaultRates
+from sengu.experiments.phrases import capitalise_first, join_words, pluralise
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.formatting import (
     format_percent,
@@ -23,7 +25,6 @@ from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.simulation.world.unmodelled import describe_unmodelled_faults
-from sengu.experiments.spec.phrases import capitalise_first, join_words, pluralise
 from sengu.experiments.spec.provenance import Provenance, find_provenance
 from sengu.experiments.study.analysis.assumed_rates import (
     TARGET_LABELS,
@@ -35,7 +36,6 @@ from sengu.experiments.study.analysis.first_year import (
     describe_escalation,
     describe_first_year,
 )
-from sengu.experiments.study.analysis.materiality import MANY_WRITES
 from sengu.experiments.study.analysis.model_limits import describe_three_faults, describe_wide_risk
 from sengu.sim.clock import YEAR_S
 

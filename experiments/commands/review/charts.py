@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import numpy as np
 
 from sengu.experiments.api.annual_table import formatter_for
+from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.figures.palette import DESIGNS
 from sengu.experiments.figures.ticks import log_tick_values
 from sengu.experiments.fmea.findings import Finding
@@ -22,7 +23,6 @@ from sengu.experiments.results.formatting import (
     short_number,
 )
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST
-from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal

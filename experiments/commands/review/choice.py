@@ -5,15 +5,15 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.commands.review.contrast_table import list_avoided_findings
+from sengu.experiments.decisions.recommendation_reasons import describe_gap
 from sengu.experiments.fmea.contrast import QUOTED
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.metrics import HARM
-from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.difference_sources import explain_differences
-from sengu.experiments.study.analysis.recommendation_reasons import describe_gap
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
-    from sengu.experiments.study.analysis.recommendation import Recommendation
+    from sengu.experiments.decisions.recommendation import Recommendation
 
 
 class PageVerdict(NamedTuple):

@@ -15,6 +15,7 @@ from sengu.experiments.commands.review.annual_figures import (
     loses_many_writes,
     measure,
 )
+from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fmea.contrast import QUOTED
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -23,7 +24,6 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
-from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.experiments.study.analysis.promise import format_exact_percent
 
 if TYPE_CHECKING:

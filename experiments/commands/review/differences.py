@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.experiments.figures.drawings.drawing import Drawing, draw
 from sengu.experiments.figures.drawings.html import svg
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.phrases import join_words
 from sengu.experiments.spec.resolved import resolved_tree
 
 if TYPE_CHECKING:

@@ -17,8 +17,8 @@ from sengu.experiments.fmea.harm_cells import format_outage
 from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.table import group_equal_outcomes
 from sengu.experiments.fmea.wording import FaultRow, fault_row
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_rate, short_number
-from sengu.experiments.spec.phrases import join_words
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review

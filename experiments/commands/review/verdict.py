@@ -7,9 +7,11 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.api.annual_table import format_mean
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.review.choice import PageVerdict, choose_design
+from sengu.experiments.decisions.materiality import MANY_WRITES
 from sengu.experiments.fmea.fault import lose_host
 from sengu.experiments.fmea.verdict_table import MAX_NAMED
 from sengu.experiments.fmea.wording import fault_row
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import (
     format_elapsed,
     format_odds,
@@ -18,8 +20,6 @@ from sengu.experiments.results.formatting import (
 )
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.results.wording import cause_label
-from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.materiality import MANY_WRITES
 from sengu.experiments.study.analysis.promise import error_budget_s, format_exact_percent
 
 if TYPE_CHECKING:

@@ -8,8 +8,8 @@ from dataclasses import replace
 from typing import Final
 
 from sengu.experiments.figures.plot_options import PlotOptions
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.metrics import DOWNTIME, HARM
-from sengu.experiments.spec.phrases import join_words
 from sengu.models.base.spec.remarks import user_stacklevel
 
 OPTION_KINDS: Final = {

@@ -21,6 +21,7 @@ from sengu.experiments.figures.captions import Captions
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
 from sengu.experiments.figures.plot_options import PlotOptions
 from sengu.experiments.figures.stored_study import StoredStudy
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimates import NUMBERS
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -39,7 +40,6 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.results.statistics.interval import NONE_SEEN
-from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.sweep.changes import SweptPoints
 from sengu.experiments.study.analysis.sweep.conclusion import (
     describe_fatal_hosts,
@@ -63,11 +63,11 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.figure import Figure
 
+    from sengu.experiments.decisions.recommendation import Recommendation
     from sengu.experiments.figures.point_names import NamedPoint
     from sengu.experiments.figures.sample_text import SampleText
     from sengu.experiments.figures.sweep_title import SweepTitle
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.recommendation import Recommendation
     from sengu.experiments.study.result import StudyResult
 
 METRICS: Final[Mapping[str, Mapping[str, str]]] = {
@@ -143,7 +143,7 @@ def _resolve_harm(study: StoredStudy, kind: str) -> Metric:
 
 def _recommend(study: StoredStudy) -> dict[str, Recommendation]:
     """Return the recommendation of `sengu compare` under each profile with several designs."""
-    from sengu.experiments.study.analysis.recommendation import recommend
+    from sengu.experiments.decisions.recommendation import recommend
 
     points_by_profile: dict[str, list[tuple[str, str]]] = {}
     for summary in study.finished_summaries:

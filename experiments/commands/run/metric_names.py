@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterable, Sequence
 
 from sengu.experiments.api.arguments import ArgumentError, read_choice
 from sengu.experiments.figures.picture import NotDrawable
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.metrics import (
     SPLIT_BRAIN_RISK,
     STORE_METRICS,
@@ -13,7 +14,6 @@ from sengu.experiments.results.metrics import (
     canonical_spelling,
 )
 from sengu.experiments.results.wording import METRICS
-from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.sweep.metrics import SWEPT
 from sengu.models.base.spec.quantities import printable
 

@@ -31,10 +31,10 @@ from sengu.experiments.commands.sweep.tables import (
     render_levels,
 )
 from sengu.experiments.figures.plot_options import join_metrics
+from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.summary_table import replace_infinities, to_json
 from sengu.experiments.spec.catalogue import read_path, split_overrides
-from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.analysis.assumed_rates import describe_mistakes, describe_profile_guess
 from sengu.experiments.study.analysis.loads import (
     has_uneven_loads,

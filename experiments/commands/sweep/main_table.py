@@ -6,12 +6,12 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.commands.sweep.tables import format_missing
+from sengu.experiments.phrases import capitalise_first, join_words
 from sengu.experiments.results.block_table import BlockTable
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.number_table import MAX_ROWS_WITH_INTERVALS
-from sengu.experiments.spec.phrases import capitalise_first, join_words
 from sengu.experiments.study.analysis.sweep.labels import format_values
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,

@@ -17,8 +17,8 @@ from typing import Final
 
 from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measured
 from sengu.experiments.commands.tune.timeouts import TunableOption, Values, compute_distance
+from sengu.experiments.decisions.materiality import NOTABLE_S, judge_harm, judge_trials
 from sengu.experiments.results.metrics import TROUBLE, WRITES_LOST, Metric
-from sengu.experiments.study.analysis.materiality import NOTABLE_S, judge_harm, judge_trials
 
 MAX_ROUNDS: Final = 4
 

@@ -28,7 +28,7 @@ from sengu.experiments.figures.drawings.scene import (
     find_initial_requests,
 )
 from sengu.experiments.figures.drawings.topology import Topology, build_topology, process_address
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.phrases import join_words
 from sengu.models.base.system import HEALTHY_STYLES, Look, PlacedProgram, System
 
 if TYPE_CHECKING:

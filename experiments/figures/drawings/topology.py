@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from itertools import combinations
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.phrases import join_words
 from sengu.models.application.system import APPLICATION
 from sengu.models.base.spec.host_ranges import format_host_range
 from sengu.models.base.system import PlacedProgram

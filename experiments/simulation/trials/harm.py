@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
+from sengu.experiments.phrases import join_words
 from sengu.experiments.simulation.trials.trial import Trial
-from sengu.experiments.spec.phrases import join_words
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.failover import Manager
 from sengu.models.base.stores.store import Store

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from itertools import product
 from typing import Final
 
+from sengu.experiments.phrases import join_words
 from sengu.experiments.simulation.world.faults import resolve_targets
-from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.coverage import SYMPTOMS, find_symptoms, get_status, name_system

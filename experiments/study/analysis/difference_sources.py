@@ -12,7 +12,7 @@ from sengu.experiments.results.wording import cause_label
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.annual.sources import IncidentSource
-    from sengu.experiments.study.analysis.recommendation import Recommendation
+    from sengu.experiments.decisions.recommendation import Recommendation
 
 
 class DifferenceSource(NamedTuple):

@@ -10,10 +10,10 @@ from collections.abc import Iterator, Sequence
 from math import sqrt
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.decisions.materiality import ANNUAL_SHARE, FIRST_YEAR_S
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_percent, format_seconds
 from sengu.experiments.results.metrics import DATA_LOST, DOWNTIME, ESCALATED, WRITES_LOST
-from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE, FIRST_YEAR_S
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.formatting import format_minutes, short_number
 from sengu.experiments.results.number_table import number_cell, number_table
@@ -22,7 +23,6 @@ from sengu.experiments.results.statistics.clustering import widen_for_clustering
 from sengu.experiments.results.statistics.interval import MIN_RELIABLE_EVENTS, NONE_SEEN, Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.simulation.world.building import build_world
-from sengu.experiments.spec.phrases import join_words
 from sengu.sim.engine import Kernel
 
 if TYPE_CHECKING:

@@ -6,10 +6,10 @@ import re
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.number_table import fit_number_table, stacked_cell
 from sengu.experiments.results.wording import format_probability
-from sengu.experiments.spec.phrases import join_words
 
 if TYPE_CHECKING:
     from rich.table import Table

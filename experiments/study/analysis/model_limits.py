@@ -9,9 +9,9 @@ import numpy as np
 from sengu.experiments.annual.bounds import NEVER_SEEN, WIDE_RISK_BOUND
 from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.harm import NEGLIGIBLE
+from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.results.formatting import format_percent, format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, LONG_SPLIT_BRAIN_S
-from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:

@@ -13,11 +13,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
+from sengu.experiments.phrases import capitalise_first, pluralise
 from sengu.experiments.results.formatting import format_elapsed, format_range, short_number
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.shares import share_of_periods
 from sengu.experiments.results.wording import CAUSES
-from sengu.experiments.spec.phrases import capitalise_first, pluralise
 from sengu.experiments.study.analysis.periods import PERIODS, BadPeriodCounts
 
 if TYPE_CHECKING:

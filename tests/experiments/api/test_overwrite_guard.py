@@ -11,7 +11,7 @@ import pytest
 import sengu
 from sengu.experiments.api.configs import read_deployment
 from sengu.experiments.cli import main
-from sengu.experiments.commands.look.files import write_draft
+from sengu.experiments.commands.overview.files import write_draft
 
 FAULT = "kill redis@a at 60s"
 QUICK = "--years 1 --horizon 1d --workers 1"

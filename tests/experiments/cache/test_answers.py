@@ -10,7 +10,7 @@ from sengu.experiments.annual.estimator import FULL
 from sengu.experiments.api.cache_keys import describe_arguments
 from sengu.experiments.cache.keys import hash_value
 from sengu.experiments.cli import main
-from sengu.experiments.commands.look import simulation
+from sengu.experiments.commands.overview import simulation
 from sengu.experiments.fixes import cached_plan, plan
 from tests.support.few_trials import one_trial_each
 

@@ -11,7 +11,7 @@ import pytest
 
 from sengu.experiments.api.configs import read_deployment
 from sengu.experiments.cli import main
-from sengu.experiments.commands.look.files import write_draft
+from sengu.experiments.commands.overview.files import write_draft
 from sengu.experiments.spec.draft_location import shorten_path
 
 

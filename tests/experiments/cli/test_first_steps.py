@@ -12,7 +12,7 @@ import pytest
 
 from sengu.experiments.cli import main
 from sengu.experiments.cli.errors import report_os_error
-from sengu.experiments.commands.look import simulation
+from sengu.experiments.commands.overview import simulation
 from sengu.experiments.results.atomic_write import atomic_write
 
 DESIGN = """\

@@ -9,6 +9,7 @@ import pytest
 from matplotlib.colors import to_hex
 from matplotlib.figure import Figure
 
+from sengu.experiments.decisions.recommendation import recommend
 from sengu.experiments.figures import palette
 from sengu.experiments.figures.design_title import DesignTitle, compose_design_title
 from sengu.experiments.figures.nines import plot_nines
@@ -22,7 +23,6 @@ from sengu.experiments.figures.size import parse_size
 from sengu.experiments.results.metrics import DOWNTIME, PAGES, SPLIT_BRAIN_RISK, WRITES_LOST, Metric
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.study.analysis.recommendation import recommend
 from tests.support.figure_texts import read_headings, read_texts, require_readable
 from tests.support.given_sweeps import GivenEstimates, given_sweep
 

@@ -7,7 +7,7 @@ import sengu
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.faults.answer import analyse_design
-from sengu.experiments.commands.look.brief_changes import format_advice
+from sengu.experiments.commands.overview.brief_changes import format_advice
 from sengu.experiments.fixes import required_steps, vetoes
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.confirmation import is_worth_making

@@ -15,7 +15,7 @@ from sengu.experiments.annual.incident_rows import list_incident_rows
 from sengu.experiments.annual.incidents import NotIntegrable
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design, parse_design
-from sengu.experiments.commands.look.brief_findings import format_problems
+from sengu.experiments.commands.overview.brief_findings import format_problems
 from sengu.experiments.fixes.remedies import find_remedy
 from sengu.experiments.fmea.annual_share import AnnualShare
 from sengu.experiments.fmea.clauses import hosts_of_masters

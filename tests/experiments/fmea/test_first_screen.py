@@ -7,7 +7,7 @@ import pytest
 import sengu
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design, parse_design
-from sengu.experiments.commands.look.brief_findings import format_problems
+from sengu.experiments.commands.overview.brief_findings import format_problems
 from sengu.experiments.commands.review.fault_table import build_verdict_rows
 from sengu.experiments.figures.timeline import MAX_ROWS
 from sengu.experiments.figures.timeline_layout import select_lanes

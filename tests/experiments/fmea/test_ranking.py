@@ -5,9 +5,9 @@ from typing import NamedTuple
 
 import pytest
 
+from sengu.experiments.decisions.materiality import WEIGHTS_S
 from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.ranking import covers, explains, is_example_for, rank_findings
-from sengu.experiments.study.analysis.materiality import WEIGHTS_S
 
 LOST = "lost writes"
 SPLIT = "split brain"

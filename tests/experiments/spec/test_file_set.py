@@ -8,7 +8,7 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
-from sengu.experiments.commands.look.files import read_all
+from sengu.experiments.commands.overview.files import read_all
 from sengu.experiments.spec.configs.file_set import read_files
 from sengu.models.assembly.configs.reading import parse_configs
 from sengu.models.assembly.configs.text import MAX_BYTES

@@ -269,7 +269,7 @@ def test_a_client_replaces_assumed_timeouts(tmp_path: Path) -> None:
 )
 def test_a_draft_is_found_at_its_old_path(given, old, tmp_path, monkeypatch, capsys) -> None:
     """If this fails, a script for 0.4.0, which expects the draft beside the files, would fail."""
-    from sengu.experiments.commands.look.files import read_all, write_draft
+    from sengu.experiments.commands.overview.files import read_all, write_draft
 
     monkeypatch.chdir(
         write(tmp_path / "work", {"conf/compose.yaml": compose_file(), "other/a": ""})

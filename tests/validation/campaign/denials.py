@@ -18,7 +18,7 @@ import sengu
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.faults.answer import Faults
-from sengu.experiments.commands.look.brief_changes import format_advice
+from sengu.experiments.commands.overview.brief_changes import format_advice
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM

@@ -14,13 +14,13 @@ import sengu
 from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.harm import MEASURED, NEGLIGIBLE
 from sengu.experiments.commands.board.year import describe_yearly_change
+from sengu.experiments.decisions.materiality import NOTEWORTHY, WEIGHTS_S
 from sengu.experiments.fmea.findings import SHOWN
 from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM, SEVERE, HarmGroup
 from sengu.experiments.fmea.source_table import OTHERS, list_share_rows, split_by_source
 from sengu.experiments.fmea.table import finding_command
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.wording import cause_label
-from sengu.experiments.study.analysis.materiality import NOTEWORTHY, WEIGHTS_S
 from sengu.experiments.study.annual_study import estimate_year
 from tests.support.claim_audit import replay_command
 from tests.support.generated_designs import to_yaml

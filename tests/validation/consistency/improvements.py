@@ -13,9 +13,9 @@ from typing import Any, Final, NamedTuple
 import sengu
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.commands.improve.answer import build_changed_design
+from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fixes.candidates import proposed_changes
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.worker_map import worker_map
 from sengu.models.assembly.design.design import DesignSpec

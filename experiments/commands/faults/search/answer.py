@@ -17,8 +17,8 @@ from sengu.experiments.commands.faults.search.shrinking import mechanism_of
 from sengu.experiments.commands.faults.search.story import build_story
 from sengu.experiments.commands.faults.search.window import Window
 from sengu.experiments.fmea.regressions import list_costs, summarise_costs
+from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.spec.completion import leaves
-from sengu.experiments.spec.phrases import join_words, pluralise
 from sengu.models.base import local_shell
 from sengu.models.base.instructions import format_steps
 from sengu.models.base.stores.cause import Cause

@@ -35,8 +35,8 @@ from sengu.experiments.commands.faults.search.window import find_window
 from sengu.experiments.fixes.attribution import verify_options
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.table import design_arguments
+from sengu.experiments.phrases import pluralise
 from sengu.experiments.spec.catalogue import split_overrides
-from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.worker_map import worker_map
 from sengu.sim.clock import to_seconds

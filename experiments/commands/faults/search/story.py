@@ -10,9 +10,9 @@ from sengu.experiments.commands.faults.search.chain import Chain, ChainStep
 from sengu.experiments.commands.faults.search.experiment import Experiment, Run
 from sengu.experiments.commands.faults.search.shrinking import state_before
 from sengu.experiments.commands.faults.search.states import Phase, ServerState
+from sengu.experiments.phrases import join_words
 from sengu.experiments.simulation.trials.causes import CauseRecorder
 from sengu.experiments.simulation.trials.trial import run_trial
-from sengu.experiments.spec.phrases import join_words
 from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.sim.clock import NS_PER_S
 

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from sengu.experiments.decisions.materiality import is_material, weigh
+from sengu.experiments.decisions.recommendation import HEADLINE, recommend
 from sengu.experiments.results.metrics import DOWNTIME, HARM, Metric
-from sengu.experiments.study.analysis.materiality import is_material, weigh
-from sengu.experiments.study.analysis.recommendation import HEADLINE, recommend
 
 if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary

@@ -6,11 +6,11 @@ from collections import defaultdict
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.decisions.materiality import is_material, weigh
 from sengu.experiments.results.metrics import DETECTION_TIME, HARM
 from sengu.experiments.simulation.recording.failovers import TRANSIENT_KINDS
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.provenance import find_provenance
-from sengu.experiments.study.analysis.materiality import is_material, weigh
 from sengu.experiments.study.analysis.sweep.best_value import weigh_point
 from sengu.experiments.study.analysis.sweep.grid import parse_numeric_values
 from sengu.experiments.study.analysis.sweep.record import Caveat, SweepPoint

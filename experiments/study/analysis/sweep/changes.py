@@ -7,10 +7,10 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import TYPE_CHECKING, NamedTuple
 
+from sengu.experiments.decisions.materiality import NOTABLE_S, is_material, judge_trials
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK
 from sengu.experiments.results.scale import Scale
 from sengu.experiments.results.statistics.differences import difference_of_means, subtract_paired
-from sengu.experiments.study.analysis.materiality import NOTABLE_S, is_material, judge_trials
 from sengu.experiments.study.analysis.sweep.grid import group_into_lines
 from sengu.experiments.study.analysis.sweep.labels import label_points
 from sengu.experiments.study.analysis.sweep.metrics import (

@@ -10,9 +10,9 @@ from collections.abc import Iterator, Sequence
 from math import ceil
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.decisions.materiality import MANY_WRITES
+from sengu.experiments.phrases import join_first, join_words
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
-from sengu.experiments.spec.phrases import join_first, join_words
-from sengu.experiments.study.analysis.materiality import MANY_WRITES
 from sengu.experiments.study.analysis.sweep.labels import format_values
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_LIMIT, STILL_DOWN, name_briefly
 from sengu.experiments.study.analysis.sweep.record import bound_share

@@ -12,6 +12,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
+from sengu.experiments.decisions.materiality import weigh
 from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -21,7 +22,6 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
-from sengu.experiments.study.analysis.materiality import weigh
 from sengu.experiments.study.analysis.sweep.labels import format_values
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE, SWEPT, WRITE_OUTAGE
 

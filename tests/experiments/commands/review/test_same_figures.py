@@ -15,9 +15,9 @@ from sengu.experiments.commands.board.simulator import Simulator
 from sengu.experiments.commands.board.state import BoardState
 from sengu.experiments.commands.review import appendix
 from sengu.experiments.fixes import remedies, search
+from sengu.experiments.fmea.annual_effect import recommend_by_year
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.results.metrics import HARM
-from sengu.experiments.study.analysis.recommendation import recommend_by_year
 from sengu.experiments.study.workers import InlineExecutor
 from sengu.sim.process_lock import PROCESS_LOCK
 

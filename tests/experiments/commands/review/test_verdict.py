@@ -18,12 +18,12 @@ from sengu.experiments.commands.review.annual_figures import list_annual_rows
 from sengu.experiments.commands.review.design_table import build_rows, is_best
 from sengu.experiments.commands.review.review import DesignReview
 from sengu.experiments.commands.review.verdict import build_verdict
+from sengu.experiments.fmea.annual_effect import recommend_by_year
 from sengu.experiments.fmea.counterparts import MatchedFault
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
 from sengu.experiments.fmea.wording import NO_HARM
-from sengu.experiments.study.analysis.recommendation import recommend_by_year
 
 CRASH = IncidentSource("crash", "a", 1.0)
 

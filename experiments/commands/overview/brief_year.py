@@ -12,7 +12,9 @@ from sengu.experiments.api.annual_table import (
 )
 from sengu.experiments.api.fields import format_heading
 from sengu.experiments.api.year_table import RATE_RANGE, read_year
+from sengu.experiments.decisions.materiality import ANNUAL_SHARE, NOTEWORTHY
 from sengu.experiments.fmea.harm_groups import count_total_losses
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import EstimateText, write_estimate, write_probability
 from sengu.experiments.results.formatting import (
     format_availability,
@@ -31,11 +33,9 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
 )
 from sengu.experiments.results.number_table import compact_table
-from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.spec.provenance import ProfileEntry, find_provenance
 from sengu.experiments.study.analysis.assumed_rates import describe_mistakes
 from sengu.experiments.study.analysis.first_year import list_erased_stores
-from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE, NOTEWORTHY
 
 if TYPE_CHECKING:
     from rich.table import Table

@@ -13,7 +13,7 @@ from sengu.experiments.api.arguments import report_write_errors
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.progress import print_status
 from sengu.experiments.commands.check.documents import document_of, kind_of
-from sengu.experiments.commands.look.saving import protect_draft
+from sengu.experiments.commands.overview.saving import protect_draft
 from sengu.experiments.commands.review.differences import list_differences
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.spec.configs.drafts.build import describe_site_source, draft_yaml

@@ -5,10 +5,10 @@ from types import SimpleNamespace
 
 import pytest
 
+from sengu.experiments.decisions.dominance import Evidence, Shortfall
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
 from sengu.experiments.results.statistics.decision import CONFIDENCE
 from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.study.analysis.dominance import Evidence, Shortfall
 
 NOISY_WRITES = {WRITES_LOST: {"low": -500, "high": 500}}
 

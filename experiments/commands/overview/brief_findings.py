@@ -13,9 +13,9 @@ from sengu.experiments.fmea.clauses import SLOW_RECOVERY_S, describe_fault
 from sengu.experiments.fmea.finding_wording import list_store_causes
 from sengu.experiments.fmea.placements import UNTIL_MOVED, Placement
 from sengu.experiments.fmea.wording import PERSON, fault_row
+from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import format_rate, format_seconds
 from sengu.experiments.spec.fault_names import is_named_by_user, name_profile_fault
-from sengu.experiments.spec.phrases import join_words, pluralise
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:

@@ -11,7 +11,7 @@ from sengu.experiments.api.question import question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import ProfileLike
-    from sengu.experiments.commands.look.answer import Printed
+    from sengu.experiments.commands.overview.answer import Printed
 
 
 @question(
@@ -55,7 +55,7 @@ def look(
         save: write the design with the recommended changes, and print their full warnings.
             An existing file is replaced.
     """
-    from sengu.experiments.commands.look.answer import report_on
+    from sengu.experiments.commands.overview.answer import report_on
 
     return report_on(
         files,

@@ -9,6 +9,10 @@ from typing import Any
 
 import pytest
 
+from sengu.experiments.decisions.recommendation import (
+    Recommendation,
+    recommend,
+)
 from sengu.experiments.results.metrics import (
     BOTH_WRITTEN,
     DOWNTIME,
@@ -20,10 +24,6 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import Point
-from sengu.experiments.study.analysis.recommendation import (
-    Recommendation,
-    recommend,
-)
 
 METRICS = (DOWNTIME, SPLIT_BRAIN, WRITES_LOST)
 MARGIN = 5.0

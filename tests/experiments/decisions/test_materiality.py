@@ -6,15 +6,15 @@ import pytest
 
 import sengu
 from sengu.experiments.commands.board.year import describe_yearly_change
-from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WORST_YEAR, WRITES_LOST
-from sengu.experiments.study.analysis.materiality import (
+from sengu.experiments.decisions.materiality import (
     Margin,
     judge_harm,
     judge_trials,
     may_gain,
     weigh,
 )
+from sengu.experiments.fmea.annual_effect import AnnualEffect
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WORST_YEAR, WRITES_LOST
 from sengu.experiments.study.annual_study import estimate_year
 from tests.support.single_faults import year_with
 

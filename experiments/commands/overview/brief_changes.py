@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.annual_table import formatter_for
 from sengu.experiments.api.fields import Field, format_fields, format_heading
-from sengu.experiments.commands.look.brief_verdict import align_with_verdict
-from sengu.experiments.commands.look.brief_year import compare_years
+from sengu.experiments.commands.overview.brief_verdict import align_with_verdict
+from sengu.experiments.commands.overview.brief_year import compare_years
 from sengu.experiments.fixes.error_line import list_error_needs
 from sengu.experiments.fixes.proposals import (
     Proposal,
@@ -19,9 +19,9 @@ from sengu.experiments.fixes.proposals import (
 )
 from sengu.experiments.fmea.regressions import list_costs
 from sengu.experiments.fmea.verdict_fields import list_survival_fields
+from sengu.experiments.phrases import lowercase_first, pluralise
 from sengu.experiments.spec.blocking_errors import format_condition
 from sengu.experiments.spec.fault_names import name_profile_fault
-from sengu.experiments.spec.phrases import lowercase_first, pluralise
 from sengu.models.base.instructions import summarise_risks
 
 if TYPE_CHECKING:

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
+from sengu.experiments.decisions.lead import Gap, Lead, list_gaps
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import write_amount, write_probability
 from sengu.experiments.results.formatting import join_range, short_number
 from sengu.experiments.results.metrics import BOTH_WRITTEN, SPLIT_BRAIN_RISK, Metric
-from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.lead import Gap, Lead, list_gaps
 
 if TYPE_CHECKING:
-    from sengu.experiments.study.analysis.dominance import Evidence
+    from sengu.experiments.decisions.dominance import Evidence
 
 
 def state_outcome(evidence: Evidence, outcome: str, contenders: Sequence[str], lead: Lead) -> str:

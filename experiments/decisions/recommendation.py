@@ -15,24 +15,21 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.decisions import recommendation_reasons as reasons
+from sengu.experiments.decisions.dominance import Advantages, Evidence, list_dominating
+from sengu.experiments.decisions.lead import Lead, find_lead
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.metrics import (
     CLASS_DOWN,
     DOWNTIME,
-    LONG_SPLIT_BRAIN_S,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
     WORST_YEAR,
     WRITES_LOST,
     Metric,
 )
-from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis import recommendation_reasons as reasons
-from sengu.experiments.study.analysis.dominance import Advantages, Evidence, list_dominating
-from sengu.experiments.study.analysis.lead import Lead, find_lead
-from sengu.experiments.study.analysis.model_estimates import ModelEstimates
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.results.summary import Point
     from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
 
@@ -184,12 +181,6 @@ def recommend(
         remarks=tuple(remarks),
         details=() if is_tie else tuple(details),
     )
-
-
-def recommend_by_year(years: Mapping[str, YearlyTotal]) -> Recommendation:
-    """Call `recommend` for designs whose annual estimates are given by name."""
-    totals = {(name, ""): year for name, year in years.items()}
-    return recommend(ModelEstimates(totals, LONG_SPLIT_BRAIN_S), list(totals))
 
 
 def _choose_metrics(decided: Metric | None) -> list[Metric]:

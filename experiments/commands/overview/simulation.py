@@ -27,19 +27,20 @@ from sengu.experiments.cache.codec import Uncacheable
 from sengu.experiments.cache.memoize import cached
 from sengu.experiments.commands.check.documents import split_assumptions
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
-from sengu.experiments.commands.look.brief_changes import format_advice
-from sengu.experiments.commands.look.brief_findings import format_chain, format_problems
-from sengu.experiments.commands.look.brief_verdict import (
+from sengu.experiments.commands.overview.brief_changes import format_advice
+from sengu.experiments.commands.overview.brief_findings import format_chain, format_problems
+from sengu.experiments.commands.overview.brief_verdict import (
     format_safeguard,
     format_verdict,
 )
-from sengu.experiments.commands.look.brief_year import format_year
-from sengu.experiments.commands.look.screen import Screen, record
-from sengu.experiments.commands.look.violations import (
+from sengu.experiments.commands.overview.brief_year import format_year
+from sengu.experiments.commands.overview.screen import Screen, record
+from sengu.experiments.commands.overview.violations import (
     format_blocking_errors,
     format_headlines,
     select_warnings,
 )
+from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fixes.advice import fix_fatal_faults, plan_changes
 from sengu.experiments.fixes.causes import find_causes
 from sengu.experiments.fixes.plan import Plan
@@ -51,17 +52,16 @@ from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.safeguards import describe_safeguards, try_without_safeguards
 from sengu.experiments.fmea.source_table import format_sources
 from sengu.experiments.fmea.table import format_findings
+from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.spec.blocking_errors import (
     find_design_errors,
 )
-from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.analysis.assumed_rates import (
     describe_mistakes,
     describe_profile_guess,
     describe_profile_mismatch,
 )
-from sengu.experiments.study.analysis.materiality import ANNUAL_SHARE
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.experiments.study.worker_map import worker_map

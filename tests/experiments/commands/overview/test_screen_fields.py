@@ -8,8 +8,8 @@ import sengu
 from sengu.experiments.api.display import Verbatim, render_text
 from sengu.experiments.api.fields import Field, format_fields
 from sengu.experiments.cli.output import show
-from sengu.experiments.commands.look.brief_changes import format_advice
-from sengu.experiments.commands.look.brief_year import compare_years
+from sengu.experiments.commands.overview.brief_changes import format_advice
+from sengu.experiments.commands.overview.brief_year import compare_years
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.residual import Residual
 from sengu.experiments.fixes.steps import PlanStep

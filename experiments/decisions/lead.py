@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.decisions.materiality import weigh
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     HARM,
@@ -14,11 +15,10 @@ from sengu.experiments.results.metrics import (
     WORST_YEAR,
     Metric,
 )
-from sengu.experiments.study.analysis.materiality import weigh
 
 if TYPE_CHECKING:
+    from sengu.experiments.decisions.dominance import Advantages, Evidence
     from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.study.analysis.dominance import Advantages, Evidence
 
 _MAIN_METRIC: Final = {SPLIT_BRAIN: SPLIT_BRAIN_RISK, WORST_YEAR: DOWNTIME}
 """The metrics that usually repeat what another one says."""

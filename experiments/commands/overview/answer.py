@@ -25,9 +25,9 @@ from sengu.experiments.commands.check.documents import (
     introduce_design,
     load_document,
 )
-from sengu.experiments.commands.look.files import read_all, write_draft
-from sengu.experiments.commands.look.saving import list_draft_options, require_one_result
-from sengu.experiments.commands.look.violations import format_headlines
+from sengu.experiments.commands.overview.files import read_all, write_draft
+from sengu.experiments.commands.overview.saving import list_draft_options, require_one_result
+from sengu.experiments.commands.overview.violations import format_headlines
 from sengu.experiments.spec.blocking_errors import list_blocking_errors
 from sengu.experiments.spec.configs.drafts.build import draft_yaml, list_not_simulated
 from sengu.experiments.spec.configs.reports import (
@@ -123,7 +123,7 @@ def report_on(
         sources[draft_path] = [path for path in paths if path not in documents]
 
     for (path, design), simulated_profile in product(designs.items(), simulated_profiles):
-        from sengu.experiments.commands.look.simulation import FirstLook
+        from sengu.experiments.commands.overview.simulation import FirstLook
 
         # A directory may also hold other designs, which --save would refuse.
         inputs = [path]

@@ -10,7 +10,7 @@ import pytest
 import sengu
 from sengu.experiments.api.edited_file import save_design
 from sengu.experiments.cli import main
-from sengu.experiments.commands.look import simulation
+from sengu.experiments.commands.overview import simulation
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.proposals import choose_file

@@ -16,6 +16,7 @@ from collections.abc import Collection, Mapping, Sequence
 from itertools import permutations
 from typing import TYPE_CHECKING, NamedTuple
 
+from sengu.experiments.decisions.materiality import is_material
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     LONG_SPLIT_BRAIN_S,
@@ -25,7 +26,6 @@ from sengu.experiments.results.metrics import (
     Metric,
 )
 from sengu.experiments.results.statistics.decision import CONFIDENCE
-from sengu.experiments.study.analysis.materiality import is_material
 
 if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
