@@ -12,6 +12,7 @@ import pytest
 from sengu.experiments.commands.review import charts, design_table, verdict
 from sengu.experiments.commands.review.annual_figures import HeadlineNumber
 from sengu.experiments.commands.run.promises import Promises
+from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.analysis.promise import Broken, Promise
 
@@ -24,7 +25,7 @@ def make_year(down_s: float, risk: float = 0.0, lost: float = 0.0) -> Any:
 
     totals = -down_s * np.log(np.linspace(0.00005, 1, 10_000))
     return SimpleNamespace(
-        interval_of=lambda harm: estimate({"down_s": down_s, "writes_lost": lost}[harm]),
+        interval_of=lambda harm: estimate({DOWNTIME: down_s, WRITES_LOST: lost}[harm]),
         risk=lambda long_s: estimate(risk),
         distribution=SimpleNamespace(
             totals=lambda: totals, quantile=lambda p: estimate(float(np.quantile(totals, p)))
