@@ -65,10 +65,13 @@ class Proposal(NamedTuple):
         text = self.remedy.change.text
         return f"{text} ({'; '.join(purposes)})." if purposes else f"{text}."
 
-    def list_remarks(self, *, everything: bool = False, with_results: bool = True) -> Iterator[str]:
-        """Yield its results, what it needs, its main costs, perhaps its note, and its warnings."""
+    def list_remarks(self, *, everything: bool = False, brief: bool = False) -> Iterator[str]:
+        """Yield its results, what it needs, its main costs, perhaps its note, and its warnings.
+
+        ``brief`` omits the results, and does not describe a cost that a later step removes.
+        """
         remedy = self.remedy
-        if with_results:
+        if not brief:
             yield from self.results
 
         needs = list_needs([remedy])
@@ -76,9 +79,12 @@ class Proposal(NamedTuple):
             yield f"Needs: {'; '.join(needs)}."
 
         costs = list_costs(remedy.change, remedy.main_costs)
+        if brief and self.completed_by:
+            yield f"Harmful alone; apply it with step {self.completed_by}."
+            costs = costs[1:]
         if costs:
             yield f"Cost: {'; '.join(costs)}."
-        if self.completed_by:
+        if self.completed_by and not brief:
             which_cost = "that cost" if len(costs) == 1 else "the first of these costs"
             yield f"Do not stop here: step {self.completed_by} removes {which_cost}."
 
