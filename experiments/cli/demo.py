@@ -142,7 +142,7 @@ def demo(
             result = _estimate_in_order(study, execution, out, force=force)
 
         year = result.estimates.totals.get((_ORIGINAL, PROFILE))
-        _print_problems(original, year, execution.workers)
+        _print_findings(original, year, execution.workers)
         _print_changes()
         _print_comparison(result)
 
@@ -204,10 +204,10 @@ def _print_original_year(year: YearlyTotal) -> None:
     emit(f"Its average year: {', '.join(means)}.")
 
 
-def _print_problems(design: Design, year: YearlyTotal | None, workers: int) -> None:
+def _print_findings(design: Design, year: YearlyTotal | None, workers: int) -> None:
     """Print the worst findings of a design. Without a year, single faults alone rank them."""
     from sengu.experiments.commands.faults.answer import analyse_design
-    from sengu.experiments.commands.overview.brief_findings import format_problems
+    from sengu.experiments.commands.overview.brief_findings import format_brief_findings
     from sengu.experiments.fmea.analysis import analyse, find_weaknesses
     from sengu.experiments.fmea.evaluator import FixEvaluator
     from sengu.experiments.spec.catalogue import load_profile
@@ -220,7 +220,7 @@ def _print_problems(design: Design, year: YearlyTotal | None, workers: int) -> N
         weaknesses = find_weaknesses(evaluator, outcomes)
         findings = analyse(evaluator, outcomes, weaknesses, year).findings
 
-    emit(*format_problems(findings[:_FINDINGS_SHOWN], design.spec, with_shares=False))
+    emit(*format_brief_findings(findings[:_FINDINGS_SHOWN], design.spec, with_shares=False))
 
 
 def _print_changes() -> None:

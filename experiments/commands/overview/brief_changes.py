@@ -85,25 +85,25 @@ def _format_proposal(
 def _describe_purpose(proposal: Proposal) -> str:
     purposes = []
     if proposal.findings:
-        purposes.append(_name_problems(proposal.findings))
+        purposes.append(_name_findings(proposal.findings))
     purposes += proposal.aims
     if proposal.harm and not purposes:
         purposes.append(f"reduces {proposal.harm}")
     return "; ".join(purposes)
 
 
-def _name_problems(numbers: Sequence[int]) -> str:
-    noun = "problem" if len(numbers) == 1 else "problems"
+def _name_findings(numbers: Sequence[int]) -> str:
+    noun = "finding" if len(numbers) == 1 else "findings"
     return f"{noun}\N{NO-BREAK SPACE}{', '.join(map(str, numbers))}"
 
 
 def _list_fix_fields(fix: Proposal, plan: Plan) -> list[Field]:
-    """Return the result of a separate fix in each problem's trial, and its price."""
+    """Return the result of a separate fix in each finding's trial, and its price."""
     results = []
     for number in fix.findings:
         own = plan.findings[number - 1].remedy
         assert own is not None
-        results.append(f"in the trial of problem {number}, {own.result}")
+        results.append(f"in the trial of finding {number}, {own.result}")
         if own.remains:
             results.append(f"no help when {own.remains}")
 
@@ -162,7 +162,7 @@ def _format_result(plan: Plan, verdict: DesignVerdict) -> Iterator[Table | str]:
 
     fields = [
         *list_survival_fields(residual.survival, verdict),
-        *_list_open_problems(plan),
+        *_list_open_findings(plan),
         Field("Errors left", list_error_needs(residual.errors, with_titles=False)),
     ]
     yield ""
@@ -175,7 +175,7 @@ def _format_unchanged(plan: Plan, verdict: DesignVerdict) -> Iterator[str]:
     fields: list[Field] = []
     if verdict.survival.fatal_faults:
         fields += list_survival_fields(verdict.survival, verdict)
-    fields += _list_open_problems(plan)
+    fields += _list_open_findings(plan)
     fields.append(Field("Errors left", list_error_needs(plan.errors, with_titles=False)))
 
     lines = list(align_with_verdict(fields))
@@ -203,20 +203,20 @@ def _format_condition(verdict: DesignVerdict) -> Iterator[str]:
         yield format_heading(f"{format_condition(verdict.errors)}:")
 
 
-def _list_open_problems(plan: Plan) -> Iterator[Field]:
-    """Yield the problems that no single change is credited with."""
+def _list_open_findings(plan: Plan) -> Iterator[Field]:
+    """Yield the findings that no single change is credited with."""
     left = find_open_findings(plan)
     if left.reduced_jointly:
-        yield Field("Also reduced", [_name_problems(left.reduced_jointly)])
+        yield Field("Also reduced", [_name_findings(left.reduced_jointly)])
     if left.reduced_partly:
-        problems = _name_problems(left.reduced_partly)
-        yield Field("Partly reduced", [f"{problems} (--all searches for separate fixes)"])
+        names = _name_findings(left.reduced_partly)
+        yield Field("Partly reduced", [f"{names} (--all searches for separate fixes)"])
     if not left.unfixed:
         return
 
-    problems = _name_problems(left.unfixed)
+    names = _name_findings(left.unfixed)
     if not left.is_searched:
         label = "Not reduced" if left.persists else "No clear gain"
-        yield Field(label, [f"{problems} (--all searches for separate fixes)"])
+        yield Field(label, [f"{names} (--all searches for separate fixes)"])
     else:
-        yield Field("No fix found", [f"{problems} (sengu improve tries more)"])
+        yield Field("No fix found", [f"{names} (sengu improve tries more)"])

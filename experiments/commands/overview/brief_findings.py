@@ -1,4 +1,4 @@
-"""The findings of ``sengu FILE`` as numbered problems: what breaks, when, why, and how much."""
+"""The findings of ``sengu FILE`` in short form: what breaks, when, why, and how much."""
 
 from __future__ import annotations
 
@@ -31,15 +31,15 @@ _HEADINGS: Final = {
 }
 
 _MAJOR_PART: Final = 0.2
-"""Heuristic: among several, a fault with less of a problem's harm is only counted."""
+"""Heuristic: among several, a fault with less of a finding's harm is only counted."""
 
 
-def format_problems(
+def format_brief_findings(
     findings: Sequence[Finding], design: DesignSpec, *, with_shares: bool = True
 ) -> Iterator[str]:
     """Yield a paragraph for each finding. The recommended changes refer to their numbers.
 
-    Without the shares, a problem names only its main fault.
+    Without the shares, a finding names only its main fault.
     """
     for number, finding in enumerate(findings, 1):
         faults = [_describe_main_fault(finding, design)]
@@ -56,7 +56,7 @@ def format_problems(
             Field("Note", _list_notes(finding)),
         ]
         yield ""
-        yield format_heading(f"Problem {number}: {_name_harm(finding)}{_name_stores(finding)}")
+        yield format_heading(f"Finding {number}: {_name_harm(finding)}{_name_stores(finding)}")
         yield from format_fields(fields, indent=2)
 
 

@@ -41,7 +41,7 @@ def look(
     """Check and simulate a design or configuration files, on one screen.
 
     Prints what was read, contradictory settings, a verdict, the annual figures,
-    three problems, and then changes that help. From configuration files, sengu
+    three findings, and then changes that help. From configuration files, sengu
     builds a design and saves it in the current directory as my-design.yaml.
 
     Args:

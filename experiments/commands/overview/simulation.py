@@ -28,7 +28,7 @@ from sengu.experiments.cache.memoize import cached
 from sengu.experiments.commands.check.documents import split_assumptions
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
 from sengu.experiments.commands.overview.brief_changes import format_advice
-from sengu.experiments.commands.overview.brief_findings import format_chain, format_problems
+from sengu.experiments.commands.overview.brief_findings import format_brief_findings, format_chain
 from sengu.experiments.commands.overview.brief_verdict import (
     format_safeguard,
     format_verdict,
@@ -187,7 +187,7 @@ class FirstLook:
                 emit(*format_findings(findings, self._arguments, everything=True))
                 emit(*faults.table_parts(), CAPACITY)
             else:
-                emit(*format_problems(findings[:SHOWN], self._design.spec))
+                emit(*format_brief_findings(findings[:SHOWN], self._design.spec))
                 if warnings:
                     emit("", *format_headlines(warnings))
 
@@ -241,7 +241,7 @@ class FirstLook:
         self, findings: Sequence[Finding], violations: Sequence[Violation]
     ) -> str:
         """Count what only ``--all`` prints."""
-        counts = Counter({"more problem": len(findings)})
+        counts = Counter({"more finding": len(findings)})
         counts.update(violation.rule.level for violation in violations)
         if self._design.deployment is None:  # A draft lists its own assumptions.
             _, minor_assumptions = split_assumptions(self._design)
@@ -290,7 +290,7 @@ class FirstLook:
             if everything:
                 emit(*format_findings(findings, is_rated=False, everything=True))
             else:
-                emit(*format_problems(findings[:SHOWN], self._design.spec, with_shares=False))
+                emit(*format_brief_findings(findings[:SHOWN], self._design.spec, with_shares=False))
             emit(*format_headlines(violations))
             raise
         return _Assessment(verdict=verdict, findings=findings, year=year)

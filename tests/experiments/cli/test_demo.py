@@ -36,7 +36,7 @@ def test_the_demo_fits_one_screen(capsys: pytest.CaptureFixture[str]) -> None:
 
     printed = capsys.readouterr().out
     lines = printed.splitlines()
-    assert re.search(r"(?s)Problem 1: .*Changes .*now +with changes.*split-brain risk", printed)
+    assert re.search(r"(?s)Finding 1: .*Changes .*now +with changes.*split-brain risk", printed)
     assert len(lines) <= 30
     assert max(map(len, lines)) <= 80
 
@@ -75,7 +75,7 @@ def test_the_original_is_simulated_once_and_printed_first(
 
     # The interrupted demo is replaced by the next one, even if that has other options.
     assert main(["demo", "--workers", "1", "--years", "5", "--out", "first"]) == 0
-    assert "Problem 1: " in capsys.readouterr().out
+    assert "Finding 1: " in capsys.readouterr().out
 
 
 @pytest.mark.slow

@@ -115,7 +115,7 @@ def test_a_design_is_simulated_as_it_is(
     out = capsys.readouterr().out
     assert out.startswith("sentinel-2-hosts: ")
     assert "error: No failover once one host is lost" in out
-    parts = "Does not survive", "An average year", "Problem 1: ", "Problem 3: ", "Changes ("
+    parts = "Does not survive", "An average year", "Finding 1: ", "Finding 3: ", "Changes ("
     assert sorted(parts, key=out.index) == [*parts]
     assert out.count("\n  Why ") == 3
     assert "Report  sengu review sentinel-2-hosts" in out
@@ -269,7 +269,7 @@ def test_ctrl_c_keeps_the_findings(
     assert main(["sentinel-2-hosts", "--profile", "no-faults", "--workers", "1"]) == 130
     out, err = capsys.readouterr()
     assert "\nDoes not survive  " in out
-    assert [out.count(f"\nProblem {number}: ") for number in (1, 2, 3)] == [1, 1, 1]
+    assert [out.count(f"\nFinding {number}: ") for number in (1, 2, 3)] == [1, 1, 1]
     assert out.count("\n  Why ") == 3
     assert "Change" not in out
     assert "the answer above is complete; Ctrl-C stops" in err

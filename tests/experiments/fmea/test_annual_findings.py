@@ -15,7 +15,7 @@ from sengu.experiments.annual.incident_rows import list_incident_rows
 from sengu.experiments.annual.incidents import NotIntegrable
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design, parse_design
-from sengu.experiments.commands.overview.brief_findings import format_problems
+from sengu.experiments.commands.overview.brief_findings import format_brief_findings
 from sengu.experiments.fixes.remedies import find_remedy
 from sengu.experiments.fmea.annual_share import AnnualShare
 from sengu.experiments.fmea.clauses import hosts_of_masters
@@ -86,7 +86,7 @@ def test_faults_with_one_cause_are_one_finding_with_a_share_for_each():
         ("Same cause", "power (25 % of the downtime)."),
     ]
     assert [group.source.cause for group in finding.groups] == ["crash", "power"]
-    screen = " ".join(format_problems([finding], LONE.spec))
+    screen = " ".join(format_brief_findings([finding], LONE.spec))
     assert "host w dies (crash, once a year)\n         or host w dies (power)" in screen
     assert "Share  together, 100 % of the downtime" in screen
 

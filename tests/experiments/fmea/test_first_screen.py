@@ -7,7 +7,7 @@ import pytest
 import sengu
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design, parse_design
-from sengu.experiments.commands.overview.brief_findings import format_problems
+from sengu.experiments.commands.overview.brief_findings import format_brief_findings
 from sengu.experiments.commands.review.fault_table import build_verdict_rows
 from sengu.experiments.figures.timeline import MAX_ROWS
 from sengu.experiments.figures.timeline_layout import select_lanes
@@ -79,7 +79,7 @@ def test_the_worst_fatal_loss_is_shown_with_all_its_causes():
 
 
 def show(findings):
-    return " ".join(" ".join(format_problems(findings, TICKETS.spec)).split())
+    return " ".join(" ".join(format_brief_findings(findings, TICKETS.spec)).split())
 
 
 def test_a_cause_says_that_its_trial_has_moved_a_master():
@@ -92,7 +92,7 @@ def test_a_cause_says_that_its_trial_has_moved_a_master():
 
 
 @pytest.mark.parametrize(("target", "is_listed"), [("b", False), ("c", True)])
-def test_a_problem_does_not_repeat_a_target_of_its_fault(target, is_listed):
+def test_a_finding_does_not_repeat_a_target_of_its_fault(target, is_listed):
     """The screen would say "host a or b hangs, or host b hangs"."""
 
     def share_of(cause, *hosts):
@@ -111,7 +111,7 @@ def test_a_fatal_loss_says_its_outcome_beside_its_share():
     weaknesses = list_weaknesses(TICKETS.spec, HOST_CRASHES, survey(TICKETS, "down az-a"))
     loss = find_worst_loss(TICKETS.spec, HOST_CRASHES, weaknesses, []).finding
     screen = show(rank_findings(weaknesses, [rate("down az-a", "outage", 100)], loss)[:1])
-    assert screen.startswith("Problem 1: nobody can write until the repair")
+    assert screen.startswith("Finding 1: nobody can write until the repair")
     assert screen.endswith("Share 100 % of the downtime")
 
 

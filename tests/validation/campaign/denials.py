@@ -64,11 +64,11 @@ def check_denials(faults: Faults, path: Path) -> int:
 
 def _check_unreduced(text: str, faults: Faults, path: Path) -> Iterator[tuple[str, str]]:
     """Yield each finding that no step is said to reduce, and any evidence that the steps do."""
-    match = re.search(r"Not reduced problems? ([\d, ]+)", text)
+    match = re.search(r"Not reduced findings? ([\d, ]+)", text)
     for number in re.findall(r"\d+", match[1] if match else ""):
         finding = faults._plan.findings[int(number) - 1]
         refute = _find_annual_gain if finding.annual else _find_trial_gain
-        yield f"Not reduced: problem {number}", refute(finding, faults, path)
+        yield f"Not reduced: finding {number}", refute(finding, faults, path)
 
 
 def _find_annual_gain(finding: Finding, faults: Faults, path: Path) -> str:
