@@ -14,7 +14,14 @@ from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.models.assembly.faults import effects
 from tests.support.generated_designs import SYSTEMS, generate_design, generate_document
 from tests.support.shrinking import shrink_document
-from tests.validation.campaign.annual import CAP_S, Contrast, cap_durations, format_accuracy
+from tests.validation.campaign.accuracy import format_errors
+from tests.validation.campaign.annual import (
+    CAP_S,
+    Contrast,
+    cap_durations,
+    format_accuracy,
+    needs_more_years,
+)
 from tests.validation.campaign.cases import Case
 from tests.validation.campaign.rows import ROWS, describe_failure, run_check
 
@@ -125,3 +132,32 @@ def test_a_reference_with_too_few_events_is_undecided() -> None:
         "| compared | 0 | 0 | 2 | 0 |",
         "| the 95 % interval contains the reference | 0 | 0 | 1 | 0 |",
     ]
+
+
+def test_only_a_precise_reference_judges_an_estimate() -> None:
+    """The published accuracy would include the error of the reference."""
+    close = Contrast(model=104, low=90, high=120, reference=100, error=5, unseen=0)
+    far = close._replace(reference=80, error=2)
+    noisy = close._replace(reference=50, error=3)
+    unseen = close._replace(reference=0, error=0)
+    results = [{"downtime": list(each)} for each in (close, far, noisy, unseen)]
+
+    cells = [line.split(" | ")[1] for line in format_errors(results)]
+    assert cells[2:] == ["4", "2", "1", "1", "1", "17 %", "30 %"]
+
+
+@pytest.mark.parametrize(
+    ("name", "years", "spent_share", "expected"),
+    [
+        ("lost writes", 100, 0.9, True),
+        ("lost writes", 1000, 0.1, True),
+        ("lost writes", 1000, 0.5, False),
+        ("downtime", 1000, 0.5, True),
+        ("downtime", 5000, 0.5, False),
+    ],
+)
+def test_a_reference_grows_while_it_can_become_precise(name, years, spent_share, expected):
+    """A campaign would stop too early, or spend its time on a harm that is too rare."""
+    # Every second service life has the harm, so the standard error of 1,000 years is 10 %.
+    values = [float(year // 10 % 2) for year in range(years)]
+    assert needs_more_years(name, values, spent_share) == expected

@@ -16,6 +16,7 @@ from statistics import fmean
 from time import monotonic
 
 from sengu.experiments.simulation.recording.garbage import collect_after_run, collect_between_runs
+from tests.validation.campaign.accuracy import format_errors
 from tests.validation.campaign.annual import format_accuracy
 from tests.validation.campaign.cases import Case
 from tests.validation.campaign.rows import ROWS, Result, describe_failure, run_check
@@ -89,6 +90,8 @@ def main() -> int:
     print(*format_table(results), sep="\n")
     if annual := [result.figures for result in results if result.row == "annual"]:
         print("", *format_accuracy(annual), sep="\n")
+    if accuracy := [result.figures for result in results if result.row == "accuracy"]:
+        print("", *format_errors(accuracy), sep="\n")
     if seeds := [result.figures for result in results if result.row == "seeds"]:
         print("", *format_coverage(seeds), sep="\n")
     return int(any(result.problem for result in results))

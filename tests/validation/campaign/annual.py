@@ -38,7 +38,7 @@ CAP_S: Final = 1800.0
 """Longer than the slowest failover: mysqlfailover needs up to 22 minutes."""
 
 PRECISE: Final = 0.05
-"""The relative standard error of the downtime at which a reference is complete."""
+"""The relative standard error at which a reference is complete."""
 
 _CLOSE: Final = 0.15
 _LAG: Final = {"law": "lognormal", "median": "200ms", "log-sd": 0.4}
@@ -118,9 +118,17 @@ def _count_events(mean: float, error: float) -> float:
 
 
 def check_annual(case: Case) -> Figures:
-    """Compare the model with whole years. Times are in seconds a year."""
-    design, profile = case.load(_shorten_lags(case.document)), _choose_profile(case)
-    years = _load_reference(case, design, profile)
+    """Compare the model with whole years, under a generated or a shipped profile."""
+    return compare_with_years(case, _choose_profile(case), goals=["downtime"])
+
+
+def compare_with_years(case: Case, profile: sengu.Profile, goals: Sequence[str]) -> Figures:
+    """Compare the model with whole years. Times are in seconds a year.
+
+    ``goals`` are the `HEADLINES` for which the reference should be `PRECISE`.
+    """
+    design = case.load(_shorten_lags(case.document))
+    years = _load_reference(case, design, profile, goals)
     began_s = process_time()
     divide = DesignParts.with_couplings
     with (
@@ -215,21 +223,25 @@ def _cap(block: Block, durations: dict[str, Distribution | None]) -> None:
             block[key] = {"law": "empirical", "values": values}
 
 
-def _load_reference(case: Case, design: sengu.Design, profile: sengu.Profile) -> Years:
+def _load_reference(
+    case: Case, design: sengu.Design, profile: sengu.Profile, goals: Sequence[str]
+) -> Years:
     """Return the whole years of a case. The cache key ignores the version of sengu."""
     if case.references is None:
-        return _simulate_reference(case, design, profile)
+        return _simulate_reference(case, design, profile, goals)
     key = sha256(f"{design.text}{profile.text}".encode()).hexdigest()[:16]
     path = case.references / f"{case.seed}-{case.events}-{key}.json"
     if not path.exists():
         case.references.mkdir(parents=True, exist_ok=True)
-        path.write_text(json.dumps(_simulate_reference(case, design, profile)))
+        path.write_text(json.dumps(_simulate_reference(case, design, profile, goals)))
     years: Years = json.loads(path.read_text())
     return years
 
 
-def _simulate_reference(case: Case, design: sengu.Design, profile: sengu.Profile) -> Years:
-    """Add years until the downtime is `PRECISE`, or the work exceeds ``case.events``."""
+def _simulate_reference(
+    case: Case, design: sengu.Design, profile: sengu.Profile, goals: Sequence[str]
+) -> Years:
+    """Add years until the ``goals`` are `PRECISE`, or the work exceeds ``case.events``."""
     batches: list[Years] = []
     events = 0
     while True:
@@ -243,10 +255,26 @@ def _simulate_reference(case: Case, design: sengu.Design, profile: sengu.Profile
             name: [value for batch in batches for value in batch.get(name, [0.0] * _BATCH_YEARS)]
             for name in dict.fromkeys(name for batch in batches for name in batch)
         }
-        mean, error = _summarise(years["downtime"])
-        is_precise = len(years[_RISK]) >= _MIN_YEARS and error <= PRECISE * mean
-        if is_precise or events >= case.events:
+        spent_share = events / case.events
+        is_open = any(needs_more_years(name, years[name], spent_share) for name in goals)
+        if spent_share >= 1 or not is_open:
             return years
+
+
+def needs_more_years(name: str, values: Sequence[float], spent_share: float) -> bool:
+    """Return whether a figure is not yet `PRECISE`, after a share of the allowed work.
+
+    A figure other than the downtime is given up if the rest of that work would not suffice.
+    """
+    if len(values) < _MIN_YEARS:
+        return True
+
+    mean, error = _summarise(values)
+    if error <= PRECISE * mean:
+        return False
+
+    final_error = error * sqrt(spent_share)
+    return name == "downtime" or final_error <= PRECISE * mean
 
 
 def _read_years(study: sengu.Results) -> Years:

@@ -14,6 +14,7 @@ import sengu
 from tests.support.few_trials import one_trial_each
 from tests.support.generated_designs import Block, generate_document, to_yaml
 from tests.support.shrinking import cpu_limit, shrink_document
+from tests.validation.campaign.accuracy import check_accuracy, generate_core_document
 from tests.validation.campaign.annual import check_annual
 from tests.validation.campaign.cases import Case, Disagreement, Figures, forget_incidents
 from tests.validation.campaign.claims import check_claims
@@ -66,6 +67,7 @@ ROWS: Final[Mapping[str, Row]] = {
     "weighted": Row(check_weighted),
     "clients": Row(check_clients),
     "annual": Row(check_annual, designs=40, entangles=True),
+    "accuracy": Row(check_accuracy, designs=30, generator=generate_core_document),
     "seeds": Row(check_seeds, designs=6, stores=1, generator=generate_uneven_document),
     "paired": Row(check_paired, small_samples=True),
     "rewritten": Row(check_rewritten, small_samples=True),

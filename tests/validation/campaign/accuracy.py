@@ -1,0 +1,83 @@
+"""The error of the default estimate, where whole years are precise enough to measure it.
+
+The designs have Sentinel or mysqlfailover, behind Consul, HAProxy or neither. Their profiles have
+far more partitions than a real system, so that a few hundred years have enough split brains.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from random import Random
+from statistics import median
+from typing import Final
+
+import sengu
+from tests.support.generated_designs import Block, generate_document
+from tests.support.generated_profiles import generate_profile
+from tests.validation.campaign.annual import HEADLINES, PRECISE, Contrast, compare_with_years
+from tests.validation.campaign.cases import Case, Figures
+
+_ISOLATION_MTBF: Final = "180d"
+_ISOLATION_MEDIANS_S: Final = (120, 300, 900)
+
+
+def generate_core_document(seed: int, stores: int | None) -> Block:
+    """Return a design with the case study's programs; by default, one in five has two stores."""
+    if stores is None:
+        stores = 2 if seed % 5 == 0 else 1
+    return generate_document(seed, stores=stores, systems=("sentinel", "mysqlfailover"))
+
+
+def generate_partitions(seed: int, design: Block) -> Block:
+    """Return a generated profile in which each server of a data store is also often isolated."""
+    servers = set()
+    for block in ("redis", "mysql"):
+        for store in design.get(block, {}).values():
+            servers |= {store["master"], *store.get("replicas", ())}
+
+    median_s = Random(f"isolation {seed}").choice(_ISOLATION_MEDIANS_S)
+    profile = generate_profile(seed, design)
+    profile["faults"]["isolation"] = {
+        "fault": "isolate",
+        "on": sorted(servers),
+        "mtbf": _ISOLATION_MTBF,
+        "lasts": {"law": "lognormal", "median": f"{median_s}s", "log-sd": 0.4},
+    }
+    return profile
+
+
+def check_accuracy(case: Case) -> Figures:
+    """Compare the model with whole years that aim at a precise value of each headline figure."""
+    profile = sengu.profile(generate_partitions(case.seed, case.document))
+    return compare_with_years(case, profile, goals=HEADLINES)
+
+
+def format_errors(results: Sequence[Figures]) -> Iterator[str]:
+    """Yield a Markdown table of the estimates' errors, with a column for each headline figure."""
+    columns = []
+    for name in HEADLINES:
+        contrasts = [Contrast(*figures[name]) for figures in results if name in figures]
+        columns.append(_summarise_errors(contrasts))
+
+    yield f"| | {' | '.join(HEADLINES)} |"
+    yield "| --- " * (1 + len(HEADLINES)) + "|"
+    for label in columns[0]:
+        cells = " | ".join(str(column[label]) for column in columns)
+        yield f"| {label} | {cells} |"
+
+
+def _summarise_errors(contrasts: Sequence[Contrast]) -> dict[str, int | str]:
+    seen = [each for each in contrasts if each.model or each.reference]
+    judged = [each for each in seen if each.reference and each.error <= PRECISE * each.reference]
+    errors = [abs(each.model / each.reference - 1) for each in judged]
+    return {
+        "designs with that harm": len(seen),
+        "judged: the reference is precise": len(judged),
+        "the estimate is within 15 %": sum(each.is_close for each in judged),
+        "its 95 % interval contains the reference": sum(each.covers() for each in judged),
+        "the same, widened by the reference's error": sum(
+            each.covers(each.error) for each in judged
+        ),
+        "median difference": f"{100 * median(errors):.0f} %" if errors else "",
+        "largest difference": f"{100 * max(errors):.0f} %" if errors else "",
+    }
