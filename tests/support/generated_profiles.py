@@ -14,6 +14,9 @@ _PEOPLE = {"acknowledge": 300, "fix": 1200, "restart": 180, "manual-failover": 9
 _PEOPLE |= {"escalation": 1200}
 """The median time of each response, in seconds."""
 
+_ISOLATION_MTBF = "180d"
+_ISOLATION_MEDIANS_S = (120, 300, 900)
+
 
 def generate_profile(seed: int, design: Block) -> Block:
     """Return a profile whose faults all apply to a generated design."""
@@ -46,6 +49,24 @@ def generate_profile(seed: int, design: Block) -> Block:
         profile["planned"] = {"patch-day": {"every": "730d", "at": "3h", "care": False}}
     if random.random() < 0.5:
         faults["long"] = _generate_long_fault(random, design)
+    return profile
+
+
+def generate_partitions(seed: int, design: Block) -> Block:
+    """Return a generated profile in which each server of a data store is also often isolated."""
+    servers = set()
+    for block in ("redis", "mysql"):
+        for store in design.get(block, {}).values():
+            servers |= {store["master"], *store.get("replicas", ())}
+
+    median_s = Random(f"isolation {seed}").choice(_ISOLATION_MEDIANS_S)
+    profile = generate_profile(seed, design)
+    profile["faults"]["isolation"] = {
+        "fault": "isolate",
+        "on": sorted(servers),
+        "mtbf": _ISOLATION_MTBF,
+        "lasts": _lognormal(median_s),
+    }
     return profile
 
 

@@ -7,18 +7,13 @@ far more partitions than a real system, so that a few hundred years have enough 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from random import Random
 from statistics import median
-from typing import Final
 
 import sengu
 from tests.support.generated_designs import Block, generate_document
-from tests.support.generated_profiles import generate_profile
+from tests.support.generated_profiles import generate_partitions
 from tests.validation.campaign.annual import HEADLINES, PRECISE, Contrast, compare_with_years
 from tests.validation.campaign.cases import Case, Figures
-
-_ISOLATION_MTBF: Final = "180d"
-_ISOLATION_MEDIANS_S: Final = (120, 300, 900)
 
 
 def generate_core_document(seed: int, stores: int | None) -> Block:
@@ -26,24 +21,6 @@ def generate_core_document(seed: int, stores: int | None) -> Block:
     if stores is None:
         stores = 2 if seed % 5 == 0 else 1
     return generate_document(seed, stores=stores, systems=("sentinel", "mysqlfailover"))
-
-
-def generate_partitions(seed: int, design: Block) -> Block:
-    """Return a generated profile in which each server of a data store is also often isolated."""
-    servers = set()
-    for block in ("redis", "mysql"):
-        for store in design.get(block, {}).values():
-            servers |= {store["master"], *store.get("replicas", ())}
-
-    median_s = Random(f"isolation {seed}").choice(_ISOLATION_MEDIANS_S)
-    profile = generate_profile(seed, design)
-    profile["faults"]["isolation"] = {
-        "fault": "isolate",
-        "on": sorted(servers),
-        "mtbf": _ISOLATION_MTBF,
-        "lasts": {"law": "lognormal", "median": f"{median_s}s", "log-sd": 0.4},
-    }
-    return profile
 
 
 def check_accuracy(case: Case) -> Figures:
