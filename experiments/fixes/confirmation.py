@@ -6,6 +6,7 @@ from collections.abc import Iterable, Sequence
 
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.progress import show_phase
+from sengu.experiments.fixes.pruning import measure_marginal_gain_s
 from sengu.experiments.fixes.ranking import MIN_GAIN_S
 from sengu.experiments.fixes.search import StepSearch
 from sengu.experiments.fixes.steps import PlanStep, PlanSteps, get_settings, list_new_steps
@@ -54,10 +55,14 @@ def _pays_for_site(
 
     known = {fault.name for fault in search.sample.year.faults}
     new_faults = year.restrict_to(fault for fault in year.faults if fault.name not in known)
+    own_harm_s = weigh_year(new_faults)
 
-    earlier_steps = steps[: steps.index(site_step)]
-    gain_s = search.measure_left_s(earlier_steps) - search.measure_left_s(steps)
-    return gain_s - weigh_year(new_faults) >= search.history.host_price_s
+    # Later steps may share its price, but they must not do better without it.
+    index = steps.index(site_step)
+    joint_gain_s = search.measure_left_s(steps[:index]) - search.measure_left_s(steps)
+    if joint_gain_s - own_harm_s < search.history.host_price_s:
+        return False
+    return measure_marginal_gain_s(search, steps, index) >= own_harm_s
 
 
 def is_worth_making(steps: Sequence[PlanStep], effect: AnnualEffect, original_s: float) -> bool:

@@ -80,6 +80,16 @@ def reassign_host(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
     return None
 
 
+def measure_marginal_gain_s(search: StepSearch, steps: PlanSteps, index: int) -> float:
+    """Return what one step adds to the others; if a later one needs it, what all later ones add."""
+    remainder = _omit_step(search.evaluator, steps, index)
+    if remainder is None:
+        without = get_settings(steps[:index])
+    else:
+        _, without = remainder
+    return float(_measure_gains_s(search.sample, get_settings(steps), without).sum())
+
+
 def _can_drop(search: StepSearch, step: PlanStep, settings: Settings, without: Settings) -> bool:
     """Return whether a step gains too little, and the design ``without`` it has no new weakness."""
     if not all(sample.cases for sample in search.history.samples):

@@ -154,8 +154,8 @@ def test_a_rejected_variant_gives_way_to_the_plain_change():
     """The witness's move would take the cure of the split brain along when it is rejected."""
     plan = advise(DESIGNS / "one-instance.yaml", sengu.profile("two-regions").spec)
     assert plan.effect.after.mean_of("split_brain_s") < 5
-    reasons = {veto.change.text: veto.cost.fault for veto in plan.vetoes}
-    assert reasons["Put judge at paris"] == "down paris"
+    costs = {veto.change.text: veto.cost for veto in plan.vetoes}
+    assert costs["Put judge at paris"].fault == "down paris"
 
 
 @pytest.mark.slow
@@ -173,3 +173,19 @@ def test_stale_arp_gets_its_setting():
     """Outages of the only site would hide the gain of a one-line fix."""
     plan = advise(DESIGNS / "virtual-ip.yaml", None)
     assert "keepalived.vip.higher-prio-send-advert=yes" in plan.settings
+
+
+@pytest.mark.slow
+def test_a_site_gets_no_credit_for_the_settings_after_it():
+    """With this seed a site wins its race, but the sysctls alone leave less harm."""
+    plan = advise(DESIGNS / "mysql.yaml", sengu.profile("two-regions").spec, seed=2)
+    assert set(plan.settings) == set(KNOWN_GOOD["mysql"])
+
+
+@pytest.mark.slow
+def test_a_slow_check_is_shortened_where_few_kinds_of_incident_remain():
+    """A single hang just before a check would stand for all, and hide the gain of that step."""
+    directory = ROOT / "tests/benchmarks/advice/designs"
+    profile = sengu.profile(directory / "order-rates.yaml").spec
+    plan = advise(directory / "order.yaml", profile, seed=1)
+    assert "consul.services.api.http-check.interval=5s" in plan.settings
