@@ -165,10 +165,9 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
             self.fencing.has_aborted = False
             self.fencing.place_addresses(master)
 
-        slaves = tuple(
-            host for host, server in self.store.on_hosts.items() if server.master is master
-        )
+        servers = self.store.on_hosts
         for tool in self.programs:
+            slaves = tuple(host for host in _list_hosts(tool) if servers[host].master is master)
             if slaves and self._can_reach(tool, master):
                 tool.restart_with(master.process.host.name, slaves)
 
@@ -180,11 +179,13 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         Utilities 1.5.3).
         """
         new = master.process.host.name
-        slaves = ",".join(host for host in sorted(self.store.on_hosts) if host != new)
-        instruction = f"set --master={new} --slaves={slaves}, and remove {new} from --candidates"
 
         commands = []
         for tool in self.programs:
+            slaves = ",".join(name for name in _list_hosts(tool) if name != new)
+            options = f"--master={new} --slaves={slaves}"
+            instruction = f"set {options}, and remove {new} from --candidates"
+
             host = tool.process.host.name
             commands += [
                 f"ssh {host} systemctl stop mysqlfailover",
@@ -192,6 +193,12 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
                 f"ssh {host} systemctl start mysqlfailover",
             ]
         return tuple(commands)
+
+
+def _list_hosts(tool: MysqlFailover) -> list[str]:
+    """Return all servers in their configured order, which decides the next promotion."""
+    configured = (tool.spec.master, *tool.spec.slaves)
+    return list(dict.fromkeys((*configured, *tool.servers)))
 
 
 def _would_replace(tool: MysqlFailover, lost_host: str) -> bool:
