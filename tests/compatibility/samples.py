@@ -62,6 +62,7 @@ def samples(releases: Path) -> dict[str, Any]:
         **_overlapping_faults(releases / "0.11.0"),
         **_edits_and_rates(releases / "0.12.0"),
         **_roles_and_causes(releases / "0.13.0", releases / "0.10.0/studies/sweep/results"),
+        **_compared_orders(releases / "0.14.0"),
     }
 
 
@@ -311,4 +312,15 @@ def _roles_and_causes(release: Path, sweep: Path) -> dict[str, Any]:
         "draw_design": forgetful.figure,
         "harms_of_years": few_years.breakdown("cause"),
         "harms_of_sweep": sengu.open_study(sweep).breakdown("cause"),
+    }
+
+
+def _compared_orders(release: Path) -> dict[str, Any]:
+    compared = sengu.open_study(release / "studies/ordered/results").compare()
+    return {
+        "name_of_profile": sengu.profile(release / "designs/cuts.yaml", name="ours").name,
+        "draw_comparison": compared.figure,
+        "slo_of_comparison": compared.check_slo,
+        "causes_of_comparison": compared.breakdown("cause"),
+        "differences_with_risk": compared.differences,
     }
