@@ -152,7 +152,7 @@ def _confirm_fix(evaluator: FixEvaluator, finding: Finding) -> Finding:
     remedy = finding.remedy
     if remedy is None or remedy.annual is None or not remedy.annual.is_rough:
         return finding
-    if not (remedy.annual.losses or remedy.worst_cost):
+    if not (remedy.annual.worse or remedy.worst_cost):
         return finding
 
     effect = estimate_effect(evaluator, remedy.change.settings)

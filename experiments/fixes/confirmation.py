@@ -73,8 +73,8 @@ def is_worth_making(steps: Sequence[PlanStep], effect: AnnualEffect, original_s:
     ranked_steps = [step for step in steps if not step.is_required]
     if not ranked_steps:
         # Required steps and drops need no gain, as long as no harm rises.
-        return not effect.losses
+        return not effect.worse
 
     purchases = sum(step.purchases for step in ranked_steps)
     required_s = max(MIN_GAIN_S, price_hosts_s(purchases, original_s))
-    return bool(effect.gains) and effect.net_gain_s >= required_s
+    return bool(effect.better) and effect.net_gain_s >= required_s

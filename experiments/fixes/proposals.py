@@ -188,7 +188,7 @@ def describe_separate_fixes(plan: Plan) -> list[Proposal]:
         if proposal is None:
             label = ascii_uppercase[len(by_settings)]
             proposal = Proposal(label=label, remedy=remedy, settings=remedy.change.settings)
-            if remedy.annual and remedy.annual.losses:
+            if remedy.annual and remedy.annual.worse:
                 result += f" {remedy.annual.text}"
         by_settings[key] = proposal._replace(
             results=(*proposal.results, result), findings=(*proposal.findings, number)

@@ -95,14 +95,14 @@ def _list_losses(before: YearlyTotal, after: YearlyTotal) -> tuple[Metric, ...]:
 class AnnualEffect(NamedTuple):
     """The annual estimates of a design without and with a change; both are rough, or neither.
 
-    ``expected`` is a harm that trials have shown to fall. Its gain is stated even if the estimates
-    alone are too imprecise to be sure of it.
+    ``expected`` names a harm that trials have shown to fall. Its gain is stated even if the
+    estimates alone are too imprecise to be sure of it.
     """
 
     before: YearlyTotal
     after: YearlyTotal
     is_rough: bool = False
-    expected: Metric | None = None
+    expected: str = ""
 
     def find_objection(self, added_hosts: int, known_gain_s: float = 0.0) -> Objection:
         """Return why a change is not worth making. Every command decides by this rule.
@@ -112,13 +112,13 @@ class AnnualEffect(NamedTuple):
         fault that the profile has no rate for: that gain outweighs any harm that is not far worse.
         """
         is_unrated = known_gain_s == inf
-        if self.is_harmful and (not is_unrated or self._is_any_far_worse(self.losses)):
+        if self.is_harmful and (not is_unrated or self._is_any_far_worse(self.worse)):
             return "harmful"
 
-        if not self.gains and not known_gain_s:
+        if not self.better and not known_gain_s:
             return "negligible"
 
-        confirmed_gain_s = self.net_gain_s if self.gains else 0.0
+        confirmed_gain_s = self.net_gain_s if self.better else 0.0
         gain_s = max(known_gain_s, confirmed_gain_s)
         price_s = price_hosts_s(added_hosts, weigh_year(self.before))
         if added_hosts > 0 and gain_s < price_s:
@@ -137,28 +137,44 @@ class AnnualEffect(NamedTuple):
         return sum(weight * self._reduction(harm) for harm, weight in WEIGHTS_S.items())
 
     @property
-    def gains(self) -> list[Metric]:
+    def better(self) -> list[Metric]:
         """The harms that fall significantly, and by enough to matter."""
         return list(_list_losses(before=self.after, after=self.before))
 
     @property
-    def losses(self) -> list[Metric]:
+    def worse(self) -> list[Metric]:
         """The harms that rise significantly, and by enough to matter."""
         return list(_list_losses(before=self.before, after=self.after))
 
     @property
+    def gains(self) -> list[str]:
+        """The names of the harms that get `better`, such as ``down_s``."""
+        return [_name_harm(harm) for harm in self.better]
+
+    @property
+    def losses(self) -> list[str]:
+        """The names of the harms that get `worse`."""
+        return [_name_harm(harm) for harm in self.worse]
+
+    @property
+    def may_lose(self) -> bool:
+        """Whether any harm rises significantly, or seems to do so."""
+        return bool(self.worse) or self.is_doubtful
+
+    @property
     def is_harmful(self) -> bool:
         """Whether a harm rises without any gain, or rises far without a matching gain."""
-        if not self.losses or self.net_gain_s >= 0:
+        if not self.worse or self.net_gain_s >= 0:
             return False
-        return not self.gains or self._is_any_far_worse(self.losses)
+        return not self.better or self._is_any_far_worse(self.worse)
 
     @property
     def balance(self) -> str:
         """Any gains and losses as a clause: with both figures, unless they are rough."""
-        falling = self.gains
-        if self.expected and may_gain(self.expected, self.before, self.after):
-            falling.append(self.expected)
+        falling = self.better
+        for metric in HARM:
+            if metric.harm == self.expected and may_gain(metric, self.before, self.after):
+                falling.append(metric)
 
         clauses = [self._describe(falling, "fall"), self.cost]
         return ", but ".join(clause for clause in clauses if clause)
@@ -166,7 +182,7 @@ class AnnualEffect(NamedTuple):
     @property
     def cost(self) -> str:
         """The `losses`, and any other mean that rises clearly, as a clause; or empty."""
-        losses = self.losses
+        losses = self.worse
         rising = [harm for harm in HARM if judge_harm(harm, self.before, self.after) == "worse"]
 
         clauses = []
@@ -192,7 +208,7 @@ class AnnualEffect(NamedTuple):
         if not balance:
             return ""
 
-        lead = "A trade-off: per year" if self.losses else "Per year"
+        lead = "A trade-off: per year" if self.worse else "Per year"
         precision = " (rough)" if self.is_rough else ""
         return f"{lead}, {balance}{precision}."
 
@@ -201,7 +217,7 @@ class AnnualEffect(NamedTuple):
         return {
             "before": _means_to_json(self.before),
             "after": _means_to_json(self.after),
-            "trade_off": bool(self.losses),
+            "trade_off": bool(self.worse),
             "rough": self.is_rough,
         }
 
@@ -238,6 +254,11 @@ class AnnualEffect(NamedTuple):
         if self.is_rough:
             return ""
         return f" from {format_mean(self.before, harm)} to {format_mean(self.after, harm)}"
+
+
+def _name_harm(metric: Metric) -> str:
+    """Return the released name of a gain or a loss."""
+    return "bad_year_s" if metric == WORST_YEAR else metric.harm
 
 
 def _means_to_json(year: YearlyTotal) -> dict[str, float]:

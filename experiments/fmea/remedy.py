@@ -103,7 +103,7 @@ class Remedy(NamedTuple):
 
         if self.is_unrated:
             sentences.append(NO_RATE)
-            if annual and annual.gains:
+            if annual and annual.better:
                 sentences.append("It also helps against other faults.")
 
         has_annual_balance = annual is not None and bool(annual.balance)

@@ -3,6 +3,8 @@
 import pytest
 
 import sengu
+from sengu.experiments.results.metrics import DOWNTIME
+from sengu.experiments.study.analysis.difference_sources import DifferenceSource
 from tests.experiments.annual.small_cases import ALONE, estimate, fault, profile
 
 RATES = profile(switch=fault("isolate", ["db"], "0.5y", "1h"))
@@ -25,3 +27,19 @@ def test_faults_offer_their_released_members() -> None:
     assert outcome.trials[0].if_balanced is None
     year = estimate(ALONE, profile(blip=fault("isolate", ["db"], "1y", "10s")), rough=True)
     assert year.faults[0].unseen_variance_s2 == pytest.approx(year.figure_of("down_s").hidden ** 2)
+
+
+def test_a_finding_offers_the_members_that_sengu_does_not_use() -> None:
+    """They look like dead code, but a program written for 0.14.0 may call them."""
+    faults = sengu.faults(ALONE, profile=RATES, trials=1, workers=1, no_fixes=True)
+    finding = faults.findings[0]
+    assert not finding.is_generic
+
+    shares = {("redis@db",): 0.75, ("redis@other",): 0.25}
+    (store,) = faults.design.spec.redis
+    placement = finding.placement._replace(store=store, host="db")
+    assert placement.share_in(faults.design.spec, shares) == 0.75
+
+    source = DifferenceSource(DOWNTIME, cause="switch", target="db", part=1, whole=1)
+    assert finding.annual.amount_from(source) == pytest.approx(2 * 3600, rel=0.02)
+    assert finding.annual.amount_from(source._replace(cause="crash")) == 0

@@ -76,7 +76,7 @@ class Variant(YearlyTotal):
 
     def worse(self, baseline: Variant) -> list[Metric]:
         """Return the harms that increase significantly. Any of them makes a change a trade-off."""
-        return AnnualEffect(baseline, self).losses
+        return AnnualEffect(baseline, self).worse
 
     def is_trade_off(self, baseline: Variant) -> bool:
         """Return whether an annual metric gets worse, or a single fault is no longer tolerated."""
@@ -111,9 +111,9 @@ class Variant(YearlyTotal):
 
     def is_outdone(self, rivals: Iterable[Variant], baseline: Variant) -> bool:
         """Return whether rough estimates show that the change helps, and that a rival beats it."""
-        return bool(AnnualEffect(baseline, self).gains) and any(
+        return bool(AnnualEffect(baseline, self).better) and any(
             rival._is_as_cheap(self)
-            and AnnualEffect(self, rival).gains
+            and AnnualEffect(self, rival).better
             and not self.list_possible_gains(rival)
             for rival in rivals
             if rival is not self

@@ -109,7 +109,7 @@ def _list_fix_fields(fix: Proposal, plan: Plan) -> list[Field]:
 
     remedy = fix.remedy
     costs = list(list_costs(remedy.change, remedy.main_costs))
-    if remedy.annual and remedy.annual.losses:
+    if remedy.annual and remedy.annual.worse:
         costs.append(f"per year, {remedy.annual.cost}")
     return [Field("Gain", results), Field("Needs", list_needs([remedy])), Field("Cost", costs)]
 

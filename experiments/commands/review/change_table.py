@@ -88,7 +88,7 @@ def _list_rows(review: Review, profile: str) -> Iterator[_Row]:
 def _list_cells(review: Review, row: _Row, largest: dict[Metric, float]) -> Iterator[ChangeCell]:
     """Yield a cell for each harm, and one for the cost if there are prices."""
     year = row.effect.after
-    marks = dict.fromkeys(row.effect.gains, "better") | dict.fromkeys(row.effect.losses, "worse")
+    marks = dict.fromkeys(row.effect.better, "better") | dict.fromkeys(row.effect.worse, "worse")
     downtime, risk, lost_writes = list_headline_numbers(review, year)
     numbers = downtime, build_bad_year(year), risk, lost_writes
 

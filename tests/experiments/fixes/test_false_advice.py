@@ -146,6 +146,10 @@ def test_released_members_of_an_outcome_work():
     assert outcome.cause_of("outage", hints=True) == outcome.trials[0].causes["outage"]
     assert outcome.trials[0].causes["outage"].startswith(outcome.cause_of("outage"))
 
+    effect = AnnualEffect(year_with(down_s=60), year_with(down_s=600))
+    assert effect.may_lose
+    assert (effect.gains, effect.losses, effect.expected) == ([], ["down_s"], "")
+
 
 def test_a_stopped_cluster_needs_a_bootstrap():
     """An operator would be told to start servers that have already been started."""

@@ -86,7 +86,8 @@ def test_the_fix_of_a_finding_has_the_year_of_its_own_steps(faults):
     assert plan.reduced_by[1] < len(plan.steps)
     annual = faults.findings[0].remedy.annual
     assert annual.before is plan.effect.before
-    assert SPLIT_BRAIN in annual.gains
+    assert SPLIT_BRAIN in annual.better
+    assert "split_brain_s" in annual.gains
     assert weigh_year(annual.after) > weigh_year(plan.effect.after)
 
 
