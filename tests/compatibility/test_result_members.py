@@ -3,6 +3,7 @@
 import pytest
 
 import sengu
+from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.study.analysis.difference_sources import DifferenceSource
 from tests.experiments.annual.small_cases import ALONE, estimate, fault, profile
@@ -31,7 +32,8 @@ def test_faults_offer_their_released_members() -> None:
 
 def test_a_finding_offers_the_members_that_sengu_does_not_use() -> None:
     """They look like dead code, but a program written for 0.14.0 may call them."""
-    faults = sengu.faults(ALONE, profile=RATES, trials=1, workers=1, no_fixes=True)
+    rates = sengu.profile(RATES).spec
+    faults = analyse_design(sengu.design(ALONE), trials=1, workers=1, profile=rates)
     finding = faults.findings[0]
     assert not finding.is_generic
 
