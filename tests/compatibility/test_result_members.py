@@ -34,7 +34,7 @@ def test_a_finding_offers_the_members_that_sengu_does_not_use() -> None:
     """They look like dead code, but a program written for 0.14.0 may call them."""
     rates = sengu.profile(RATES).spec
     faults = analyse_design(sengu.design(ALONE), trials=1, workers=1, profile=rates)
-    finding = faults.findings[0]
+    finding = faults._analysis.findings[0]
     assert not finding.is_generic
 
     shares = {("redis@db",): 0.75, ("redis@other",): 0.25}
