@@ -81,7 +81,10 @@ def reassign_host(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
 
 
 def measure_marginal_gain_s(search: StepSearch, steps: PlanSteps, index: int) -> float:
-    """Return what one step adds to the others; if a later one needs it, what all later ones add."""
+    """Return the gain of one step, given all the others.
+
+    If a later step depends on it, return the joint gain of this step and all later ones.
+    """
     remainder = _omit_step(search.evaluator, steps, index)
     if remainder is None:
         without = get_settings(steps[:index])
