@@ -14,6 +14,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator, Sequence
 from html import escape
 from io import StringIO
+from textwrap import dedent
 from typing import TYPE_CHECKING, Final, Self
 
 from sengu.experiments.api.hints import reword_hints
@@ -62,7 +63,9 @@ class Renderable(Exclusive, ABC):
     def _reword_parts(self) -> Iterator[Table | str]:
         """Yield the parts, with hints that name Python arguments instead of options."""
         for part in self.parts():
-            if isinstance(part, str):
+            if isinstance(part, Labelled):
+                yield Labelled(reword_hints(part), part.label_length)
+            elif isinstance(part, str):
                 yield type(part)(reword_hints(part))
             else:
                 texts = map(_get_cell_text, (part.title, part.caption))
@@ -268,9 +271,19 @@ def _measure_width(texts: Iterable[str]) -> int:
 
 
 def _render_part(part: Table | str) -> str:
-    if isinstance(part, Labelled):  # Fields are aligned with spaces.
-        return f'<pre style="margin: 0">{escape(part)}</pre>'
+    if isinstance(part, Labelled):
+        return _render_labelled(part)
     return f"<p>{_escape_lines(part)}</p>" if isinstance(part, str) else render_html(part)
+
+
+def _render_labelled(part: Labelled) -> str:
+    """Render a bold label, with its values indented below it."""
+    label = part[: part.label_length].strip()
+    lines = [f"<b>{escape(label)}</b>"] if label else []
+
+    values = dedent(" " * part.label_length + part[part.label_length :])
+    lines += [_INDENT + _escape_lines(line) for line in values.splitlines()]
+    return f"<p>{'<br>'.join(lines)}</p>"
 
 
 def render_html(table: Table) -> str:
