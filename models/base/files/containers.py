@@ -22,7 +22,7 @@ ENTRYPOINT: Final = "entrypoint"
 _LAUNCHER: Final = re.compile(r".*(?:\.sh|entrypoint|wait.*|python[\d.]*|service|systemctl|ize)")
 """Wrapper commands, which start the program given in their arguments."""
 
-_QUOTED: Final = re.compile(r"""\\.|"(?:\\.|[^"\\])*+"|'[^']*'""", re.DOTALL)
+_QUOTED: Final = re.compile(r"""\\.|"(?>\\.|[^"\\])*+"|'[^']*'""", re.DOTALL)
 """An escaped character, or a string in single or double quotes."""
 
 

@@ -357,7 +357,7 @@ MYSQLFAILOVER_FILES: Final = ConfiguredProgram(
     name="mysqlfailover",
     read=_read,
     signature=re.compile(
-        r"^[^#\n]*\b(mysqlfailover)\b(?:.*\\\r?\n(?:[ \t]*[#;].*\n)*+)*.*--\w", re.MULTILINE
+        r"^[^#\n]*\b(mysqlfailover)\b(?:.*\\\r?\n(?>[ \t]*[#;].*\n)*+)*.*--\w", re.MULTILINE
     ),
     in_yaml=True,
     started_as=("mysqlfailover",),

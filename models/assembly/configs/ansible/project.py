@@ -51,7 +51,7 @@ _PLAYBOOK: Final = re.compile(r"(?m)^ {0,2}(?:- +| +)(?:hosts|[\w.]*import_playb
 _PATTERN: Final = re.compile(r"(?m)^ {0,2}(?:- +|  )hosts: *(?:\n *- )?[\"']?([^\"'{#\n]+)")
 """The literal value of a play's ``hosts``."""
 
-_YAML_LIST: Final = re.compile(r"(?:\s|#.*|---)*+- ")
+_YAML_LIST: Final = re.compile(r"(?>\s|#.*|---)*+- ")
 _LIST_COMMAND: Final = "ansible-inventory --list | sengu check . -"
 _IMPORT: Final = re.compile(r"(?m)^[^#\n]*(?:_playbook|include): *[\"']?(?:\S*/)?([\w.-]+)")
 _MAIN: Final = re.compile(r"site|main|deploy|install|setup|playbook|provision")

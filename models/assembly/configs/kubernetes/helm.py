@@ -33,8 +33,8 @@ from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.shell.files import Span, Text
 
 _MAX_STEPS: Final = 20_000
-_STRING: Final = r'"(?:\\.|[^"\\\n])*+"|`[^`]*+`'
-_ACTION: Final = rf"/\*.{{0,9000}}?\*/|(?:{_STRING}|(?!\s-\}})[^\"`{{}}])*+"
+_STRING: Final = r'"(?>\\.|[^"\\\n])*+"|`[^`]*+`'
+_ACTION: Final = rf"/\*.{{0,9000}}?\*/|(?>{_STRING}|(?!\s-\}})[^\"`{{}}])*+"
 _TAG: Final = re.compile(rf"\{{\{{(-\s)?\s*+({_ACTION})(\s-)?\s*+\}}\}}", re.DOTALL)
 """``{{- action -}}``; its groups are the left trim marker, the action, and the right marker."""
 

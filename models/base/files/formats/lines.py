@@ -17,10 +17,18 @@ from sengu.models.base.files.errors import Mark
 _QUOTING: Final = re.compile(r"[\"'\\]")
 _UNCLOSED_QUOTE: Final = "a quote is never closed on this line"
 
-_PIECE: Final = re.compile(r"""([^\s"']+)|"((?:\\.|[^"\\])*+)"|'((?:\\'|[^'])*+)'""")
+_BARE: Final = r"""[^\s"']+"""
+_IN_DOUBLE_QUOTES: Final = r'(?>\\.|[^"\\])*+'
+_IN_SINGLE_QUOTES: Final = r"(?>\\'|[^'])*+"
+
+_PIECE: Final = re.compile(rf"""({_BARE})|"({_IN_DOUBLE_QUOTES})"|'({_IN_SINGLE_QUOTES})'""")
 """A part of a Redis argument: bare, in double quotes or in single quotes."""
 
-_ARGUMENT: Final = re.compile(rf"\s*((?:{_PIECE.pattern})++)")
+# A capturing group inside a possessive repeat can raise SystemError in Python 3.11.
+_ARGUMENT: Final = re.compile(
+    rf"""\s*((?>{_BARE}|"{_IN_DOUBLE_QUOTES}"|'{_IN_SINGLE_QUOTES}')++)"""
+)
+
 _ESCAPE: Final = re.compile(rb"\\x([0-9a-fA-F]{2})|\\(.)")
 _CONTROL_CHARACTERS: Final = {b"n": b"\n", b"r": b"\r", b"t": b"\t", b"b": b"\b", b"a": b"\a"}
 

@@ -28,16 +28,16 @@ _SEPARATOR: Final = "\0"  # between fields
 _QUOTED: Final = "\1"  # keeps a field that is empty
 
 # Balanced parentheses, up to three deep.
-_NESTED: Final = r"\((?:[^()]|\((?:[^()]|\([^()]*+\))*+\))*+\)"
+_NESTED: Final = r"\((?>[^()]|\((?>[^()]|\([^()]*+\))*+\))*+\)"
 # \x, $(command) or $((arithmetic)), `command`, ${parameter} and $name.
 _SUBSTITUTION: Final = (
     rf"\\(?P<escaped>.)|\$(?P<group>{_NESTED})|`(?P<command>[^`]*)`"
-    r"|\$\{(?P<braced>(?:[^{}]|\{[^{}]*+\})*+)\}|\$(?P<name>[A-Za-z_]\w*|[\d@*#?])"
+    r"|\$\{(?P<braced>(?>[^{}]|\{[^{}]*+\})*+)\}|\$(?P<name>[A-Za-z_]\w*|[\d@*#?])"
 )
 _IN_TEXT: Final = re.compile(_SUBSTITUTION, re.DOTALL)
 # One piece of a word: a quoted string, a substitution or a plain character.
 _IN_WORD: Final = re.compile(
-    rf"(?P<dollar>\$?)'(?P<single>[^']*)'|\"(?P<double>(?:\\.|\${_NESTED}|\$\{{[^{{}}]*\}}|[^\"])*+)\""
+    rf"(?P<dollar>\$?)'(?P<single>[^']*)'|\"(?P<double>(?>\\.|\${_NESTED}|\$\{{[^{{}}]*\}}|[^\"])*+)\""
     rf"|{_SUBSTITUTION}|(?P<plain>.)",
     re.DOTALL,
 )

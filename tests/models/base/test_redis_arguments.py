@@ -1,0 +1,20 @@
+"""Quoted arguments in Redis's files are read alike on every supported Python."""
+
+import pytest
+
+from sengu.models.base.files.errors import Mark, SpecError
+from sengu.models.base.files.formats.lines import split_arguments
+
+MARK = Mark("redis.conf", 1, 1)
+
+
+def test_the_pieces_of_an_argument_are_joined():
+    """Python 3.11 would raise SystemError for a bare piece before two quoted ones."""
+    assert split_arguments("requirepass a\"b\"'c'", MARK) == ["requirepass", "abc"]
+
+
+@pytest.mark.parametrize("line", ['requirepass a"b', "requirepass a'b", 'requirepass "a""b'])
+def test_an_unclosed_quote_inside_an_argument_is_refused(line):
+    """Python 3.11.2 would accept a line with which Redis does not start."""
+    with pytest.raises(SpecError, match="never closed"):
+        split_arguments(line, MARK)
