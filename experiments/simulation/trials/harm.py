@@ -69,28 +69,9 @@ _NO_LOSSES: Final = Losses()
 
 
 def harm_of(trial: Trial) -> list[Harm]:
-    """Return the harm to each data store in a finished trial; a cluster counts as one store."""
-    design = trial.config.design
+    """Return the harm to each data store or shard in a finished trial."""
     managers = trial.world.managers
-
-    harms = []
-    for name in design.stores:
-        shards = [measure_store(trial, managers[shard]) for shard in design.parts_of(name)]
-        harms.append(_merge_shards(name, shards))
-    return harms
-
-
-def _merge_shards(name: str, parts: Sequence[Harm]) -> Harm:
-    only_on = {address: count for part in parts for address, count in part.only_on.items()}
-    return Harm(
-        store=name,
-        two_masters_s=max(part.two_masters_s for part in parts),
-        lost=sum(part.lost for part in parts),
-        lost_at_worst=sum(part.lost_at_worst for part in parts),
-        only_on=only_on,
-        where="; ".join(part.where for part in parts if part.where),
-        is_total=any(part.is_total for part in parts),
-    )
+    return [measure_store(trial, managers[name]) for name in trial.config.design.stores]
 
 
 def measure_store(trial: Trial, manager: Manager, earlier: Losses = _NO_LOSSES) -> Harm:
