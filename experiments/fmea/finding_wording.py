@@ -11,7 +11,10 @@ from sengu.experiments.results.formatting import format_seconds
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+
     from sengu.experiments.fmea.findings import Finding
+    from sengu.experiments.fmea.survey import FaultOutcome
 
 NOT_IDENTIFIED: Final = "not identified"
 
@@ -134,13 +137,25 @@ def _name_sole_store(finding: Finding) -> str:
         return ""
 
     if finding.incident:
-        harmed_stores = list(finding.incident.stores)
-    else:
-        worst_trial = finding.outcome.trial_of(finding.harm)
-        harmed_stores = list(worst_trial.stores_of(finding.harm))
+        return name_together(finding.incident.stores, finding.outcome)
 
-    if finding.outcome.several_stores and len(harmed_stores) == 1:
-        return harmed_stores[0]
+    worst_trial = finding.outcome.trial_of(finding.harm)
+    return name_together(worst_trial.stores_of(finding.harm), finding.outcome)
+
+
+def name_together(stores: Iterable[str], outcome: FaultOutcome) -> str:
+    """Return the one name that sets data stores apart from the design's others; otherwise "".
+
+    Several shards of one cluster have the name of the cluster.
+    """
+    names = set(stores)
+    if len(names) == 1 and outcome.several_stores:
+        return names.pop()
+
+    used_names = {outcome.used_store_of.get(name, name) for name in names}
+    has_others = len(set(outcome.used_store_of.values())) > 1
+    if len(used_names) == 1 and has_others:
+        return used_names.pop()
     return ""
 
 

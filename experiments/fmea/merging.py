@@ -81,10 +81,7 @@ def _merge_key(explanation: Explanation, design: DesignSpec) -> tuple[object, ..
 
 def _name_stores(finding: Finding, design: DesignSpec) -> frozenset[str]:
     """Return the data stores of a finding; the shards of a cluster count as one."""
-    harmed = finding.stores
-    return frozenset(
-        store for store in design.used_stores if not harmed.isdisjoint(design.parts_of(store))
-    )
+    return frozenset(name for part, name in design.used_store_of.items() if part in finding.stores)
 
 
 def _join(first: Explanation, second: Explanation, evaluator: FixEvaluator) -> Explanation:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from itertools import chain, islice
 from math import ceil
 from statistics import median
@@ -77,6 +77,7 @@ class FaultOutcome:
         first_seed: the seed of the first trial; the others are consecutive.
         trials: the consequences of each trial.
         several_stores: the design has several data stores, so harm is reported by store.
+        used_store_of: the name by which applications know each data store or shard.
     """
 
     mode: FailureMode
@@ -84,6 +85,9 @@ class FaultOutcome:
     first_seed: int
     trials: tuple[Consequences, ...]
     several_stores: bool = False
+    used_store_of: Mapping[str, str] = field(
+        default_factory=dict, compare=False, repr=False, kw_only=True
+    )
 
     @property
     def fault(self) -> str:
@@ -370,6 +374,7 @@ def _build_outcome(
         first_seed=min(by_seed),
         trials=trials,
         several_stores=len(design.stores) > 1,
+        used_store_of=design.used_store_of,
     )
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Container, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from typing import Final
 
@@ -57,12 +57,17 @@ def list_false_causes(finding: Finding, design: sengu.Design) -> Iterator[str]:
         yield "Consul has a leader"
 
 
-def _list_false_losses(config: TrialConfig, named: Container[str]) -> Iterator[str]:
-    for harm in harm_of(run_trial(config)):
-        if harm.store in named and not harm.lost:
-            yield f"{harm.store} has a cause, but loses nothing"
-        if harm.store not in named and harm.lost >= 1:
-            yield f"{harm.store} loses {harm.lost:.0f} writes without a cause"
+def _list_false_losses(config: TrialConfig, named: Iterable[str]) -> Iterator[str]:
+    lost = {harm.store: harm.lost for harm in harm_of(run_trial(config))}
+    parts_of = {name: config.design.parts_of(name) for name in named}
+    for name, parts in parts_of.items():
+        if not any(lost[part] for part in parts):
+            yield f"{name} has a cause, but loses nothing"
+
+    explained = {part for parts in parts_of.values() for part in parts}
+    for store, writes in lost.items():
+        if store not in explained and writes >= 1:
+            yield f"{store} loses {writes:.0f} writes without a cause"
 
 
 def _fails(parts: tuple[str, ...], world: World) -> bool:

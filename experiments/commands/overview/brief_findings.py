@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.api.fields import Field, format_fields, format_heading
 from sengu.experiments.fmea.annual_share import AnnualShare, describe_shares
 from sengu.experiments.fmea.clauses import SLOW_RECOVERY_S, describe_fault
-from sengu.experiments.fmea.finding_wording import list_store_causes
+from sengu.experiments.fmea.finding_wording import list_store_causes, name_together
 from sengu.experiments.fmea.placements import UNTIL_MOVED, Placement
 from sengu.experiments.fmea.wording import PERSON, fault_row
 from sengu.experiments.phrases import join_words, pluralise
@@ -190,11 +190,12 @@ def _list_causes(finding: Finding) -> list[str]:
     moved = [cause for cause in causes if cause.stores in finding.placement.moves]
     conditional = (moved or causes)[0]
 
+    in_heading = name_together(finding.stores, finding.outcome)
+
     lines = []
     for cause in causes:
         text = premise + cause.text if cause is conditional else cause.text
-        is_in_heading = finding.stores == {cause.stores}
-        lines.append(f"{cause.stores}: {text}" if cause.stores and not is_in_heading else text)
+        lines.append(text if cause.stores in ("", in_heading) else f"{cause.stores}: {text}")
     return lines
 
 

@@ -108,10 +108,9 @@ class CauseRecorder:
         self._trial = trial
         self._world = trial.world
         kernel = self._world.kernel
-        design = trial.config.design
 
         # The shards of a cluster wait for each other, so they count as one store.
-        self._names = {part: name for name in design.used_stores for part in design.parts_of(name)}
+        self._names = trial.config.design.used_store_of
         self._outages = StateMeter[_Outage | None](
             kernel, "faults/cause/outage", self._diagnose_outage, None
         )

@@ -184,6 +184,11 @@ class DesignSpec(StrictModel):  # noqa: PLW1641 - its tables are not hashable
         shards = {shard for name in self.redis_cluster for shard in self.parts_of(name)}
         return (*(store for store in self.stores if store not in shards), *self.redis_cluster)
 
+    @property
+    def used_store_of(self) -> dict[str, str]:
+        """The name in `used_stores` of each data store: its own, or that of its cluster."""
+        return {part: name for name in self.used_stores for part in self.parts_of(name)}
+
     def stores_in(self, block: str) -> list[str]:
         """Return the names of the data stores that a block defines."""
         return [store for name in sorted(getattr(self, block)) for store in self.parts_of(name)]

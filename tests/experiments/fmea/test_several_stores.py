@@ -108,6 +108,31 @@ def test_a_store_that_works_has_no_cause():
     assert [*dict(find(TICKETS, "down cache1").details)] == ["Cause for sessions"]
 
 
+CLUSTER = """
+hosts: {east: [a, b], west: [c, w]}
+redis-cluster: {orders: {shards: [[a, b], [b, a], [c, a]]}}
+"""
+
+
+def test_several_failed_shards_have_the_name_of_their_cluster():
+    """The cause would not say which of the stores is down."""
+    design = parse_design(f"""{CLUSTER}
+redis: {{sessions: [c]}}
+applications: {{web: {{instances: [w], stores: [orders, sessions]}}}}
+""")
+    finding = find(design, "down east")
+    assert len(finding.stores) > 1
+    assert [*dict(finding.details)] == ["Cause for orders"]
+    assert not [*list_false_causes(finding, design)]
+
+
+def test_a_cluster_that_is_the_only_store_needs_no_name():
+    design = parse_design(CLUSTER + "applications: {web: [w]}")
+    finding = find(design, "down east")
+    assert len(finding.stores) > 1
+    assert [*dict(finding.details)] == ["Cause"]
+
+
 def test_a_failed_proxy_names_its_store():
     """The cause would not say which of the stores is out of reach."""
     design = parse_design("""

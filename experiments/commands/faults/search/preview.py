@@ -135,5 +135,6 @@ def _analyse_chain(chain: Chain, experiment: Experiment) -> Finding | None:
         first_seed=chain.seed,
         trials=(consequences,),
         several_stores=len(design.stores) > 1,
+        used_store_of=design.used_store_of,
     )
     return build_finding(outcome, design)
