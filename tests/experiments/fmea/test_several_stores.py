@@ -127,6 +127,7 @@ applications: {{web: {{instances: [w], stores: [orders, sessions]}}}}
 
 
 def test_a_cluster_that_is_the_only_store_needs_no_name():
+    """The label would name a store although the design has no other."""
     design = parse_design(CLUSTER + "applications: {web: [w]}")
     finding = find(design, "down east")
     assert len(finding.stores) > 1
