@@ -56,7 +56,7 @@ def save_design(design: Design, overrides: Sequence[str], path: Path) -> bool:
     Returns whether it replaced a file with other contents.
     """
     from sengu.experiments.api.designs import Design
-    from sengu.experiments.results.atomic_write import atomic_write
+    from sengu.experiments.results.atomic_write import atomic_write, is_special_file
     from sengu.experiments.spec.completion import assumption_comments
 
     document = design._document
@@ -68,7 +68,7 @@ def save_design(design: Design, overrides: Sequence[str], path: Path) -> bool:
 
     encoding = "utf-8-sig" if has_byte_order_mark(document) else "utf-8"
     content = text.encode(encoding)
-    is_replaced = path.is_file() and path.read_bytes() != content
+    is_replaced = not is_special_file(path) and path.is_file() and path.read_bytes() != content
 
     with atomic_write(path) as temporary:
         temporary.write_bytes(content)

@@ -16,6 +16,7 @@ from sengu.experiments.results.atomic_write import (
     temporary_path,
 )
 from sengu.experiments.results.checksums import checksum
+from sengu.experiments.results.open_streams import require_open
 from sengu.experiments.results.paths import path_exists
 from sengu.models.base.overwrite_guard import InputIsOutput, declare_outputs
 
@@ -62,6 +63,7 @@ def _require_writable(argument: str, path: Path, kind: Output) -> None:
     if path.is_dir():
         raise ArgumentError(argument, f"{path} is a directory; specify a file in it")
     if is_special_file(path):
+        require_open(path)
         return
     if path_exists(path) and _is_part_of_study(path.resolve()):
         raise ArgumentError(argument, f"{path} is part of a stored study; choose another file")

@@ -11,6 +11,8 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Final
 
+from sengu.experiments.results.open_streams import find_descriptor, write_through
+
 _TEMPORARY: Final = re.compile(r"\.(.+)\.\d+\.tmp")
 """Pattern of the names that `temporary_path` returns."""
 
@@ -19,9 +21,15 @@ _TEMPORARY: Final = re.compile(r"\.(.+)\.\d+\.tmp")
 def atomic_write(path: Path) -> Iterator[Path]:
     """Like `atomic_replace`, for an output that the user named.
 
-    A symbolic link is followed, and a write-protected file raises PermissionError. Special files
-    such as ``/dev/stdout`` cannot be replaced and are written directly.
+    A symbolic link is followed, and a write-protected file raises PermissionError. An open stream
+    such as ``/dev/stdout`` is written through its descriptor, and a device or pipe directly.
     """
+    descriptor = find_descriptor(path)
+    if descriptor is not None:
+        with _name_errors(path, path), write_through(descriptor) as temporary:
+            yield temporary
+        return
+
     if is_special_file(path):
         with _name_errors(path, path):
             yield path
@@ -97,7 +105,9 @@ def _name_errors(path: Path, written: Path) -> Iterator[None]:
 
 
 def is_special_file(path: Path) -> bool:
-    """Return whether the path exists but is not a regular file (a device, pipe or directory)."""
+    """Return whether the path must not be replaced: an open stream, device, pipe or directory."""
+    if find_descriptor(path) is not None:
+        return True
     return path.exists() and not path.is_file()
 
 

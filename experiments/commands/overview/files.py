@@ -15,7 +15,8 @@ from sengu.experiments.api.progress import print_status
 from sengu.experiments.commands.check.documents import document_of, kind_of
 from sengu.experiments.commands.overview.saving import protect_draft
 from sengu.experiments.commands.review.differences import list_differences
-from sengu.experiments.results.atomic_write import atomic_write
+from sengu.experiments.results.atomic_write import atomic_write, is_special_file
+from sengu.experiments.spec.catalogue import Document
 from sengu.experiments.spec.configs.drafts.build import describe_site_source, draft_yaml
 from sengu.experiments.spec.configs.file_set import FileSet, read_files
 from sengu.experiments.spec.draft_location import (
@@ -84,8 +85,11 @@ def write_draft(
             temporary.write_text(text, encoding="utf-8")
     print_status(f"{path}: the design made from these files; its assumptions are listed at the top")
 
-    document = replace(document_of(str(path)), deployment=deployment)
-    design = Design(document).require_service()
+    if is_special_file(path):  # A stream cannot be read back.
+        document = Document(name=DRAFT_NAME, label=str(path), text=text, folder=Path())
+    else:
+        document = document_of(str(path))
+    design = Design(replace(document, deployment=deployment)).require_service()
     if path != preferred:
         print_status(_describe_conflict(preferred, design))
     if site_source := describe_site_source(deployment):

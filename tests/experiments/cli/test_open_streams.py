@@ -1,0 +1,106 @@
+"""An output that names an open stream is added to it, and never replaces the stream's file."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+import sengu
+from sengu.experiments.api.edited_file import save_design
+from sengu.experiments.cli import main
+from sengu.experiments.commands.overview.files import write_draft
+from sengu.experiments.results.atomic_write import atomic_write
+from sengu.experiments.spec.configs.file_set import read_files
+
+INJECT = ["inject", "deck-redis", "--fault", "kill redis@a01 at 60s", "--until", "61s"]
+RUN_MAIN = "import sys; from sengu.experiments.cli import main; sys.exit(main(sys.argv[1:]))"
+
+pytestmark = pytest.mark.skipif(not Path("/dev/fd").is_dir(), reason="no /dev/fd")
+
+
+@pytest.fixture
+def log(tmp_path):
+    """A log with one line, and a descriptor that appends to it."""
+    path = tmp_path / "job.log"
+    path.write_text("earlier\n")
+    with path.open("ab", buffering=0) as stream:
+        yield path, stream.fileno()
+
+
+@pytest.mark.parametrize("output", ["/dev/stdout", "job.log"])
+def test_redirected_stdout_keeps_its_lines(log, output):
+    """If this fails, ``--csv /dev/stdout >> job.log`` would replace the log."""
+    path, descriptor = log
+    command = [sys.executable, "-c", RUN_MAIN, *INJECT, "--csv", output]
+    subprocess.run(command, stdout=descriptor, cwd=path.parent, check=True)
+    os.write(descriptor, b"later\n")
+
+    lines = path.read_text().splitlines()
+    assert (lines[0], lines[-1]) == ("earlier", "later")
+    assert lines[1].startswith("Users are down")
+    assert sum(line.startswith("trial,") for line in lines) == 1
+
+
+@pytest.mark.parametrize("directory", ["/dev/fd", "/proc/self/fd", "/proc/thread-self/fd"])
+@pytest.mark.parametrize("is_linked", [False, True])
+def test_each_name_of_a_descriptor_appends(log, directory, is_linked):
+    """If this fails, another spelling of a descriptor would still destroy its file."""
+    path, descriptor = log
+    if not Path(directory).is_dir():
+        pytest.skip(f"no {directory}")
+    output = Path(directory, str(descriptor))
+    if is_linked:
+        link = path.with_name("link.csv")
+        link.symlink_to(output)
+        output = link
+
+    with atomic_write(output) as temporary:
+        temporary.write_text("new\n")
+
+    assert path.read_text() == "earlier\nnew\n"
+
+
+def test_a_failed_output_adds_nothing(log):
+    """If this fails, half a table would be left in the log."""
+    path, descriptor = log
+    with pytest.raises(KeyboardInterrupt), atomic_write(Path(f"/dev/fd/{descriptor}")) as temporary:
+        temporary.write_text("half")
+        raise KeyboardInterrupt
+    assert path.read_text() == "earlier\n"
+
+
+def test_a_saved_design_is_appended(log):
+    """If this fails, ``--save /dev/stdout`` would replace the log, or claim that it did."""
+    path, descriptor = log
+    is_replaced = save_design(sengu.design("deck-redis"), [], Path(f"/dev/fd/{descriptor}"))
+
+    assert not is_replaced
+    assert path.read_text().startswith("earlier\n")
+    assert "sentinel:" in path.read_text()
+
+
+def test_a_draft_is_not_read_back_from_the_log(log):
+    """If this fails, ``--out /dev/stdout`` would read the whole log as a design."""
+    path, descriptor = log
+    config = path.with_name("sentinel.conf")
+    config.write_text("sentinel monitor shop 10.0.0.1 6379 2\n")
+    deployment = read_files([str(config)]).deployment({}, {}, [], {})
+
+    _, design = write_draft(deployment, Path(f"/dev/fd/{descriptor}"), [str(config)])
+
+    assert list(design.spec.sentinel) == ["shop"]
+    assert path.read_text().startswith("earlier\n# Made from ")
+
+
+def test_a_descriptor_for_reading_is_refused(log, capsys):
+    """If this fails, ``--csv /dev/stdin < job.log`` would replace the input."""
+    path, _ = log
+    with path.open("rb") as stream:
+        assert main([*INJECT, "--csv", f"/dev/fd/{stream.fileno()}"]) == 2
+
+    assert capsys.readouterr().out == ""
+    assert path.read_text() == "earlier\n"
