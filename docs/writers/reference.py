@@ -16,6 +16,8 @@ import typer
 
 from docs.writers.markdown import ROOT, fenced, fill, table
 from sengu.experiments.cli import application
+from sengu.experiments.config_files.assembly.lint import RULES
+from sengu.experiments.config_files.base.findings import LEVELS
 from sengu.experiments.results.schema import POINT, TABLES
 from sengu.experiments.simulation.trials.fault_script import usage
 from sengu.experiments.simulation.world.callees import CONNECT
@@ -25,13 +27,11 @@ from sengu.experiments.spec.json_schema import json_schema
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.scalars import parse_plain_scalar
 from sengu.models.application.commands import APPLICATION_COMMANDS
-from sengu.models.assembly.configs.lint import RULES
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.coverage import SYMPTOMS, get_status, name_system
 from sengu.models.assembly.faults.kinds import FAULT_KINDS
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.evidence import Level
-from sengu.models.base.files.findings import LEVELS
 from sengu.models.base.spec.quantities import NAME_PATTERN
 from sengu.models.base.stores.stages import STAGES
 from sengu.models.consul.commands import CONSUL_COMMANDS

@@ -15,11 +15,11 @@ from types import GeneratorType
 from typing import Any, Final, ParamSpec, TypeVar
 
 from sengu.experiments.api.argument_types import DefaultThreshold, Pairs
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.study.command_scope import share_workers
 from sengu.models.base import local_shell
 from sengu.models.base.aliases import ARGUMENT_ALIASES
 from sengu.models.base.errors import SenguError
-from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.quantities import format_value, printable
 from sengu.models.base.tracebacks import shorten_refusals
 from sengu.sim.clock import YEAR_NS, format_duration, parse_duration

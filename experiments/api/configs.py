@@ -10,20 +10,30 @@ from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.api.arguments import ArgumentError, read_choice
 from sengu.experiments.api.display import render_html_table
+from sengu.experiments.config_files.assembly.config import Config
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.assembly.lint import RULES
+from sengu.experiments.config_files.assembly.programs import PROGRAMS
+from sengu.experiments.config_files.assembly.reading import ForeignFileError
+from sengu.experiments.config_files.assembly.text import MAX_BYTES
+from sengu.experiments.config_files.base.contents import read_bytes
+from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.config_files.base.findings import (
+    LEVELS,
+    Finding,
+    Level,
+    Rule,
+    find,
+    finding_sort_key,
+)
+from sengu.experiments.config_files.base.formats.mappings import is_yaml, read_documents
+from sengu.experiments.config_files.programs.application.reader import (
+    APPLICATION_FILES,
+    connections,
+)
 from sengu.experiments.spec.configs.drafts.sites import infer_sites_from_directories
 from sengu.experiments.spec.configs.file_set import read_files
 from sengu.experiments.spec.configs.reports import as_text, finding_to_row, format_counts
-from sengu.models.application.config.reader import APPLICATION_FILES, connections
-from sengu.models.assembly.configs.config import Config
-from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.lint import RULES
-from sengu.models.assembly.configs.programs import PROGRAMS
-from sengu.models.assembly.configs.reading import ForeignFileError
-from sengu.models.assembly.configs.text import MAX_BYTES
-from sengu.models.base.files.contents import read_bytes
-from sengu.models.base.files.errors import SpecError
-from sengu.models.base.files.findings import LEVELS, Finding, Level, Rule, find, finding_sort_key
-from sengu.models.base.files.formats.mappings import is_yaml, read_documents
 from sengu.models.base.spec.remarks import warn_once
 from sengu.sim.process_lock import exclusive
 
@@ -187,8 +197,8 @@ def check_configs(
 
 def check_design(design: Design, ignore: Iterable[str] = ()) -> Findings:
     """Run the rules of :func:`check` on a design."""
+    from sengu.experiments.config_files.assembly.from_design import design_to_deployments
     from sengu.experiments.spec.positions import locate
-    from sengu.models.assembly.configs.from_design import design_to_deployments
 
     completed, rules = design.whole(), _select_rules(ignore)
     findings = {

@@ -21,6 +21,8 @@ from sengu.experiments.api.client_paths import report_loose_ends
 from sengu.experiments.api.display import render_html_table
 from sengu.experiments.api.distributions import convert_distributions
 from sengu.experiments.api.provenance import report_provenance
+from sengu.experiments.config_files.base.contents import is_stream
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.spec.catalogue import Document, find, is_path
 from sengu.experiments.spec.completion import Assumption, assumption_comments, format_assumptions
@@ -35,8 +37,6 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base import local_shell
 from sengu.models.base.aliases import unlisted
 from sengu.models.base.attribute_hints import hint_attributes
-from sengu.models.base.files.contents import is_stream
-from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import printable
 from sengu.models.base.spec.remarks import user_stacklevel
@@ -48,8 +48,8 @@ from sengu.sim.process_lock import Exclusive, exclusive
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
+    from sengu.experiments.config_files.assembly.deployment import Deployment
     from sengu.experiments.figures.picture import Picture
-    from sengu.models.assembly.configs.deployment import Deployment
 
 M = TypeVar("M", bound=StrictModel)
 
@@ -559,7 +559,7 @@ class _IsManifestError(Exception):
 
 def _reject_configuration_file(source: object) -> None:
     """Raise a helpful error if a configuration file was given as a design."""
-    from sengu.models.assembly.configs.reading import read_configs
+    from sengu.experiments.config_files.assembly.reading import read_configs
 
     try:
         is_file = Path(str(source)).is_file() or is_stream(str(source))

@@ -29,6 +29,7 @@ from sengu.experiments.api.arguments import (
 )
 from sengu.experiments.api.designs import Design, Profile, format_yaml_value, list_arguments
 from sengu.experiments.api.profile_targets import fit_profile
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.statistics.stopping import FIRST_CHECK_SIZE
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
@@ -47,7 +48,6 @@ from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.precision import PRECISION_ESTIMATORS, Precision
 from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import YEAR_NS
 from sengu.sim.engine import Engine, Kernel
 

@@ -123,7 +123,7 @@ class CommandGroup(TyperGroup):
         if Path(argument).is_dir():
             return [FILES, *args]
         if Path(argument).suffix in _SUFFIXES or "/" in argument:
-            from sengu.models.base.files.errors import redact_secrets
+            from sengu.experiments.config_files.base.errors import redact_secrets
             from sengu.models.base.spec.quantities import did_you_mean
 
             hint = did_you_mean(argument, [*map(str, _list_config_candidates())])
@@ -178,9 +178,9 @@ def _is_file_or_shipped_name(argument: str) -> bool:
     """Return whether the argument is a file, or the name of a shipped design or profile."""
     if Path(argument).is_file():
         return True
+    from sengu.experiments.config_files.base.contents import is_stream
     from sengu.experiments.spec.draft_location import find_moved_draft
     from sengu.experiments.spec.shipped import shipped
-    from sengu.models.base.files.contents import is_stream
 
     if is_stream(argument) or find_moved_draft(argument):
         return True
@@ -194,8 +194,8 @@ def _list_config_candidates() -> Iterator[Path]:
 
 
 def _is_configuration(path: Path) -> bool:
-    from sengu.models.assembly.configs.reading import read_configs
-    from sengu.models.base.files.errors import SpecError
+    from sengu.experiments.config_files.assembly.reading import read_configs
+    from sengu.experiments.config_files.base.errors import SpecError
 
     try:
         return path.stat().st_size < _MAX_BYTES and bool(read_configs(str(path)))

@@ -144,7 +144,7 @@ def _show_profile(word: str, document: Document, *, short: bool) -> None:
     """Print a profile's file, and warn of any error in it."""
     from sengu.experiments.cli.reporting import print_note
     from sengu.experiments.commands.check.documents import describe_document
-    from sengu.models.base.files.errors import SpecError
+    from sengu.experiments.config_files.base.errors import SpecError
 
     if short:
         _print_file(document, relocate(document.text, document.folder))

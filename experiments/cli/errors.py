@@ -81,9 +81,9 @@ def _find_design(context: Any) -> str | None:
 
 def _suggest_profile(design: str | None) -> str:
     """Suggest a profile. If the design can be loaded, choose one that matches its sites."""
+    from sengu.experiments.config_files.base.errors import SpecError
     from sengu.experiments.spec.catalogue import load_design
     from sengu.experiments.study.analysis.assumed_rates import infer_site_kind
-    from sengu.models.base.files.errors import SpecError
 
     try:
         match = infer_site_kind(load_design(design or "patroni-3-sites")[1])
@@ -95,9 +95,9 @@ def _suggest_profile(design: str | None) -> str:
 
 def _suggest_fault(design: str | None) -> str:
     """Suggest a fault to inject. If the design can be loaded, target one of its hosts."""
+    from sengu.experiments.config_files.base.errors import SpecError
     from sengu.experiments.simulation.world.faults import first_store_host
     from sengu.experiments.spec.catalogue import load_design
-    from sengu.models.base.files.errors import SpecError
 
     try:
         host = first_store_host(load_design(design)[1]) if design else ""
@@ -147,8 +147,8 @@ def report_os_error(error: OSError) -> int:
 
 def report_bug(error: Exception, argv: Sequence[str]) -> int:
     """Report an internal error in one line, save its traceback, and return the exit code."""
+    from sengu.experiments.config_files.base.errors import redact_secrets
     from sengu.experiments.study.version import program_version
-    from sengu.models.base.files.errors import redact_secrets
 
     summary = f"{type(error).__name__}: {' '.join(str(error).split())[:200]}"
     command = redact_secrets(local_shell.join(["sengu", *argv]))

@@ -11,6 +11,7 @@ from sengu.experiments.annual.harm import MEASURED
 from sengu.experiments.api.cache_keys import describe_arguments
 from sengu.experiments.api.progress import show_phase
 from sengu.experiments.cache.memoize import cached
+from sengu.experiments.config_files.base.instructions import Step
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.confirmation import estimate_effect
 from sengu.experiments.fixes.costs import mark_dependencies
@@ -38,7 +39,6 @@ from sengu.experiments.fmea.placements import Placement
 from sengu.experiments.fmea.regressions import Regression
 from sengu.experiments.fmea.survival import FatalFault, Survival
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.base.instructions import Step
 
 _RECORDS: Final = (
     PlanStep,

@@ -6,9 +6,9 @@ from collections import Counter, defaultdict
 from collections.abc import Sequence
 from typing import Final
 
+from sengu.experiments.config_files.assembly.rules.majorities import majority_at_one_site
 from sengu.experiments.fixes.errors import RemainingError
 from sengu.experiments.phrases import join_words, pluralise
-from sengu.models.assembly.configs.rules.majorities import majority_at_one_site
 
 _NEXT_SITE: Final = {1: "a second site", 2: "a third site"}
 

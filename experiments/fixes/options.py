@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple, get_args, get_origin
 
+from sengu.experiments.config_files.assembly.instructions import PACKAGES, find_renderer
 from sengu.experiments.phrases import join_words
-from sengu.models.assembly.instructions import PACKAGES, find_renderer
 from sengu.models.base.override import parse_override
 from sengu.models.base.spec.blocks import iter_blocks
 from sengu.models.base.spec.cache import cache_per_design

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.annual_table import format_estimate, formatter_for
 from sengu.experiments.api.display import Verbatim
+from sengu.experiments.config_files.base.instructions import Step, format_steps
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.proposals import (
     Proposal,
@@ -22,7 +23,6 @@ from sengu.experiments.results.estimate_text import write_amount, write_probabil
 from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN, SPLIT_BRAIN_RISK
 from sengu.experiments.results.number_table import compact_table
 from sengu.experiments.results.wording import format_probability
-from sengu.models.base.instructions import Step, format_steps
 
 if TYPE_CHECKING:
     from rich.table import Table

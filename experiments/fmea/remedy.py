@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.config_files.base.instructions import Step, describe_risks
 from sengu.experiments.fmea.annual_effect import OBJECTIONS
 from sengu.experiments.fmea.regressions import Regression, list_costs, summarise_costs
-from sengu.models.base.instructions import Step, describe_risks
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.annual_effect import AnnualEffect, Objection

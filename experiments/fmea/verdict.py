@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.config_files.base.findings import finding_sort_key
 from sengu.experiments.fmea.changes import FEW_WRITES
 from sengu.experiments.fmea.failovers import Failover, describe_failovers, list_failovers
 from sengu.experiments.fmea.failure_modes import STOP_ALL
@@ -27,15 +28,14 @@ from sengu.experiments.spec.blocking_errors import (
     format_condition,
 )
 from sengu.experiments.spec.fault_names import name_profile_fault
-from sengu.models.base.files.findings import finding_sort_key
 
 if TYPE_CHECKING:
+    from sengu.experiments.config_files.assembly.deployment import Deployment
+    from sengu.experiments.config_files.base.findings import Finding as Violation
     from sengu.experiments.fmea.findings import Finding
     from sengu.experiments.fmea.rates import FaultRates
     from sengu.experiments.fmea.survey import FaultOutcome
-    from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.base.files.findings import Finding as Violation
 
 
 class Reservation(NamedTuple):

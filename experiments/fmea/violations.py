@@ -5,20 +5,20 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING
 
-from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.findings import Finding, find
+from sengu.experiments.config_files.base.errors import Mark
+from sengu.experiments.config_files.base.findings import Finding, find
 from sengu.models.base.spec.cache import cache_per_design
 
 if TYPE_CHECKING:
-    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.experiments.config_files.assembly.deployment import Deployment
     from sengu.models.assembly.design.design import DesignSpec
 
 
 def list_violations(design: DesignSpec, files: Deployment | None = None) -> list[Finding]:
     """Return the errors and warnings. A draft may have mended an error that its files have."""
-    from sengu.models.application.config.path_rules import no_client_uses_it
-    from sengu.models.assembly.configs.from_design import design_to_deployments
-    from sengu.models.assembly.configs.lint import RULES
+    from sengu.experiments.config_files.assembly.from_design import design_to_deployments
+    from sengu.experiments.config_files.assembly.lint import RULES
+    from sengu.experiments.config_files.programs.application.path_rules import no_client_uses_it
 
     # An unused part does no harm.
     rules = [rule for rule in RULES if rule.level != "notice" and rule is not no_client_uses_it]

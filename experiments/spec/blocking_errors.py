@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:
-    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.experiments.config_files.assembly.deployment import Deployment
     from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.assembly.design.provenance import ProvenanceSpec
 
@@ -41,10 +41,10 @@ def find_design_errors(
     design: DesignSpec, files: Deployment | None = None
 ) -> tuple[BlockingError, ...]:
     """Return the errors of a design's files, and its own: programs that would not start."""
-    from sengu.models.assembly.configs.from_design import design_to_deployments
-    from sengu.models.assembly.configs.rules.registry import FILE_RULES
-    from sengu.models.base.files.errors import Mark
-    from sengu.models.base.files.findings import find
+    from sengu.experiments.config_files.assembly.from_design import design_to_deployments
+    from sengu.experiments.config_files.assembly.rules.registry import FILE_RULES
+    from sengu.experiments.config_files.base.errors import Mark
+    from sengu.experiments.config_files.base.findings import find
 
     errors = {error.rule: error for error in list_blocking_errors(design.provenance, files)}
     rules = [rule for rule in FILE_RULES if rule.prevents_start]
@@ -68,8 +68,8 @@ def list_blocking_errors(
     if provenance is None or not provenance.assumed_fixes:
         return ()
 
-    from sengu.models.assembly.configs.rules.registry import FILE_RULES
-    from sengu.models.base.files.findings import find
+    from sengu.experiments.config_files.assembly.rules.registry import FILE_RULES
+    from sengu.experiments.config_files.base.findings import find
 
     rules = {rule.name: rule for rule in FILE_RULES}
     errors = []

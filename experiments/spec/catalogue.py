@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, TypeVar, cast
 
+from sengu.experiments.config_files.base.errors import Mark, SpecError
 from sengu.experiments.spec.draft_location import find_moved_draft
 from sengu.experiments.spec.inheritance import merge_profiles
 from sengu.experiments.spec.load import read_spec
@@ -22,12 +23,11 @@ from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.shipped import Kind, shipped, shipped_directory
 from sengu.experiments.spec.yaml_document import decode, parse_document, read_text
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import did_you_mean, format_value
 
 if TYPE_CHECKING:
-    from sengu.models.assembly.configs.deployment import Deployment
+    from sengu.experiments.config_files.assembly.deployment import Deployment
 
 PROFILE_PREFIX: Final = "profile."
 """The prefix of overrides that apply to the profile."""

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from copy import deepcopy
 from typing import Any, Final, NamedTuple
 
+from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.spec.assumptions import (
     Rule,
     placement_defaults,
@@ -21,7 +22,6 @@ from sengu.experiments.spec.publishing import REASON, derive_publishing
 from sengu.experiments.spec.ranges import expand_ranges
 from sengu.experiments.spec.short_forms import expand_short_forms
 from sengu.models.assembly.design.unchecked import BlockContext, called_applications
-from sengu.models.base.files.errors import Mark
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.shapes import Shape, child_shape, is_table, known_keys, spec_classes
 

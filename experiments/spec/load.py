@@ -15,6 +15,7 @@ from typing import Any, NamedTuple, TypeVar, cast
 
 from pydantic import ValidationError
 
+from sengu.experiments.config_files.base.errors import Mark, SpecError
 from sengu.experiments.phrases import join_words
 from sengu.experiments.spec.completion import Completed, complete_document
 from sengu.experiments.spec.error_wording import (
@@ -41,7 +42,6 @@ from sengu.experiments.spec.publishing import REASON
 from sengu.experiments.spec.ranges import expand_ranges
 from sengu.experiments.spec.short_forms import expand_short_forms
 from sengu.experiments.spec.yaml_document import parse_document
-from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.override import parse_override
 from sengu.models.base.spec.base import FieldError, StrictModel
 from sengu.models.base.spec.quantities import format_value, nearest

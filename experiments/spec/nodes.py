@@ -11,8 +11,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any, TypeAlias
 
+from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.spec.scalars import Scalar
-from sengu.models.base.files.errors import Mark
 
 
 @dataclass(frozen=True, slots=True)

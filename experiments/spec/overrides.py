@@ -12,6 +12,7 @@ from dataclasses import replace
 from functools import lru_cache
 from typing import Final
 
+from sengu.experiments.config_files.base.errors import Mark, SpecError
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.spec.host_aliases import resolve_aliases
 from sengu.experiments.spec.nodes import (
@@ -27,7 +28,6 @@ from sengu.experiments.spec.nodes import (
 from sengu.experiments.spec.positions import Place, path_text, root_place
 from sengu.experiments.spec.short_forms import exponential, is_mean
 from sengu.experiments.spec.yaml_document import parse_value
-from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.override import Override, parse_override
 from sengu.models.base.spec.assumed import TIMEOUTS
 from sengu.models.base.spec.base import StrictModel

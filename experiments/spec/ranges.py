@@ -10,6 +10,7 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
+from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.spec.nodes import (
     Entry,
     ListNode,
@@ -18,7 +19,6 @@ from sengu.experiments.spec.nodes import (
     ScalarNode,
     measure_extent,
 )
-from sengu.models.base.files.errors import Mark
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.host_ranges import expand_range, is_range
 from sengu.models.base.spec.quantities import format_value

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.application.config.call_advice import (
+from sengu.models.application.call_advice import (
     propose_generated_names,
     propose_next_address,
     propose_no_dns_cache,
 )
-from sengu.models.application.config.instructions import (
+from sengu.models.application.driver_options import (
     find_connect_option,
     find_driver,
     find_role_option,

@@ -23,7 +23,7 @@ from sengu.models.base.fencing.changes import (
 from sengu.models.base.fencing.names import ACTIONS, MAKE_WRITABLE, MOVE_ADDRESS
 from sengu.models.base.override import quote_name
 from sengu.models.base.system import Fields, ProposedChange, System, label_by_name
-from sengu.models.mysqlfailover.config.client_advice import has_static_clients, propose_master_name
+from sengu.models.mysqlfailover.client_advice import has_static_clients, propose_master_name
 from sengu.models.mysqlfailover.log_lines import MYSQLFAILOVER_LOG
 from sengu.sim.clock import NS_PER_S, format_duration
 

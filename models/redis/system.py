@@ -22,8 +22,8 @@ from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.override import format_name_table, format_names
 from sengu.models.base.system import HALTED, ProposedChange, System, label_lost_writes
-from sengu.models.redis.config.instructions import RENDERER
 from sengu.models.redis.log_lines import REDIS_LOG
+from sengu.models.redis.versions import option_for_version
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -37,7 +37,7 @@ def propose_min_replicas(design: DesignSpec, system: System) -> Iterator[Propose
     for name, group in design.redis.items():
         if group.replicas and not group.min_replicas_to_write:
             path = f"redis.{name}.min-replicas-to-write=1"
-            option = RENDERER.name(("min-replicas-to-write",), group.version)
+            option = option_for_version("min-replicas-to-write", group.version)
             text = f"Set {option} to 1 in Redis {name}"
             yield ProposedChange(text, (path,), "lost writes")
 
@@ -93,7 +93,7 @@ def propose_promotable_replicas(design: DesignSpec, system: System) -> Iterator[
     """Propose the default priority for each server that Sentinel may never promote."""
     for name, group in design.redis.items():
         barred = [host for host, priority in group.replica_priorities.items() if not priority]
-        option = RENDERER.name(("replica-priority",), group.version)
+        option = option_for_version("replica-priority", group.version)
         yield from reset_hosts(f"redis.{name}.replica-priorities", barred, option, 100)
 
 

@@ -49,6 +49,12 @@ HANDS_OVER: Final = REDIS_RELEASES.since("6.2.0")
 """
 
 
+def option_for_version(option: str, version: str) -> str:
+    """Return the name of an option in a version; empty stands for the newest."""
+    is_old = version and not USES_REPLICA_TERM.applies_to(version)
+    return option.replace("replica", "slave") if is_old else option
+
+
 def command_for_version(command: str, version: str) -> str:
     """Translate a command into the syntax of a version."""
     if USES_REPLICA_TERM.applies_to(version):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from sengu.models.application.clients import CLIENTS
-from sengu.models.application.config.connections.drivers import DRIVERS, find_driver_name
+from sengu.models.application.drivers import DRIVERS, find_driver_name
 from tests.validation.real_programs.client_advice import (
     CASES,
     ONE_ADDRESS,

@@ -16,7 +16,7 @@ from typing import Final
 
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.catalogue import load_design
-from sengu.models.application.config.call_advice import propose_next_address, propose_no_dns_cache
+from sengu.models.application.call_advice import propose_next_address, propose_no_dns_cache
 from sengu.models.application.system import APPLICATION
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import NS_PER_S

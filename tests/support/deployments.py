@@ -5,8 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 import sengu
+from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.spec.configs.drafts.build import summarise
-from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.design.design import DesignSpec
 
 

@@ -13,6 +13,7 @@ from itertools import combinations, count, cycle
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.designs import Design, parse_design
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.spec.rewriting.editing import (
     Path,
     Tree,
@@ -20,7 +21,6 @@ from sengu.experiments.spec.rewriting.editing import (
     edit_tree,
     locate_in_tree,
 )
-from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.host_ranges import expand_range
 from sengu.models.base.spec.quantities import read_name
 

@@ -30,6 +30,7 @@ from sengu.experiments.commands.board.year import (
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.review.differences import list_differences
 from sengu.experiments.commands.review.question import review
+from sengu.experiments.config_files.base.instructions import format_steps
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.fixes.proposals import Proposal
@@ -44,7 +45,6 @@ from sengu.experiments.fmea.survey import FaultOutcome, survey_with
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.study.analysis.assumed_rates import KINDS
-from sengu.models.base.instructions import format_steps
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal

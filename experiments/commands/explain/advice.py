@@ -20,6 +20,7 @@ from sengu.experiments.commands.explain.hypothesis_runner import (
 )
 from sengu.experiments.commands.explain.incidents import Incident
 from sengu.experiments.commands.explain.inferred_design import InferredDesign
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.decisions.materiality import (
     NOTABLE_S,
     NOTABLE_WRITES,
@@ -30,7 +31,6 @@ from sengu.experiments.results.metrics import WRITES_LOST
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.changes import groups_of
-from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import NS_PER_S, format_duration
 
 _TRIALS: Final = 2

@@ -29,10 +29,10 @@ from sengu.experiments.commands.explain.observed import NO_ERRORS_CAVEAT, select
 from sengu.experiments.commands.explain.primaries import find_primary_at
 from sengu.experiments.commands.explain.simulation_check import check_by_simulation
 from sengu.experiments.commands.learn.outage import Outage
+from sengu.experiments.config_files.assembly.reading import ForeignFileError
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import format_elapsed
-from sengu.models.assembly.configs.reading import ForeignFileError
-from sengu.models.base.files.errors import SpecError
 from sengu.models.base.overwrite_guard import protect_input
 
 if TYPE_CHECKING:

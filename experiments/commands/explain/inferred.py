@@ -9,10 +9,10 @@ from sengu.experiments.commands.explain.causes import LIKELY, LOGGED, POSSIBLE, 
 from sengu.experiments.commands.explain.faults import Clue, InferredFault
 from sengu.experiments.commands.explain.incidents import MIN_OUTAGE_S, Incident
 from sengu.experiments.commands.explain.local_time import LocalTime
+from sengu.experiments.config_files.assembly.instructions import spell_option
+from sengu.experiments.config_files.base.instructions import read_duration
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import format_elapsed
-from sengu.models.assembly.instructions import spell_option
-from sengu.models.base.instructions import read_duration
 
 
 def summarise_cause(incident: Incident) -> str:

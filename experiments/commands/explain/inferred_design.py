@@ -11,10 +11,10 @@ from sengu.experiments.api.designs import Design
 from sengu.experiments.commands.explain.log_events import STORES
 from sengu.experiments.commands.explain.log_merge import Logs
 from sengu.experiments.commands.explain.peers import Peers
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.changes import groups_of
-from sengu.models.base.files.errors import SpecError
 
 _PAUSED_S: Final = 30.0
 """Heuristic: how far to search for the line that a paused Patroni logs in every loop."""

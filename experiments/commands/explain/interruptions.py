@@ -11,7 +11,7 @@ from sengu.experiments.commands.explain.log_events import STORES, Event, LogSour
 from sengu.experiments.commands.explain.log_merge import Logs
 from sengu.experiments.commands.explain.peers import Peers, Report
 from sengu.experiments.commands.explain.primaries import PrimaryTenure, find_primary_at
-from sengu.models.haproxy.config.rules import READER_BACKEND
+from sengu.experiments.config_files.programs.haproxy.rules import READER_BACKEND
 
 _GALERA_RESOLUTION_S: Final = 1.0
 """The resolution of MariaDB's timestamps; two lines may be this much closer than they appear."""

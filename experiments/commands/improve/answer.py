@@ -34,6 +34,9 @@ from sengu.experiments.commands.improve.wording import (
     describe_year,
     improvement_table,
 )
+from sengu.experiments.config_files.assembly.instructions import list_steps
+from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.config_files.base.instructions import Step
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.proposals import (
@@ -61,9 +64,6 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.study.analysis.assumed_rates import describe_mistakes, describe_rates
 from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.experiments.study.worker_map import worker_map
-from sengu.models.assembly.instructions import list_steps
-from sengu.models.base.files.errors import SpecError
-from sengu.models.base.instructions import Step
 from sengu.models.base.local_shell import join
 from sengu.models.base.system import ProposedChange
 

@@ -15,6 +15,7 @@ from sengu.experiments.api.annual_table import (
 )
 from sengu.experiments.api.prices import Prices
 from sengu.experiments.commands.improve.variant import Variant
+from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fmea.annual_effect import measure_year
 from sengu.experiments.fmea.findings import Finding
@@ -32,7 +33,6 @@ from sengu.experiments.results.metrics import (
     Metric,
 )
 from sengu.experiments.results.number_table import number_table
-from sengu.models.assembly.instructions import list_steps
 from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:

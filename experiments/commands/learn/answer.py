@@ -45,9 +45,9 @@ from sengu.experiments.commands.learn.profile import (
 )
 from sengu.experiments.commands.learn.record_files import read_records
 from sengu.experiments.commands.learn.yearly_counts import count_in_years
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.spec.catalogue import Document, load_profile
 from sengu.experiments.spec.resolved import resolved_yaml
-from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.quantities import format_value
 
 if TYPE_CHECKING:

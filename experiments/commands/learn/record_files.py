@@ -19,8 +19,8 @@ from sengu.experiments.commands.learn.host_records import (
 )
 from sengu.experiments.commands.learn.outage import Records
 from sengu.experiments.commands.learn.outage_tables import ParseOptions, read_csv, read_rows
-from sengu.models.base.files.contents import read_bytes
-from sengu.models.base.files.errors import SpecError
+from sengu.experiments.config_files.base.contents import read_bytes
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.sim.encoding import decode_text
 
 _MAX_BYTES: Final = 100_000_000

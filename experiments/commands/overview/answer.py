@@ -28,6 +28,9 @@ from sengu.experiments.commands.check.documents import (
 from sengu.experiments.commands.overview.files import read_all, write_draft
 from sengu.experiments.commands.overview.saving import list_draft_options, require_one_result
 from sengu.experiments.commands.overview.violations import format_headlines
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.config_files.programs.application.path_rules import LOOSE_END_RULES
 from sengu.experiments.spec.blocking_errors import list_blocking_errors
 from sengu.experiments.spec.configs.drafts.build import draft_yaml, list_not_simulated
 from sengu.experiments.spec.configs.reports import (
@@ -35,14 +38,11 @@ from sengu.experiments.spec.configs.reports import (
     format_finding_lines,
 )
 from sengu.experiments.study.size_limit import refuse_large_design
-from sengu.models.application.config.path_rules import LOOSE_END_RULES
-from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.base.files.errors import SpecError
 from sengu.models.base.local_shell import quote
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import ProfileLike
-    from sengu.models.base.files.findings import Finding as Violation
+    from sengu.experiments.config_files.base.findings import Finding as Violation
 
 MAX_LINES: Final = 5
 """Heuristic: how many unsimulated settings are listed without ``--all``."""

@@ -9,6 +9,7 @@ from sengu.experiments.api.annual_table import formatter_for
 from sengu.experiments.api.fields import Field, format_fields, format_heading
 from sengu.experiments.commands.overview.brief_verdict import align_with_verdict
 from sengu.experiments.commands.overview.brief_year import compare_years
+from sengu.experiments.config_files.base.instructions import summarise_risks
 from sengu.experiments.fixes.error_line import list_error_needs
 from sengu.experiments.fixes.proposals import (
     Proposal,
@@ -22,7 +23,6 @@ from sengu.experiments.fmea.verdict_fields import list_survival_fields
 from sengu.experiments.phrases import lowercase_first, pluralise
 from sengu.experiments.spec.blocking_errors import format_condition
 from sengu.experiments.spec.fault_names import name_profile_fault
-from sengu.models.base.instructions import summarise_risks
 
 if TYPE_CHECKING:
     from rich.table import Table

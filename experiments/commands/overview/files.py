@@ -15,6 +15,9 @@ from sengu.experiments.api.progress import print_status
 from sengu.experiments.commands.check.documents import document_of, kind_of
 from sengu.experiments.commands.overview.saving import protect_draft
 from sengu.experiments.commands.review.differences import list_differences
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.assembly.reading import ForeignFileError
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.results.atomic_write import atomic_write, is_special_file
 from sengu.experiments.spec.catalogue import Document
 from sengu.experiments.spec.configs.drafts.build import describe_site_source, draft_yaml
@@ -25,9 +28,6 @@ from sengu.experiments.spec.draft_location import (
     append_source_note,
     is_within_inputs,
 )
-from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.reading import ForeignFileError
-from sengu.models.base.files.errors import SpecError
 from sengu.models.base.local_shell import quote
 
 _MAX_DIFFERENCES: Final = 3

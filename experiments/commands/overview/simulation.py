@@ -40,6 +40,7 @@ from sengu.experiments.commands.overview.violations import (
     format_headlines,
     select_warnings,
 )
+from sengu.experiments.config_files.base.findings import Finding as Violation
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fixes.advice import fix_fatal_faults, plan_changes
 from sengu.experiments.fixes.causes import find_causes
@@ -65,7 +66,6 @@ from sengu.experiments.study.analysis.assumed_rates import (
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.experiments.study.worker_map import worker_map
-from sengu.models.base.files.findings import Finding as Violation
 from sengu.models.base.local_shell import join
 from sengu.models.script.code import available_files, format_script_args
 

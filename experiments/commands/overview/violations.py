@@ -18,8 +18,8 @@ from sengu.experiments.spec.blocking_errors import (
 from sengu.experiments.spec.configs.reports import format_finding_headline
 
 if TYPE_CHECKING:
+    from sengu.experiments.config_files.base.findings import Finding as Violation
     from sengu.experiments.fmea.findings import Finding
-    from sengu.models.base.files.findings import Finding as Violation
 
 
 def format_headlines(violations: Iterable[Violation]) -> Iterator[str]:

@@ -17,27 +17,38 @@ from sengu.experiments.commands.plan.shell_quoting import (
     mark_local_word,
     mark_remote_word,
 )
-from sengu.models.assembly.configs.config import Config
-from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.programs import SYSTEMD
-from sengu.models.assembly.configs.units import find_started_program
-from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.hosts import host_of, is_address, is_generic_host, own_aliases
-from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.base.files.programs import ConfiguredProgram
-from sengu.models.base.files.sourced import as_name
-from sengu.models.base.files.values import is_enabled
-from sengu.models.consul.config.reader import CONSUL_FILES
-from sengu.models.etcd.config.reader import ETCD_FILES
-from sengu.models.haproxy.config.reader import HAPROXY_FILES
-from sengu.models.keepalived.config.reader import instances, instances_of_first_address
-from sengu.models.mysql.config.reader import MYSQL_FILES
-from sengu.models.patroni.config.reader import PATRONI_FILES
+from sengu.experiments.config_files.assembly.config import Config
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.assembly.programs import SYSTEMD
+from sengu.experiments.config_files.assembly.units import find_started_program
+from sengu.experiments.config_files.base.directives import Directive
+from sengu.experiments.config_files.base.hosts import (
+    host_of,
+    is_address,
+    is_generic_host,
+    own_aliases,
+)
+from sengu.experiments.config_files.base.placeholders import is_placeholder
+from sengu.experiments.config_files.base.programs import ConfiguredProgram
+from sengu.experiments.config_files.base.values import is_enabled
+from sengu.experiments.config_files.programs.consul.reader import CONSUL_FILES
+from sengu.experiments.config_files.programs.etcd.reader import ETCD_FILES
+from sengu.experiments.config_files.programs.haproxy.reader import HAPROXY_FILES
+from sengu.experiments.config_files.programs.keepalived.reader import (
+    instances,
+    instances_of_first_address,
+)
+from sengu.experiments.config_files.programs.mysql.reader import MYSQL_FILES
+from sengu.experiments.config_files.programs.patroni.reader import PATRONI_FILES
+from sengu.experiments.config_files.programs.postgresql.reader import (
+    POSTGRESQL_FILES,
+    primary_conninfo,
+)
+from sengu.experiments.config_files.programs.redis.reader import REDIS_FILES
+from sengu.experiments.config_files.programs.redis_cluster.reader import clusters, node_host
+from sengu.experiments.config_files.programs.sentinel.reader import SENTINEL_FILES
+from sengu.models.base.spec.sourced import as_name
 from sengu.models.patroni.system import CONFIG_FILE, PATRONICTL
-from sengu.models.postgresql.config.reader import POSTGRESQL_FILES, primary_conninfo
-from sengu.models.redis.config.reader import REDIS_FILES
-from sengu.models.redis_cluster.config.reader import clusters, node_host
-from sengu.models.sentinel.config.reader import SENTINEL_FILES
 
 _LOOP: Final = re.compile(r"for h in ([^;]+); do (.*); done(   # .*)?")
 _SSH: Final = re.compile(r"ssh (?:-t )?(\S+)")

@@ -9,10 +9,10 @@ from pathlib import Path
 from typing import Final
 
 from sengu.experiments.api.arguments import ArgumentError
+from sengu.experiments.config_files.base.hosts import is_site_name
 from sengu.experiments.spec.configs.file_set import list_input_files
 from sengu.experiments.spec.shipped import shipped
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.base.files.hosts import is_site_name
 from sengu.sim.encoding import decode_text
 
 _MAX_BYTES: Final = 100_000

@@ -23,14 +23,14 @@ from sengu.experiments.commands.plan.host_directories import (
 from sengu.experiments.commands.plan.preparation import find_best_saving
 from sengu.experiments.commands.plan.second_failures import find_second_failures
 from sengu.experiments.commands.plan.strategies import CANDIDATE_POLICIES, search_strategies
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.programs.keepalived.reader import KEEPALIVED_FILES
 from sengu.experiments.phrases import join_first
 from sengu.experiments.simulation.world.patch_days import build_maintenance
 from sengu.experiments.simulation.world.planned_rounds import Work
-from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.system import System
-from sengu.models.keepalived.config.reader import KEEPALIVED_FILES
 from sengu.sim.distributions import Distribution, Fixed
 
 _RESTART: Final[Distribution] = Fixed(1.0)

@@ -7,9 +7,9 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.api.designs import Design
 from sengu.experiments.commands.plan.strategies import RolloutStrategy, simulate_strategy
+from sengu.experiments.config_files.assembly.instructions import find_renderer
 from sengu.experiments.simulation.world.planned_rounds import CAREFUL, Work
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.assembly.instructions import find_renderer
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.changes import propose_more_voters
 from sengu.models.base.system import ProposedChange

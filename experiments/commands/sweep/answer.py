@@ -30,6 +30,7 @@ from sengu.experiments.commands.sweep.tables import (
     render_differences,
     render_levels,
 )
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.figures.plot_options import join_metrics
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
@@ -66,7 +67,6 @@ from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.plan import Study
 from sengu.experiments.study.result import StudyResult
 from sengu.experiments.study.stored_years import StoredYears
-from sengu.models.base.files.errors import SpecError
 from sengu.models.base.override import parse_override
 from sengu.sim.clock import YEAR_NS
 

@@ -58,6 +58,9 @@ from sengu.experiments.commands.tune.wording import (
     describe_result,
     describe_values,
 )
+from sengu.experiments.config_files.assembly.instructions import list_steps
+from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.config_files.base.instructions import Step
 from sengu.experiments.fixes.report import indent_steps
 from sengu.experiments.results.metrics import (
     CLASS_DOWN,
@@ -71,9 +74,6 @@ from sengu.experiments.study.analysis.assumed_rates import describe_mistakes, de
 from sengu.experiments.study.analysis.sweep.grid import read_variation
 from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.experiments.study.worker_map import worker_map
-from sengu.models.assembly.instructions import list_steps
-from sengu.models.base.files.errors import SpecError
-from sengu.models.base.instructions import Step
 from sengu.models.base.local_shell import quote
 from sengu.models.base.spec.quantities import format_value
 

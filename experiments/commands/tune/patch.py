@@ -12,11 +12,11 @@ from difflib import unified_diff
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from sengu.models.assembly.configs import programs as configured
-from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.base.files.edits import Edit, manual_edit
-from sengu.models.base.files.errors import redact_secrets
-from sengu.models.patroni.config.reader import PATRONI_FILES
+from sengu.experiments.config_files.assembly import programs as configured
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.base.edits import Edit, manual_edit
+from sengu.experiments.config_files.base.errors import redact_secrets
+from sengu.experiments.config_files.programs.patroni.reader import PATRONI_FILES
 
 _LINE_END: Final = re.compile("\r\n|\r|\n")
 _BYTE_ENCODING: Final = "latin-1"

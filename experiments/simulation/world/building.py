@@ -7,6 +7,7 @@ from functools import partial
 from itertools import combinations
 from typing import Literal
 
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.simulation.world.applications import build_instances, connect
 from sengu.experiments.simulation.world.callees import Callees
 from sengu.experiments.simulation.world.faults import draw_faults, replay_faults
@@ -27,7 +28,6 @@ from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.design.links import declared_links
 from sengu.models.assembly.faults.targets import LeaderAlias, PodOperations, Targets
-from sengu.models.base.files.errors import SpecError
 from sengu.models.base.hosts.infrastructure import PUBLIC, Infrastructure
 from sengu.models.base.people.on_call import FAILOVER_JOBS
 from sengu.models.base.stores.failover import Manager, ManagerOf

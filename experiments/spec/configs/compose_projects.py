@@ -9,10 +9,10 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
 
-from sengu.models.assembly.configs.compose_file import find_default_overrides, is_rendered
-from sengu.models.assembly.configs.text import read_text_or_empty
-from sengu.models.base.files.contents import is_stream
-from sengu.models.base.files.gaps import Gap, report_gap
+from sengu.experiments.config_files.assembly.compose_file import find_default_overrides, is_rendered
+from sengu.experiments.config_files.assembly.text import read_text_or_empty
+from sengu.experiments.config_files.base.contents import is_stream
+from sengu.experiments.config_files.base.gaps import Gap, report_gap
 
 _SERVICES: Final = re.compile(r'(?m)^(?:\{? *"services": *\{|services:)')
 _FOREIGN_KEY: Final = re.compile(

@@ -13,20 +13,16 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
 
-from sengu.experiments.spec.configs.compose_projects import find_compose_projects
-from sengu.experiments.spec.configs.walk import DirectoryWalk
-from sengu.experiments.spec.draft_location import shorten_path
-from sengu.experiments.spec.shipped import shipped
-from sengu.models.assembly.configs.ansible.project import read_project
-from sengu.models.assembly.configs.config import Config
-from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.kubernetes.helm import is_values_file
-from sengu.models.assembly.configs.kubernetes.kustomize import Patch, read_overlays
-from sengu.models.assembly.configs.kubernetes.manifests import IS_MANIFEST
-from sengu.models.assembly.configs.kubernetes.pod_clusters import expand_pods
-from sengu.models.assembly.configs.overlooked import find_overlooked
-from sengu.models.assembly.configs.programs import resembles_design
-from sengu.models.assembly.configs.reading import (
+from sengu.experiments.config_files.assembly.ansible.project import read_project
+from sengu.experiments.config_files.assembly.config import Config
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.assembly.kubernetes.helm import is_values_file
+from sengu.experiments.config_files.assembly.kubernetes.kustomize import Patch, read_overlays
+from sengu.experiments.config_files.assembly.kubernetes.manifests import IS_MANIFEST
+from sengu.experiments.config_files.assembly.kubernetes.pod_clusters import expand_pods
+from sengu.experiments.config_files.assembly.overlooked import find_overlooked
+from sengu.experiments.config_files.assembly.programs import resembles_design
+from sengu.experiments.config_files.assembly.reading import (
     NOISE,
     SUPPORTED,
     UNKNOWN,
@@ -36,25 +32,29 @@ from sengu.models.assembly.configs.reading import (
     parse_configs,
     read_configs,
 )
-from sengu.models.assembly.configs.related_files import (
+from sengu.experiments.config_files.assembly.related_files import (
     attach_scripts,
     find_unneeded_resolver_files,
     list_used_scripts,
     note_unread_dns_options,
 )
-from sengu.models.assembly.configs.repository import (
+from sengu.experiments.config_files.assembly.repository import (
     find_mentions,
     find_samples,
     is_false_match,
     is_named_after,
     select_files,
 )
-from sengu.models.assembly.configs.summary import describe_gaps
-from sengu.models.assembly.configs.text import allow_streams, read_text
-from sengu.models.base.files.contents import is_stream
-from sengu.models.base.files.errors import SpecError
-from sengu.models.base.files.formats.mappings import is_yaml
-from sengu.models.base.files.gaps import Gap, collect_gaps, is_within, report_gap
+from sengu.experiments.config_files.assembly.summary import describe_gaps
+from sengu.experiments.config_files.assembly.text import allow_streams, read_text
+from sengu.experiments.config_files.base.contents import is_stream
+from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.config_files.base.formats.mappings import is_yaml
+from sengu.experiments.config_files.base.gaps import Gap, collect_gaps, is_within, report_gap
+from sengu.experiments.spec.configs.compose_projects import find_compose_projects
+from sengu.experiments.spec.configs.walk import DirectoryWalk
+from sengu.experiments.spec.draft_location import shorten_path
+from sengu.experiments.spec.shipped import shipped
 
 _GENERIC_SUFFIXES: Final = (".yml", ".yaml", ".json", ".hcl", ".ini")
 """Suffixes that many programs use.

@@ -7,8 +7,8 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import Any, Final
 
-from sengu.models.application.config.path_rules import LOOSE_END_RULES
-from sengu.models.base.files.findings import LEVELS, Finding
+from sengu.experiments.config_files.base.findings import LEVELS, Finding
+from sengu.experiments.config_files.programs.application.path_rules import LOOSE_END_RULES
 
 _INDENT: Final = "    "
 

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
-from sengu.models.assembly.configs.repository import is_named_after
-from sengu.models.base.files.gaps import Gap, is_within, report_gap
+from sengu.experiments.config_files.assembly.repository import is_named_after
+from sengu.experiments.config_files.base.gaps import Gap, is_within, report_gap
 
 _VENDORED: Final = ("node_modules", "__pycache__", "site-packages")
 """Directories of installed packages, whose sample files are not the user's deployment."""

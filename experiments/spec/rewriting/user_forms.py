@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from itertools import groupby
 from typing import Any, Final
 
+from sengu.experiments.config_files.base.errors import Mark, SpecError
 from sengu.experiments.spec.nodes import to_node, to_plain
 from sengu.experiments.spec.ranges import expand_node_ranges
 from sengu.experiments.spec.rewriting.source import OrderedTable, format_canonical, is_same
@@ -21,7 +22,6 @@ from sengu.experiments.spec.short_forms import (
     name_unnamed_blocks,
 )
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.spec.host_ranges import (
     compress_names,
     compress_table,

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
-from sengu.models.base.files.sourced import DECISIVE, AssumedFix, describe_reading
 from sengu.models.base.spec.base import Name, StrictModel
+from sengu.models.base.spec.sourced import DECISIVE, AssumedFix, describe_reading
 
 
 class ProvenanceSpec(StrictModel):

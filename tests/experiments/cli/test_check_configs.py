@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from sengu.experiments.cli import main
-from sengu.models.assembly.configs.text import MAX_BYTES
+from sengu.experiments.config_files.assembly.text import MAX_BYTES
 
 SECRET = "hunter2"
 SENTINEL = f"""\

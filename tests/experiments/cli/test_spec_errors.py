@@ -13,13 +13,13 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
+from sengu.experiments.config_files.base.contents import MAX_BYTES
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.spec.json_schema import json_schema
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.yaml_document import parse_document, read_text
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.base.files.contents import MAX_BYTES
-from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.shapes import Shape, get_shape, spec_classes
 from sengu.sim.clock import NS_PER_S

@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from sengu.experiments.cli import main
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.spec.load import parse_spec
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.base.files.errors import SpecError
 from tests.experiments.cli.wrong_files import DESIGN, PROFILE, WRONG_DESIGNS, WRONG_PROFILES
 
 EXPECTED = json.loads((Path(__file__).parent / "wrong_files.json").read_text())

@@ -7,13 +7,13 @@ import pytest
 import sengu
 from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.commands.faults.answer import Faults
+from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.fixes.candidates import candidate_fixes, guessed_fixes, select_involved
 from sengu.experiments.fixes.remedies import complete_findings, verify_cause
 from sengu.experiments.fixes.screening import list_candidates, select_helpful
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.finding_builder import build_finding
-from sengu.models.assembly.instructions import list_steps
 from sengu.models.base.changes import combine
 from sengu.models.mysqlfailover import system as mysqlfailover
 from tests.support.single_faults import (

@@ -8,6 +8,8 @@ import sengu
 from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.commands.faults.search.goals import GOALS
 from sengu.experiments.commands.improve import answer as improve
+from sengu.experiments.config_files.assembly.instructions import list_steps
+from sengu.experiments.config_files.base.instructions import format_steps
 from sengu.experiments.fixes.attribution import find_responsible_options
 from sengu.experiments.fixes.remedies import complete_findings
 from sengu.experiments.fmea.annual_effect import AnnualEffect
@@ -17,8 +19,6 @@ from sengu.experiments.fmea.finding_builder import build_finding
 from sengu.experiments.fmea.harm_rules import harms_of
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.verdict import design_verdict
-from sengu.models.assembly.instructions import list_steps
-from sengu.models.base.instructions import format_steps
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import (
     HOST_CRASHES,

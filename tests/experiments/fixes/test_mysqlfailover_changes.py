@@ -5,9 +5,9 @@ from pathlib import Path
 import pytest
 
 from sengu.experiments.api.designs import Design
+from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.fixes.candidates import proposed_changes
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
-from sengu.models.assembly.instructions import list_steps
 
 TICKETS = Design.of(Path(__file__).parent / "designs/tickets.yaml")
 MONITOR = "mysqlfailover.monitor"

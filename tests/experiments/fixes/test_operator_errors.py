@@ -6,6 +6,8 @@ import pytest
 
 from sengu.experiments.annual.estimator import FULL, ROUGH
 from sengu.experiments.api.designs import Design, Profile, parse_design
+from sengu.experiments.config_files.assembly.instructions import list_steps
+from sengu.experiments.config_files.base.instructions import format_steps
 from sengu.experiments.fixes.candidates import candidate_fixes
 from sengu.experiments.fixes.remedies import complete_findings, verify_cause
 from sengu.experiments.fixes.screening import extend
@@ -15,8 +17,6 @@ from sengu.experiments.fmea.finding_builder import build_finding
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.results.metrics import DOWNTIME
-from sengu.models.assembly.instructions import list_steps
-from sengu.models.base.instructions import format_steps
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import (
     HOST_CRASHES,

@@ -7,6 +7,7 @@ import pytest
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.api.display import render_text
 from sengu.experiments.cli import main
+from sengu.experiments.config_files.base.instructions import Step, warn
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.proposals import Proposal, format_command
 from sengu.experiments.fixes.remedies import RemedySearch
@@ -19,7 +20,6 @@ from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.table import design_arguments
 from sengu.experiments.fmea.violations import count_violations
 from sengu.models.base.changes import combine
-from sengu.models.base.instructions import Step, warn
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import survey, year_with
 

@@ -8,6 +8,7 @@ import sengu
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.faults.answer import analyse_design
+from sengu.experiments.config_files.base.instructions import describe_risks
 from sengu.experiments.fixes.advice import fix_worst_flaw
 from sengu.experiments.fixes.candidates import proposed_changes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
@@ -21,7 +22,6 @@ from sengu.experiments.fixes.unlisted import find_unlisted
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.finding_builder import build_finding
 from sengu.experiments.fmea.remedy import Remedy
-from sengu.models.base.instructions import describe_risks
 from sengu.models.base.system import ProposedChange
 from tests.support.paths import ROOT
 from tests.support.single_faults import survey

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.assembly.instructions import list_steps
+from sengu.experiments.config_files.assembly.reading import parse_configs
+from sengu.experiments.config_files.base.instructions import format_steps
 from sengu.experiments.fixes.candidates import candidate_fixes
 from sengu.experiments.spec.configs.drafts.build import draft_yaml
-from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.reading import parse_configs
-from sengu.models.assembly.instructions import list_steps
-from sengu.models.base.instructions import format_steps
 from sengu.models.base.system import ProposedChange
 from tests.support.short_trials import downtime_s, parse_design, run_faults
 

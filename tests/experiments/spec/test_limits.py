@@ -9,15 +9,15 @@ import pytest
 from sengu.experiments.api.arguments import LONGEST_NS
 from sengu.experiments.cli import main
 from sengu.experiments.commands.sensitivity.answer import MAX_SAMPLES
+from sengu.experiments.config_files.assembly import includes, reading
+from sengu.experiments.config_files.assembly import text as config_text
+from sengu.experiments.config_files.base import contents
+from sengu.experiments.config_files.base.formats import hcl, mappings
 from sengu.experiments.spec import yaml_document
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.study.analysis.sweep.grid import MAX_POINTS
-from sengu.models.assembly.configs import includes, reading
-from sengu.models.assembly.configs import text as config_text
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.base.files import contents
-from sengu.models.base.files.formats import hcl, mappings
-from sengu.models.base.files.sourced import MAX_HOSTS
+from sengu.models.base.spec.sourced import MAX_HOSTS
 from sengu.sim.clock import YEAR_NS
 from sengu.sim.distributions import mapping
 from tests.support.paths import ROOT

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.spec.catalogue import load_design, load_profile
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.distributions import Counted, Distribution, Exponential, Lognormal, Ranged
 from tests.support.example_design import Design

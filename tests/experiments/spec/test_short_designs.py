@@ -15,6 +15,7 @@ from pydantic import ValidationError
 
 import sengu
 from sengu.experiments.api.designs import parse_design
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.spec.catalogue import find
 from sengu.experiments.spec.completion import complete_document
 from sengu.experiments.spec.json_schema import editor_schema
@@ -24,7 +25,6 @@ from sengu.experiments.spec.resolved import resolved_yaml
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.spec.yaml_document import parse_document
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.assumed import NETWORK
 from sengu.models.base.spec.host_ranges import compress_names, expand_range
 from tests.support.random_designs import as_text, random_design

@@ -7,11 +7,11 @@ import time
 import pytest
 
 import sengu
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.assembly.reading import assign_clients, parse_configs
+from sengu.experiments.config_files.programs.application.reader import Connection, connections
 from sengu.experiments.spec.configs.drafts.build import draft_yaml
-from sengu.models.application.config.reader import Connection, connections
 from sengu.models.application.spec import StoreUseSpec
-from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.reading import assign_clients, parse_configs
 from tests.validation.real_programs.clients import Case, back_s
 
 SECRET = "hunter2"

@@ -6,12 +6,12 @@ from collections.abc import Callable
 
 import pytest
 
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.faults.kinds import build_effect, target_host
 from sengu.models.assembly.faults.options import FaultOptions
 from sengu.models.assembly.faults.targets import Targets
-from sengu.models.base.files.errors import SpecError
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
 from sengu.models.sentinel.event_loop import EventLoop

@@ -11,16 +11,16 @@ import sys
 import pytest
 
 from sengu.experiments.commands.tune.patch import PROGRAMS
-from sengu.models.application.config import path_rules
-from sengu.models.application.config import reader as connections
-from sengu.models.application.config import rules as applications
-from sengu.models.assembly.configs import lint
-from sengu.models.assembly.configs.rules import sites
-from sengu.models.base.files.findings import Breach
-from sengu.models.cloudnative_pg.config import rules as cloudnative_pg
-from sengu.models.kubernetes.config import rules as kubernetes
-from sengu.models.sentinel.config import pod_rules
-from sengu.models.vip_manager.config import rules as vip_manager
+from sengu.experiments.config_files.assembly import lint
+from sengu.experiments.config_files.assembly.rules import sites
+from sengu.experiments.config_files.base.findings import Breach
+from sengu.experiments.config_files.programs.application import path_rules
+from sengu.experiments.config_files.programs.application import reader as connections
+from sengu.experiments.config_files.programs.application import rules as applications
+from sengu.experiments.config_files.programs.cloudnative_pg import rules as cloudnative_pg
+from sengu.experiments.config_files.programs.kubernetes import rules as kubernetes
+from sengu.experiments.config_files.programs.sentinel import pod_rules
+from sengu.experiments.config_files.programs.vip_manager import rules as vip_manager
 from tests.support.paths import TESTS
 from tests.validation.advice.trial import NO_PROGRAM
 from tests.validation.advice.trials import TRIALS

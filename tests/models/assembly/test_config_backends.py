@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.reading import parse_configs
-from sengu.models.haproxy.config.backends import Backend
-from sengu.models.haproxy.config.reader import backends
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.assembly.reading import parse_configs
+from sengu.experiments.config_files.programs.haproxy.backends import Backend
+from sengu.experiments.config_files.programs.haproxy.reader import backends
 
 PATRONI = """\
 scope: shop

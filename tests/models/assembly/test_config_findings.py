@@ -8,7 +8,7 @@ import pytest
 
 import sengu
 from sengu.experiments.api.configs import check_configs
-from sengu.models.assembly.configs.reading import parse_configs
+from sengu.experiments.config_files.assembly.reading import parse_configs
 
 PATRONI = """\
 scope: shop

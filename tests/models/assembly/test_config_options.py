@@ -7,30 +7,30 @@ from typing import Any
 import pytest
 
 import sengu
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.assembly.reading import parse_configs
+from sengu.experiments.config_files.base.directives import Directive
+from sengu.experiments.config_files.base.errors import Mark
+from sengu.experiments.config_files.base.options import Options, file_options
+from sengu.experiments.config_files.programs.consul import reader as consul
+from sengu.experiments.config_files.programs.consul import services as config_services
+from sengu.experiments.config_files.programs.etcd import reader as keys
+from sengu.experiments.config_files.programs.galera import reader as galera
+from sengu.experiments.config_files.programs.group_replication import reader as group_replication
+from sengu.experiments.config_files.programs.haproxy import reader as haproxy
+from sengu.experiments.config_files.programs.keepalived import reader as keepalived
+from sengu.experiments.config_files.programs.mysql.reader import SERVER as MYSQL_SERVER
+from sengu.experiments.config_files.programs.mysql_router import reader as mysql_router
+from sengu.experiments.config_files.programs.mysqlfailover import reader as mysql
+from sengu.experiments.config_files.programs.orchestrator import reader as orchestrator
+from sengu.experiments.config_files.programs.patroni import reader as patroni
+from sengu.experiments.config_files.programs.proxysql import reader as proxysql
+from sengu.experiments.config_files.programs.redis import reader as redis
+from sengu.experiments.config_files.programs.redis_cluster import reader as redis_cluster
+from sengu.experiments.config_files.programs.sentinel import reader as sentinel
+from sengu.experiments.config_files.programs.vip_manager import reader as vip_manager
 from sengu.experiments.spec.configs.drafts.build import draft_yaml
-from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.reading import parse_configs
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.options import Options, file_options
-from sengu.models.consul.config import reader as consul
-from sengu.models.consul.config import services as config_services
-from sengu.models.etcd.config import reader as keys
-from sengu.models.galera.config import reader as galera
-from sengu.models.group_replication.config import reader as group_replication
-from sengu.models.haproxy.config import reader as haproxy
-from sengu.models.keepalived.config import reader as keepalived
-from sengu.models.mysql.config.reader import SERVER as MYSQL_SERVER
-from sengu.models.mysql_router.config import reader as mysql_router
-from sengu.models.mysqlfailover.config import reader as mysql
-from sengu.models.orchestrator.config import reader as orchestrator
-from sengu.models.patroni.config import reader as patroni
-from sengu.models.proxysql.config import reader as proxysql
-from sengu.models.redis.config import reader as redis
-from sengu.models.redis_cluster.config import reader as redis_cluster
-from sengu.models.sentinel.config import reader as sentinel
-from sengu.models.vip_manager.config import reader as vip_manager
 from tests.support.config_rule_cases import GTIDS, nodes
 
 REDIS = """\

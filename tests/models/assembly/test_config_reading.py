@@ -9,13 +9,13 @@ from pathlib import Path
 import pytest
 
 from sengu.experiments.api.configs import draft
-from sengu.models.assembly.configs.config import Config
-from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.kubernetes.manifests import Manifest
-from sengu.models.assembly.configs.reading import parse_configs, read_configs
-from sengu.models.base.files.errors import SpecError
-from sengu.models.base.files.placeholders import is_placeholder, strip_template
-from sengu.models.mysql.config.reader import mysql_servers
+from sengu.experiments.config_files.assembly.config import Config
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.assembly.kubernetes.manifests import Manifest
+from sengu.experiments.config_files.assembly.reading import parse_configs, read_configs
+from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.config_files.base.placeholders import is_placeholder, strip_template
+from sengu.experiments.config_files.programs.mysql.reader import mysql_servers
 
 
 def read(folder: Path, name: str, text: str | bytes) -> list[Config]:

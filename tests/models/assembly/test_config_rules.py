@@ -8,9 +8,9 @@ from collections.abc import Mapping
 import pytest
 
 from sengu.experiments.api.configs import check_configs
-from sengu.models.assembly.configs.lint import RULES
-from sengu.models.assembly.configs.reading import parse_configs
-from sengu.models.assembly.instructions import PACKAGES, find_renderer
+from sengu.experiments.config_files.assembly.instructions import PACKAGES, find_renderer
+from sengu.experiments.config_files.assembly.lint import RULES
+from sengu.experiments.config_files.assembly.reading import parse_configs
 from tests.support.config_rule_cases import (
     CASES,
     SITES,

@@ -9,7 +9,7 @@ import pytest
 
 import sengu
 from sengu.experiments.api.configs import check_configs, read_deployment
-from sengu.models.assembly.configs.programs import program_of
+from sengu.experiments.config_files.assembly.programs import program_of
 from sengu.models.assembly.design.design import DesignSpec
 from tests.support.config_rule_cases import GTIDS
 

@@ -15,6 +15,7 @@ import pytest
 from pydantic import ValidationError
 
 from sengu import models
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.simulation.trials.trial import no_faults
 from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.simulation.world.kinds import MANAGERS
@@ -22,7 +23,6 @@ from sengu.experiments.spec.catalogue import load_design
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.shipped import shipped
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.base import FieldError
 from sengu.sim.engine import Kernel
 from tests.support.parameters import slow_unless

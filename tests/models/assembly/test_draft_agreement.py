@@ -12,9 +12,9 @@ import pytest
 import sengu
 from sengu.experiments.api.configs import check_configs, check_design, read_deployment
 from sengu.experiments.commands.inject.answer import plan_trials
+from sengu.experiments.config_files.assembly.lint import RULES
+from sengu.experiments.config_files.programs.mysqlfailover.reader import MYSQLFAILOVER_FILES
 from sengu.experiments.simulation.trials.trial import run_trial
-from sengu.models.assembly.configs.lint import RULES
-from sengu.models.mysqlfailover.config.reader import MYSQLFAILOVER_FILES
 from sengu.sim.clock import NS_PER_S
 
 MY_CNF = "[mysqld]\nlog_bin = bin\nlog_slave_updates\ngtid_mode = ON\nenforce_gtid_consistency\n"

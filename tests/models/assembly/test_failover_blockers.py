@@ -9,7 +9,7 @@ import pytest
 
 import sengu
 from sengu.experiments.api.configs import check_configs, read_deployment
-from sengu.models.base.files.findings import Breach
+from sengu.experiments.config_files.base.findings import Breach
 
 HOSTS = ("10.0.0.1", "10.0.0.2", "10.0.0.3")
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.models.assembly.configs.non_config import describe_non_config
+from sengu.experiments.config_files.assembly.non_config import describe_non_config
 
 LINES = {
     "Patroni": "patroni[12]: INFO: no action. I am (db1), the leader with the lock",

@@ -13,17 +13,17 @@ import pytest
 
 from sengu import Design
 from sengu.experiments.api.designs import draft_document
-from sengu.experiments.fixes.options import list_option_blocks
-from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.instructions import (
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.assembly.instructions import (
     NO_TEXT,
     PACKAGES,
     find_renderer,
     list_steps,
     spell_option,
 )
+from sengu.experiments.config_files.base.instructions import Step, describe_risks, format_steps
+from sengu.experiments.fixes.options import list_option_blocks
 from sengu.models.assembly.systems import SYSTEMS
-from sengu.models.base.instructions import Step, describe_risks, format_steps
 from sengu.models.base.system import ProposedChange
 from tests.support.paths import ROOT
 from tests.validation.advice.trial import parse_files

@@ -10,10 +10,10 @@ import sengu
 from sengu.experiments.api.configs import check_configs
 from sengu.experiments.api.designs import Design
 from sengu.experiments.commands.plan.command_rewriter import CommandRewriter
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.assembly.reading import parse_configs
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.spec.configs.drafts.build import draft_yaml, list_not_simulated
-from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.reading import parse_configs
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.patroni.system import PATRONI, propose_default_lease

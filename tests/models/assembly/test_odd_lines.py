@@ -3,7 +3,7 @@
 import pytest
 
 from sengu.experiments.cli import main
-from sengu.models.assembly.configs.reading import parse_configs
+from sengu.experiments.config_files.assembly.reading import parse_configs
 
 SERVERS = "  option tcp-check\n  server a a:6379 check\n  server b b:6379 check\n"
 

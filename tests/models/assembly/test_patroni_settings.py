@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.models.patroni.config.dynamic import CLUSTER_WIDE
-from sengu.models.patroni.config.reader import DYNAMIC
+from sengu.experiments.config_files.programs.patroni.dynamic import CLUSTER_WIDE
+from sengu.experiments.config_files.programs.patroni.reader import DYNAMIC
 from sengu.sim.clock import NS_PER_S
 from tests.support.deployments import design_of, rules, write
 

@@ -6,12 +6,12 @@ from dataclasses import replace
 
 import pytest
 
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.fixes.candidates import proposed_changes
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.study.serialization import from_json, to_json
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import from_seconds
 from tests.support.parameters import one_in
 from tests.support.prompt_operator import AT_ONCE

@@ -3,7 +3,7 @@
 import pytest
 
 from sengu import SpecError
-from sengu.models.base.files.formats.mappings import read_yaml
+from sengu.experiments.config_files.base.formats.mappings import read_yaml
 
 
 @pytest.mark.parametrize("value", ["defaults", "[defaults]", "[{user: redis}, [a, b]]"])

@@ -2,8 +2,8 @@
 
 import pytest
 
-from sengu.models.base.files.errors import Mark, SpecError
-from sengu.models.base.files.formats.lines import split_arguments
+from sengu.experiments.config_files.base.errors import Mark, SpecError
+from sengu.experiments.config_files.base.formats.lines import split_arguments
 
 MARK = Mark("redis.conf", 1, 1)
 

@@ -9,10 +9,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from sengu.models.assembly.configs.text import read_text_or_empty
-from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.shell.files import Files, join_lines, lines_at
-from sengu.models.base.files.shell.interpreter import Shell
+from sengu.experiments.config_files.assembly.text import read_text_or_empty
+from sengu.experiments.config_files.base.errors import Mark
+from sengu.experiments.config_files.base.shell.files import Files, join_lines, lines_at
+from sengu.experiments.config_files.base.shell.interpreter import Shell
 
 WRITE_OUT = [
     'echo "port ${PORT:-6379} $ROLE" > out',

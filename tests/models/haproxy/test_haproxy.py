@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.load import parse_spec
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import from_seconds
 from sengu.sim.engine import Engine
 from sengu.sim.streams import Streams

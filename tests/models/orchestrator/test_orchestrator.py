@@ -10,9 +10,9 @@ import pytest
 import sengu
 from sengu.experiments.api.configs import check_design
 from sengu.experiments.commands.tune.timeouts import list_timeouts
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.assembly.reading import parse_configs
 from sengu.experiments.spec.configs.drafts.build import draft_yaml
-from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.reading import parse_configs
 from sengu.sim.clock import from_seconds
 from tests.support.orchestrator_trials import (
     DEAD,

@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 import sengu
+from sengu.experiments.config_files.base.findings import Finding
 from sengu.experiments.simulation.trials.trial import run_trial
 from sengu.experiments.study.serialization import from_json, to_json
-from sengu.models.base.files.findings import Finding
 from tests.support.deployments import design_of, write
 from tests.support.short_trials import run_faults
 

@@ -11,15 +11,15 @@ from functools import cache
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from sengu.models.assembly.configs.programs import SYSTEMD
-from sengu.models.consul.config.reader import CONSUL_FILES
-from sengu.models.haproxy.config.reader import HAPROXY_FILES
-from sengu.models.keepalived.config.reader import KEEPALIVED_FILES
-from sengu.models.mysql.config.reader import MYSQL_FILES
-from sengu.models.patroni.config.reader import PATRONI_FILES
-from sengu.models.redis.config.reader import REDIS_FILES
-from sengu.models.redis_cluster.config.reader import CLUSTER_NODES
-from sengu.models.sentinel.config.reader import SENTINEL_FILES
+from sengu.experiments.config_files.assembly.programs import SYSTEMD
+from sengu.experiments.config_files.programs.consul.reader import CONSUL_FILES
+from sengu.experiments.config_files.programs.haproxy.reader import HAPROXY_FILES
+from sengu.experiments.config_files.programs.keepalived.reader import KEEPALIVED_FILES
+from sengu.experiments.config_files.programs.mysql.reader import MYSQL_FILES
+from sengu.experiments.config_files.programs.patroni.reader import PATRONI_FILES
+from sengu.experiments.config_files.programs.redis.reader import REDIS_FILES
+from sengu.experiments.config_files.programs.redis_cluster.reader import CLUSTER_NODES
+from sengu.experiments.config_files.programs.sentinel.reader import SENTINEL_FILES
 from tests.validation.advice.running import RefusedError, run, run_server
 from tests.validation.advice.shards import check_survives_host_loss
 from tests.validation.advice.trial import HOSTS, B, parse_files

@@ -10,9 +10,9 @@ from collections.abc import Mapping
 from typing import Final, NamedTuple
 
 from sengu.experiments.api.configs import check_configs
-from sengu.models.assembly.configs.config import Config
-from sengu.models.assembly.configs.reading import parse_configs
-from sengu.models.base.files.findings import Breach
+from sengu.experiments.config_files.assembly.config import Config
+from sengu.experiments.config_files.assembly.reading import parse_configs
+from sengu.experiments.config_files.base.findings import Breach
 
 A, B, C, D = HOSTS = ("192.0.2.11", "192.0.2.12", "192.0.2.13", "192.0.2.14")
 _SITES: Final = {A: "east", B: "east", C: "west", D: "north"}

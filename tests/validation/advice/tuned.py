@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Final, NamedTuple
 
 from sengu.experiments.commands.tune.patch import apply_edits, collect_edits
-from sengu.models.assembly.configs.deployment import Deployment
+from sengu.experiments.config_files.assembly.deployment import Deployment
 from tests.validation.advice.haproxy_trials import LEADER
 from tests.validation.advice.keepalived_trials import (
     BARE,

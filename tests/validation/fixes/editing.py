@@ -11,8 +11,8 @@ from typing import Any, Final
 
 from ruamel.yaml import YAML
 
-from sengu.models.base.instructions import Step
-from sengu.models.patroni.config.instructions import DYNAMIC_FILE
+from sengu.experiments.config_files.base.instructions import Step
+from sengu.experiments.config_files.programs.patroni.instructions import DYNAMIC_FILE
 
 _OWN_NAMES: Final = {DYNAMIC_FILE: "patroni.yml"}
 

@@ -14,12 +14,12 @@ from typing import Any, Final, NamedTuple, get_args
 from ruamel.yaml import YAML
 
 from sengu import Design, SpecError
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.assembly.instructions import PACKAGES, list_steps
+from sengu.experiments.config_files.base.instructions import AFTERWARDS, Step
 from sengu.experiments.fixes.options import OptionBlock, list_option_blocks
 from sengu.experiments.spec.configs.drafts.build import draft_yaml
-from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.instructions import PACKAGES, list_steps
 from sengu.models.assembly.systems import SYSTEMS
-from sengu.models.base.instructions import AFTERWARDS, Step
 from sengu.models.base.spec.quantities import file_key
 from sengu.models.base.spec.shapes import get_shape
 from sengu.models.base.system import ProposedChange

@@ -20,10 +20,10 @@ from urllib.request import ProxyHandler, build_opener
 
 from ruamel.yaml import YAML
 
-from sengu.models.base.instructions import read_duration
+from sengu.experiments.config_files.base.instructions import read_duration
+from sengu.experiments.config_files.programs.patroni.instructions import DYNAMIC_FILE
 from sengu.models.base.spec.blocks import iter_blocks
 from sengu.models.base.spec.shapes import unit_of
-from sengu.models.patroni.config.instructions import DYNAMIC_FILE
 from sengu.sim.clock import NS_PER_S
 from tests.validation.advice.running import (
     RefusedError,

@@ -16,7 +16,7 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Final
 
-from sengu.models.base.instructions import format_steps
+from sengu.experiments.config_files.base.instructions import format_steps
 from tests.validation.fixes.kinds import Fix, list_fixes, run_round_trip
 from tests.validation.fixes.real import PROGRAMS, is_out_of_reach
 

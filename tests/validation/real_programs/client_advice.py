@@ -16,11 +16,11 @@ from functools import cache
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from sengu.models.application.config import rules
-from sengu.models.application.config.reader import connections
-from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.reading import assign_clients, parse_configs
-from sengu.models.base.files.findings import Rule
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.assembly.reading import assign_clients, parse_configs
+from sengu.experiments.config_files.base.findings import Rule
+from sengu.experiments.config_files.programs.application import rules
+from sengu.experiments.config_files.programs.application.reader import connections
 from tests.validation.report import Fact, Report
 
 DATA: Final = Path("tests/fidelity/data/clients-advised")

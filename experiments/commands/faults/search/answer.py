@@ -16,11 +16,11 @@ from sengu.experiments.commands.faults.search.remedy import ChainRemedy
 from sengu.experiments.commands.faults.search.shrinking import mechanism_of
 from sengu.experiments.commands.faults.search.story import build_story
 from sengu.experiments.commands.faults.search.window import Window
+from sengu.experiments.config_files.base.instructions import format_steps
 from sengu.experiments.fmea.regressions import list_costs, summarise_costs
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.spec.completion import leaves
 from sengu.models.base import local_shell
-from sengu.models.base.instructions import format_steps
 from sengu.models.base.stores.cause import Cause
 
 if TYPE_CHECKING:

@@ -7,19 +7,19 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Final
 
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.assembly.draft import Draft
+from sengu.experiments.config_files.assembly.programs import STORE_PROGRAMS
+from sengu.experiments.config_files.assembly.reading import NOISE
+from sengu.experiments.config_files.assembly.summary import Summary
+from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.config_files.programs.application.reader import connections
+from sengu.experiments.config_files.programs.galera.reader import GALERA_FILES
+from sengu.experiments.config_files.programs.group_replication.reader import GROUP_FILES
+from sengu.experiments.config_files.programs.mysql.topology import TOPOLOGY_FILES
 from sengu.experiments.spec.configs.drafts.sites import assign_sites
 from sengu.experiments.spec.configs.drafts.writing import format_draft
-from sengu.models.application.config.reader import connections
-from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.draft import Draft
-from sengu.models.assembly.configs.programs import STORE_PROGRAMS
-from sengu.models.assembly.configs.reading import NOISE
-from sengu.models.assembly.configs.summary import Summary
-from sengu.models.base.files.errors import SpecError
-from sengu.models.base.files.sourced import PLACED
-from sengu.models.galera.config.reader import GALERA_FILES
-from sengu.models.group_replication.config.reader import GROUP_FILES
-from sengu.models.mysql.config.topology import TOPOLOGY_FILES
+from sengu.models.base.spec.sourced import PLACED
 
 _TEMPLATES: Final = Path(__file__).parents[1] / "templates"
 

@@ -13,15 +13,15 @@ from itertools import pairwise
 from pathlib import Path
 from typing import Final
 
+from sengu.experiments.config_files.assembly.config import Config
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.assembly.draft import Draft
+from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.config_files.base.hosts import host_in_path, is_site_name, own_aliases
+from sengu.experiments.config_files.base.servers import ROLE
 from sengu.experiments.phrases import join_words
-from sengu.models.assembly.configs.config import Config
-from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.draft import Draft
-from sengu.models.base.files.errors import SpecError
-from sengu.models.base.files.hosts import host_in_path, is_site_name, own_aliases
-from sengu.models.base.files.servers import ROLE
-from sengu.models.base.files.sourced import ASSUMED, ASSUMED_HOSTS, as_name
 from sengu.models.base.spec.host_ranges import natural_key
+from sengu.models.base.spec.sourced import ASSUMED, ASSUMED_HOSTS, as_name
 
 _SPREAD_HOSTS: Final = re.compile(r"(?:proxy|control-plane-)[0-9]+")
 """Names of assumed hosts that are spread over the sites."""

@@ -13,15 +13,15 @@ import textwrap
 from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
+from sengu.experiments.config_files.assembly.draft import Draft
+from sengu.experiments.config_files.assembly.summary import Summary
+from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.spec.configs.drafts.sites import assign_sites
 from sengu.experiments.spec.scalars import parse_plain_scalar
-from sengu.models.assembly.configs.draft import Draft
-from sengu.models.assembly.configs.summary import Summary
-from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.base.files.sourced import ASSUMED_HOSTS, RESTART, Sourced, as_name
 from sengu.models.base.spec.assumed import BOOT, NETWORK, RATE, RESTART_DELAY, TIMEOUTS
 from sengu.models.base.spec.host_ranges import MIN_RANGE_HOSTS, compress_table, natural_key
 from sengu.models.base.spec.quantities import NAME_PATTERN, printable
+from sengu.models.base.spec.sourced import ASSUMED_HOSTS, RESTART, Sourced, as_name
 
 _WIDTH: Final = 98
 _MAX_INLINE: Final = 60

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
+from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.results.swept_values import parse_swept_values
 from sengu.experiments.spec.overrides import read_value
-from sengu.models.base.files.errors import SpecError
 from sengu.sim.distributions.base import Distribution
 from sengu.sim.distributions.mapping import distribution_from_mapping
 from sengu.sim.distributions.text import describe_shape, distribution_to_text, format_rounded

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from sengu.experiments.config_files.programs.application.loose_ends import find_unread_part
 from sengu.experiments.results.metrics import (
     ESTIMATED,
     FAILOVERS_FALSE,
@@ -18,7 +19,6 @@ from sengu.experiments.spec.json_schema import describe_key
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.analysis.sweep.grid import group_into_lines
 from sengu.experiments.study.analysis.sweep.metrics import BUSIEST_SHARE
-from sengu.models.application.config.loose_ends import find_unread_part
 from sengu.models.assembly.design.design import DesignSpec
 
 if TYPE_CHECKING:

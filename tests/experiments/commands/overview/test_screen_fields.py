@@ -10,6 +10,8 @@ from sengu.experiments.api.fields import Field, format_fields
 from sengu.experiments.cli.output import show
 from sengu.experiments.commands.overview.brief_changes import format_advice
 from sengu.experiments.commands.overview.brief_year import compare_years
+from sengu.experiments.config_files.assembly.instructions import list_steps
+from sengu.experiments.config_files.base.instructions import caution, warn
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.residual import Residual
 from sengu.experiments.fixes.steps import PlanStep
@@ -24,8 +26,6 @@ from sengu.experiments.fmea.verdict import DesignVerdict
 from sengu.experiments.spec.blocking_errors import BlockingError
 from sengu.experiments.spec.fault_names import is_named_by_user
 from sengu.experiments.spec.shipped import shipped
-from sengu.models.assembly.instructions import list_steps
-from sengu.models.base.instructions import caution, warn
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import make_trial, modes_of, year_with
 

@@ -14,9 +14,9 @@ from sengu.experiments.commands.tune.patch import (
     commands,
     find_timeout_edits,
 )
-from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.reading import parse_configs, read_configs
-from sengu.models.base.files.edits import format_like
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.assembly.reading import parse_configs, read_configs
+from sengu.experiments.config_files.base.edits import format_like
 from tests.support.machine import require_program
 
 PATRONI = """\

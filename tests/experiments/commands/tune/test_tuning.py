@@ -16,7 +16,7 @@ from sengu.experiments.commands.tune.timeouts import (
     list_timeouts,
 )
 from sengu.experiments.commands.tune.wording import describe_baseline
-from sengu.models.base.files.errors import SpecError
+from sengu.experiments.config_files.base.errors import SpecError
 
 TOY = {
     "hosts": {"a": "lan", "b": "lan", "c": "lan"},

@@ -1,0 +1,1 @@
+"""Read, check and edit the configuration files of real programs."""

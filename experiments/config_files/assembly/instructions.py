@@ -1,0 +1,257 @@
+"""Turn the difference between two designs into steps for the real programs.
+
+The steps come from the designs, not from the proposal that changed them, so they name every setting
+that a simulated result relied on.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import groupby
+from operator import attrgetter
+from pkgutil import resolve_name
+from typing import TYPE_CHECKING, Any, Final
+
+from sengu.experiments.config_files.base.instructions import (
+    BlockChange,
+    MissingTextError,
+    Path,
+    Renderer,
+    Step,
+    Values,
+    caution,
+    load_renderer,
+    phrase_in_words,
+    read_duration,
+    require,
+    warn,
+)
+from sengu.models.base.spec.quantities import file_key
+
+if TYPE_CHECKING:
+    from sengu.experiments.config_files.assembly.deployment import Deployment
+    from sengu.experiments.config_files.base.programs import ConfiguredProgram
+    from sengu.models.assembly.design.design import DesignSpec
+    from sengu.models.base.spec.base import StrictModel
+    from sengu.models.base.system import PlacedProgram
+    from sengu.sim.distributions import Distribution
+
+_PROGRAMS: Final = (
+    *("consul", "etcd", "kubernetes", "patroni", "cloudnative-pg", "postgresql", "redis"),
+    *("sentinel", "redis-cluster", "mysql", "mysqlfailover", "orchestrator", "group-replication"),
+    *("galera", "haproxy", "mysql-router", "proxysql", "keepalived", "vip-manager", "endpoint"),
+    "names",
+)
+
+PACKAGES: Final = {
+    **{block: block.replace("-", "_") for block in _PROGRAMS},
+    "hosts-file": "resolver",
+    "applications": "application",
+}
+"""The package of each block that has a renderer, in the order of the steps."""
+
+NO_TEXT: Final = "sengu has no text for this change of"
+
+
+def find_renderer(block: str) -> Renderer:
+    """Return the renderer of a block of a design, such as ``redis-cluster``."""
+    return load_renderer(PACKAGES[block])
+
+
+def spell_option(path: Sequence[str], value: str) -> str:
+    """Return the name and value of a design's option as its program reads them: ``ttl 20``.
+
+    A value that the program cannot express is returned in words.
+    """
+    renderer, key = find_renderer(path[0]), (path[-1],)
+    try:
+        return (
+            f"{renderer.name(key)} {', '.join(renderer.value(key, v) for v in value.split(', '))}"
+        )
+    except MissingTextError:
+        return phrase_in_words(path[-1], value).replace(" to ", " of ")
+
+
+def list_steps(
+    before: DesignSpec,
+    after: DesignSpec,
+    deployment: Deployment | None = None,
+    *,
+    with_commands: bool = False,
+) -> tuple[Step, ...]:
+    """Return the warnings, lines and target states that turn one design into another.
+
+    ``deployment`` has the files of the first design. ``with_commands`` is for `sengu tune`.
+    """
+    steps = [*_list_host_steps(before, after)]
+    changes = sorted(_list_changes(before, after), key=lambda item: [*PACKAGES].index(item[0]))
+    for block, change in changes:
+        restarts, options = change.split("restart")
+        program = _find_program(block) if deployment else None
+        options = options._replace(
+            deployment=deployment, program=program, with_commands=with_commands
+        )
+        renderer = _find_manager(after, block, change.name)
+        try:
+            steps += renderer.steps(options)
+        except MissingTextError as error:
+            steps.append(Step(f"{NO_TEXT} {block}: {error}"))
+        programs = _list_programs(after, block, change.name)
+        if any(restarts.values()) and "restart" in renderer.warnings:
+            steps.append(warn(renderer.warnings["restart"]))
+        steps += _list_supervisor_steps(programs, restarts, change)
+        steps += _list_front_steps(after, block, change)
+        steps += _list_risks(find_renderer(block), change)
+    return tuple(
+        heading._replace(lines=tuple(line for step in same for line in step.lines))
+        for heading, same in groupby(dict.fromkeys(steps), lambda step: step._replace(lines=()))
+    )
+
+
+def _find_program(block: str) -> ConfiguredProgram | None:
+    """Return the reader of a block's configuration files, if it has one."""
+    from sengu.experiments.config_files.assembly.programs import PROGRAMS
+
+    return next((program for program in PROGRAMS if program.block == block), None)
+
+
+def _find_manager(design: DesignSpec, block: str, name: str) -> Renderer:
+    """Return the renderer of a block, or that of the program that writes its file."""
+    for package in ("patroni", "cloudnative_pg"):
+        if block == "postgresql" and name in getattr(design, package):
+            module = f"sengu.experiments.config_files.programs.{package}.instructions"
+            renderer: Renderer = resolve_name(f"{module}:SERVERS")
+            return renderer
+    return find_renderer(block)
+
+
+def _list_changes(before: DesignSpec, after: DesignSpec) -> Iterator[tuple[str, BlockChange]]:
+    """Yield each block that differs, or whose voters or servers move to another site."""
+    old_specs = {place: spec for place, _, spec in before.blocks()}
+    moved = {
+        host
+        for host in before.hosts.keys() & after.hosts.keys()
+        if before.hosts[host].site != after.hosts[host].site and not after.hosts[host].pod
+    }
+    for place, name, new in after.blocks():
+        block, old = file_key(str(place[0])), old_specs.get(place)
+        if block not in PACKAGES or (old is None and new is None):
+            continue
+        old_hosts, hosts = (
+            Counter(program.host for program in _list_programs(design, block, name))
+            for design in (before, after)
+        )
+        added = tuple(host for host in hosts if hosts[host] > old_hosts[host] or host in moved)
+        removed = tuple(
+            host for host in old_hosts if hosts[host] < old_hosts[host] or host in moved
+        )
+        values = _find_differences(old, new)
+        if values or added:
+            version = str(getattr(new, "version", ""))
+            placement = tuple(hosts), added, removed
+            yield block, BlockChange(name, values, version, *placement, old, new, after)
+
+
+def _find_differences(old: StrictModel | None, new: StrictModel | None) -> Values:
+    """Return the values that a block states anew, and the defaults of those that it drops."""
+    stated_before, stated = (_flatten(spec, exclude_unset=True) for spec in (old, new))
+    effective = _flatten(new, exclude_unset=False)
+    return {
+        path: effective.get(path)
+        for path in {**stated, **stated_before}
+        if stated.get(path) != stated_before.get(path)
+    }
+
+
+def _flatten(spec: StrictModel | None, *, exclude_unset: bool) -> dict[Path, Any]:
+    def walk(node: Mapping[str, Any], parent: Path) -> Iterator[tuple[Path, Any]]:
+        for key, value in node.items():
+            if isinstance(value, dict) and key != "restart":
+                yield from walk(value, (*parent, key))
+            else:
+                yield (*parent, key), value
+
+    data = spec.model_dump(mode="json", by_alias=True, exclude_unset=exclude_unset) if spec else {}
+    return dict(walk(data, ()))
+
+
+def _list_programs(design: DesignSpec, block: str, name: str) -> list[PlacedProgram]:
+    """Return the programs of a block, without the agents that run on every host."""
+    programs = [
+        program
+        for program in design.programs()
+        if file_key(str(program.place[0])) == block and (not name or program.place[1] == name)
+    ]
+    return [program for program in programs if program.text] or programs
+
+
+def _list_host_steps(before: DesignSpec, after: DesignSpec) -> Iterator[Step]:
+    """Yield the hosts to add or move, and the virtual IPs to reserve."""
+    for name, host in after.hosts.items():
+        is_new = name not in before.hosts
+        if host.pod and not is_new and host.site != before.hosts[name].site:
+            rule = "topologyKey: topology.kubernetes.io/zone"
+            yield Step("in the pods' required anti-affinity rule", (rule,), "the manifest")
+        elif not host.pod and (is_new or host.site != before.hosts[name].site):
+            subject = f"a new host, here called {name}," if is_new else f"a replacement of {name}"
+            state = f"{subject} is at {host.site}"
+            if host.site not in before.sites:
+                state += ", which shares neither power nor network with the other sites"
+            yield require(state)
+    for name in (name for name in after.address if name not in before.address):
+        hosts = ", ".join(after.address[name].hosts)
+        yield require(f"the master has a virtual IP, {name}, in the subnet of {hosts}")
+
+
+def _list_supervisor_steps(
+    programs: list[PlacedProgram], restarts: Values, change: BlockChange
+) -> Iterator[Step]:
+    """Yield the systemd settings that restart a crashed program (systemd.service(5))."""
+    for path in (path for path, delay in restarts.items() if delay):
+        own = [program for program in programs if path[0] in ("restart", program.process)]
+        system = own[0].system
+        unit = system.stops.strip("'*") or system.unit or system.process or "UNIT"
+        text = f"in the systemd unit of {system.plural} (systemctl edit {unit})"
+        delay = () if change.is_new else (f"RestartSec={_format_restart(change.new, path)}",)
+        yield Step(text, ("[Service]", "Restart=always", *delay), f"{unit}.service")
+
+
+def _format_restart(block: StrictModel, path: Path) -> str:
+    """Return the delay at a path of a block, in a unit that systemd.time(7) has."""
+    restart: Distribution = attrgetter(".".join(path).replace("-", "_"))(block)
+    delay_s = restart.mean_s
+    return f"{delay_s:g}s" if delay_s >= 1 else f"{1000 * delay_s:g}ms"
+
+
+def _list_front_steps(design: DesignSpec, block: str, change: BlockChange) -> Iterator[Step]:
+    """Yield the lists of servers that must follow a change of a store's members."""
+    fronts = [
+        f"HAProxy's {listen}"
+        for proxy in design.haproxy.values()
+        for listen, section in proxy.listen.items()
+        if section.of == change.name
+    ]
+    if change.name in design.proxysql:
+        fronts.append("ProxySQL's mysql_servers")
+    fronts += [
+        f"the hosts that {name} connects to"
+        for name, application in design.applications.items()
+        if (use := application.stores.get(change.name)) and use.resolver in ("hosts", "first-host")
+    ]
+    serves = any(
+        program.system.stores_data or block == "applications"
+        for program in _list_programs(design, block, change.name)
+        if program.host in change.added and not design.hosts[program.host].pod
+    )
+    if fronts and serves:
+        yield require(f"{' and '.join(fronts)} must include {', '.join(change.added)}")
+
+
+def _list_risks(renderer: Renderer, change: BlockChange) -> Iterator[Step]:
+    """Yield the harm of each shorter timeout that the simulation cannot show."""
+    previous = _flatten(change.old, exclude_unset=False)
+    for path, value in change.values.items():
+        new_ns, old_ns = read_duration(value), read_duration(previous.get(path))
+        if path[-1] in renderer.risks and new_ns and (not old_ns or new_ns < old_ns):
+            yield caution(renderer.risks[path[-1]].format(value=value))

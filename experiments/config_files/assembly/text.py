@@ -1,0 +1,67 @@
+"""Decode configuration files in any common encoding.
+
+Comments may use any encoding, so text that is not UTF-8 is read as Windows-1252. Names and numbers
+are ASCII in both.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from pathlib import Path
+from typing import Final
+
+from sengu.experiments.config_files.base.contents import MAX_BYTES as MAX_YAML_BYTES
+from sengu.experiments.config_files.base.contents import is_stream, read_bytes, size_error
+from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.config_files.base.formats.mappings import is_yaml
+from sengu.sim.encoding import decode_text
+
+MAX_BYTES: Final = 10_000_000
+_UNPRINTABLE: Final = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x84\x86-\x9f\ufffe\uffff]")
+_STREAMS: Final = ContextVar[tuple[str, ...]]("streams", default=())
+
+
+@contextmanager
+def allow_streams(words: Iterable[str]) -> Iterator[None]:
+    """Allow reading from the streams, such as standard input, among these command-line arguments.
+
+    A path that is mentioned inside a file is never read as a stream.
+    """
+    token = _STREAMS.set(tuple(filter(is_stream, words)))
+    try:
+        yield
+    finally:
+        _STREAMS.reset(token)
+
+
+def read_text(path: Path) -> str:
+    """Read a file in any encoding and normalise its newlines. Raises SpecError if that fails."""
+    data = read_bytes(path, MAX_BYTES)
+    if is_yaml(path.name) and len(data) > MAX_YAML_BYTES and b"\nkind:" not in data:
+        raise size_error(str(path), f"the file has {len(data):,} bytes", MAX_YAML_BYTES)
+
+    if data[:2].count(b"\0") == 1:  # UTF-16 without a byte order mark
+        encoding = "utf-16-be" if data[0] == 0 else "utf-16-le"
+        data = data.decode(encoding, "replace").encode()
+    try:
+        text = decode_text(data)
+    except UnicodeDecodeError:
+        text = data.decode("cp1252", "replace")
+
+    text = text.replace("\r\n", "\n").replace("\r", "\n")
+    return _UNPRINTABLE.sub("\ufffd", text)
+
+
+def read_text_or_empty(file: str | Path) -> str:
+    """Return the text of a referenced file, or an empty string if it cannot be read."""
+    if not os.path.isfile(file) and str(file) not in _STREAMS.get():
+        return ""
+
+    try:
+        return read_text(Path(file))
+    except SpecError:
+        return ""

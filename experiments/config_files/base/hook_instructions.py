@@ -1,0 +1,60 @@
+"""What the script of each hook action must do, for the text of a fix."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from sengu.experiments.config_files.base.instructions import (
+    BlockChange,
+    Step,
+    caution,
+    require,
+    warn,
+)
+from sengu.models.base.fencing.names import (
+    MAKE_WRITABLE,
+    MOVE_ADDRESS,
+    POWER_OFF,
+    SET_READ_ONLY,
+    list_actions,
+)
+
+_HEALTHY_MASTER: Final = "fencing can power off a healthy master that is only unreachable"
+
+_DUTIES: Final = {
+    POWER_OFF: "power the old master's host off, and succeed only once it is off",
+    SET_READ_ONLY: "set read_only on the old master, and close its clients' connections",
+    MAKE_WRITABLE: "turn read_only off on the new master",
+    MOVE_ADDRESS: "leave the virtual IP on the new master only, and announce it there",
+    "register-master-db.sh": "register the new master's address under the master's name in Consul",
+    "deregister-master-db.sh": "remove the master's name from Consul",
+}
+
+
+def list_new_actions(change: BlockChange, hook: str) -> list[str]:
+    """Return the actions that a change adds to a hook, which is named by its key."""
+    old, new = (
+        list_actions(getattr(spec, hook.replace("-", "_"), None))
+        for spec in (change.old, change.new)
+    )
+    return [action for action in new if action not in old]
+
+
+def describe_scripts(change: BlockChange, key: str, hook: str, link: str = "") -> Iterator[Step]:
+    """Yield what the user's new scripts in a hook must do; ``hook`` is its real name."""
+    timeout_s = change.new.fencing.timeout / 1e9
+    for action in list_new_actions(change, key):
+        state = f"{hook} begins with a script that must {_DUTIES[action]}"
+        yield require(f"{state}; it gives up after {timeout_s:g} s", link)
+        if action == POWER_OFF:
+            yield warn(_HEALTHY_MASTER)
+
+
+def describe_power_control(change: BlockChange, *, aborts: bool) -> Iterator[Step]:
+    """Yield what fencing relies on; ``aborts`` is whether its failure prevents the failover."""
+    if aborts and change.split("power-control", "on-failure")[0]:
+        yield caution("a host that loses power with its controller blocks the failover")
+    if change.values.get(("fencing", "power-control")) == "out-of-band":
+        yield warn(_HEALTHY_MASTER)
+        yield require("the fencing script reaches the power controller without the hosts' network")

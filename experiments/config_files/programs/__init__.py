@@ -1,0 +1,1 @@
+"""The reader, lint rules and instructions of each program."""

@@ -1,0 +1,62 @@
+"""The text of a change for CloudNativePG: fields of its ``Cluster`` resource."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Final
+
+from sengu.experiments.config_files.base.instructions import (
+    BlockChange,
+    Path,
+    Renderer,
+    Step,
+    format_yaml,
+    nest,
+)
+from sengu.experiments.config_files.programs.cloudnative_pg.reader import NESTED_OPTIONS
+from sengu.experiments.config_files.programs.postgresql.instructions import PostgresqlRenderer
+
+
+def _edit_cluster(change: BlockChange, fields: Mapping[str, str]) -> Step:
+    spec = nest((name.split("."), value) for name, value in fields.items())
+    return Step(f"in the Cluster {change.name}", format_yaml({"spec": spec}), "cluster.yaml")
+
+
+class _ClusterRenderer(Renderer):
+    members = ("operator",)
+    joining = "the operator's Deployment has replicas: 2, with anti-affinity between nodes"
+
+    def name(self, path: Path, version: str = "") -> str:
+        option = path[-1]
+        if option in NESTED_OPTIONS:
+            return ".".join(NESTED_OPTIONS[option])
+
+        first, *others = option.split("-")
+        camel_case = first + "".join(word.title() for word in others)
+        if path[0] == "synchronous":
+            return f"postgresql.synchronous.{camel_case}"
+        return camel_case
+
+    def apply(self, change: BlockChange) -> Iterator[Step]:
+        fields = self.spell(change)
+        if change.new.synchronous and not change.old.synchronous:
+            fields = {"postgresql.synchronous.method": "any", **fields}
+            yield Step("the operator rejects this beside minSyncReplicas or maxSyncReplicas")
+        yield _edit_cluster(change, fields)
+
+
+class _ServerRenderer(PostgresqlRenderer):
+    """PostgreSQL under CloudNativePG, whose parameters are strings."""
+
+    def change_members(self, change: BlockChange) -> Iterator[Step]:
+        if change.added or change.removed:
+            yield _edit_cluster(change, {"instances": str(len(change.hosts))})
+
+    def apply(self, change: BlockChange) -> Iterator[Step]:
+        options = self.spell(change).items()
+        fields = {f"postgresql.parameters.{name}": f'"{value}"' for name, value in options}
+        yield _edit_cluster(change, fields)
+
+
+RENDERER: Final = _ClusterRenderer()
+SERVERS: Final = _ServerRenderer()

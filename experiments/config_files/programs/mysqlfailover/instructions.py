@@ -1,0 +1,129 @@
+"""The text of a change for mysqlfailover: its command line, its scripts and its host.
+
+Source: ``scripts/mysqlfailover.py`` and ``common/topology.py`` of MySQL Utilities 1.6.5.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator, Mapping
+from typing import ClassVar, Final
+
+from sengu.experiments.config_files.base.hook_instructions import (
+    describe_power_control,
+    describe_scripts,
+    list_new_actions,
+)
+from sengu.experiments.config_files.base.instructions import (
+    BlockChange,
+    Path,
+    Renderer,
+    Step,
+    require,
+    warn,
+)
+from sengu.models.base.fencing.names import POWER_OFF
+
+_SOURCE: Final = "https://github.com/mysql/mysql-utilities/blob/release-1.6.5"
+_HOOKS: Final = ("exec-before", "exec-after", "exec-post-failover")
+_SYSCTLS: Final = ("tcp-retries2", "tcp-syn-retries")
+_WITH_VALUE: Final[Mapping[str, object]] = {
+    "daemon": "start",
+    "discover-slaves-login": "USER:PASSWORD",
+}
+"""The switches of a design that take a value on the command line."""
+
+
+class _MysqlFailoverRenderer(Renderer):
+    file = "the command of mysqlfailover"
+    activation = "needs a restart, with the current master as --master"
+    flags = ("force", "pedantic", *_WITH_VALUE)
+    members = ("host",)
+    joining = "mysqlfailover runs on {hosts}, and its accounts are valid from there"
+    leaving = "it no longer runs on {hosts}, or the new instance starts in fail mode"
+    advice: ClassVar = {
+        "slaves": "mysqlfailover runs with all replicas in --slaves",
+        "ping-answered": "ICMP echo is {value} between mysqlfailover and the servers",
+    }
+    warnings: ClassVar = {
+        "restart": "a stale pid file blocks --daemon=start, so use PIDFile= or --daemon=nodetach"
+    }
+
+    def name(self, path: Path, version: str = "") -> str:
+        return f"--{path[-1]}"
+
+    def steps(self, change: BlockChange) -> Iterator[Step]:
+        sysctls, others = change.split(*_SYSCTLS)
+        if sysctls:
+            lines = (
+                f"net.ipv4.{key.replace('-', '_')} = {count}" for (key,), count in sysctls.items()
+            )
+            text = f"in /etc/sysctl.conf {change.where}; applies at the next boot"
+            yield Step(text, tuple(lines), file="sysctl.conf")
+            yield warn("a sysctl affects all connections of its host")
+
+        _, options = others.split("fencing", "exec-fail-check", *_HOOKS)
+        values = dict(options.values)
+        on_failure = change.values.get(("fencing", "on-failure"))
+        if on_failure and not change.new.survives_scripts:
+            values[("script-threshold",)] = 1 if on_failure == "abort" else None
+
+        yield from super().steps(change._replace(values=values))
+        yield from _describe_scripts(change)
+        yield from describe_power_control(change, aborts=change.new.aborts_unfenced)
+
+    def write(self, change: BlockChange) -> Iterator[Step]:
+        dropped = [path for path, value in change.values.items() if value is None or value is False]
+        kept = {path: value for path, value in change.values.items() if path not in dropped}
+
+        if dropped:
+            names = " and ".join(map(self.name, dropped))
+            yield Step(f"remove {names} from {self.file}; {self.activation}")
+        if ("daemon",) in kept:
+            yield Step("without --log, the daemon does not start")
+        if kept:
+            yield from super().write(change._replace(values=kept))
+
+    def format_lines(self, change: BlockChange) -> tuple[str, ...]:
+        flags = []
+        for path, setting in change.values.items():
+            value = _WITH_VALUE.get(path[-1], setting)
+            if value is True:
+                flags.append(self.name(path))
+            else:
+                flags.append(f"{self.name(path)}={self.value(path, value)}")
+        return (shlex.join(flags),)
+
+
+def _describe_scripts(change: BlockChange) -> Iterator[Step]:
+    """Yield what the new scripts must do."""
+    spec = change.new
+    link = f"{_SOURCE}/mysql/utilities/common/topology.py"
+    for hook in _HOOKS:
+        yield from describe_scripts(change, hook, f"--{hook}", link)
+    if list_new_actions(change, "exec-before"):
+        yield Step("the arguments of --exec-before are: old host, old port, new host, new port")
+
+    if change.values.get(("exec-fail-check",)):
+        yield warn(
+            "until the first failover, the tool passes UNKNOWN as the master, and a check that "
+            "trusts that fails a healthy master over",
+            summary="the script must handle the master UNKNOWN, or it starts a failover",
+        )
+        yield require(
+            "--exec-fail-check names a script that finds the master, sends it one query, and exits "
+            f"with 1 without a reply in {spec.fencing.timeout / 1e9:g} s",
+            f"{_SOURCE}/scripts/mysqlfailover.py",
+        )
+
+    is_fencing = POWER_OFF in list_new_actions(change, "exec-before")
+    affects_fencing = is_fencing or any(path[0] == "fencing" for path in change.values)
+    # Source: ``run_script``, whose error the failover of 1.6.5 catches and logs.
+    ignores_exit_code = spec.survives_scripts or not spec.aborts_unfenced
+    if affects_fencing and ignores_exit_code:
+        tool = "1.6.5" if spec.survives_scripts else "without --script-threshold, the tool"
+        remedy = "the hook must kill the tool" if spec.aborts_unfenced else "it still promotes"
+        yield Step(f"{tool} ignores the hook's exit code: if fencing fails, {remedy}")
+
+
+RENDERER: Final = _MysqlFailoverRenderer()

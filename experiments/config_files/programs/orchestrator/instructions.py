@@ -1,0 +1,128 @@
+"""The text of a change for Orchestrator. Source: ``config.go`` and ``docs`` of version 3.2.6."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, ClassVar, Final
+
+if TYPE_CHECKING:
+    from sengu.experiments.config_files.assembly.deployment import Deployment
+    from sengu.experiments.config_files.base.differences import Difference
+
+from sengu.experiments.config_files.base.hook_instructions import (
+    describe_power_control,
+    describe_scripts,
+    list_new_actions,
+)
+from sengu.experiments.config_files.base.instructions import (
+    BlockChange,
+    Path,
+    Renderer,
+    Step,
+    format_json,
+    require,
+    warn,
+)
+from sengu.models.base.fencing.names import FENCING_ACTIONS
+
+_MANUAL: Final = "https://github.com/openark/orchestrator/blob/master/docs"
+_HOOKS_MANUAL: Final = f"{_MANUAL}/configuration-recovery.md#hooks"
+_HOOKS: Final = {
+    "pre-failover-processes": "PreFailoverProcesses",
+    "post-failover-processes": "PostMasterFailoverProcesses",
+}
+_GUARDS: Final = ("fences-takeovers", "fences-non-writeable-master")
+_FILTERS: Final = ("recover-master-cluster-filters",)
+
+# GracefulMasterTakeover and checkAndRecoverNonWriteableMaster in topology_recovery.go.
+_HEALTHY_MASTER: Final = (
+    "Orchestrator runs this hook on a healthy master too, so it must not fence if ORC_COMMAND is "
+    "graceful-master-takeover or ORC_FAILURE_TYPE is NoWriteableMasterStructureWarning"
+)
+# executeCheckAndRecoverFunction runs the second hook.
+NON_WRITEABLE_WARNING: Final = (
+    "RecoverNonWriteableMaster acts on every cluster, despite the filters, and runs "
+    "PreFailoverProcesses and PostFailoverProcesses on the healthy master: fencing there must skip "
+    "NoWriteableMasterStructureWarning"
+)
+AUTO_POSITION_WARNING: Final = (
+    "every server needs gtid_mode = ON first, and a replica's gtid_executed must cover the data "
+    "that it already has"
+)
+WILDCARD_WARNING: Final = "* allows a failover in every cluster that Orchestrator knows"
+
+
+class _OrchestratorRenderer(Renderer):
+    file = "orchestrator.conf.json"
+    joining = "Orchestrator runs on {hosts}, with the same configuration and its own backend"
+    procedure = f"{_MANUAL}/deployment-raft.md"
+    advice: ClassVar = {
+        "promotion-rules": "the server is not in PromotionIgnoreHostnameFilters, and "
+        "register-candidate, in its cron job too, uses --promotion-rule {value}",
+        "raft-enabled": "RaftEnabled is {value}; Raft needs RaftDataDir, RaftBind and RaftNodes",
+        "replication-lag-query": "ReplicationLagQuery is {value}: a query that returns the lag "
+        "in seconds from a heartbeat table, which the master must update",
+    }
+    warnings: ClassVar = {"recover-non-writeable-master": NON_WRITEABLE_WARNING}
+    brief_warnings: ClassVar = {
+        "recover-non-writeable-master": "it runs the failover hooks, even fencing, on the "
+        "healthy master of any cluster"
+    }
+
+    def name(self, path: Path, version: str = "") -> str:
+        name = path[-1].title().replace("-", "")
+        return name.replace("Sql", "SQL").replace("Mysql", "MySQL")
+
+    def value(self, path: Path, value: object) -> str:
+        if path == _FILTERS:
+            return json.dumps(["*"] if value else [])
+        return super().value(path, value)
+
+    def list_drift_warnings(self, difference: Difference, deployment: Deployment) -> Iterator[str]:
+        yield from super().list_drift_warnings(difference, deployment)
+        if (difference.key,) == _FILTERS:
+            yield WILDCARD_WARNING
+
+    def steps(self, change: BlockChange) -> Iterator[Step]:
+        if change.is_new:  # The filters are empty by default, and nothing fails over.
+            change = change._replace(values={_FILTERS: True, **change.values})
+
+        added = (action for key in _HOOKS for action in list_new_actions(change, key))
+        guards, _ = change.split(*_GUARDS)
+        if guards or any(action in FENCING_ACTIONS for action in added):
+            yield warn(_HEALTHY_MASTER)
+
+        _, options = change.split(*_HOOKS, *_GUARDS, "fencing")
+        yield from super().steps(options)
+        if options.values.get(_FILTERS):
+            yield Step(WILDCARD_WARNING)
+
+        for key, hook in _HOOKS.items():
+            yield from describe_scripts(change, key, hook, _HOOKS_MANUAL)
+        if guards:
+            yield require("the fencing script succeeds without acting in both cases", _HOOKS_MANUAL)
+
+        on_failure = change.values.get(("fencing", "on-failure"))
+        if on_failure:
+            code = "0" if on_failure == "continue" else "an error, which aborts the failover,"
+            yield require(f"the fencing script exits with {code} if it fails", _HOOKS_MANUAL)
+
+        aborts = change.new.fencing.on_failure != "continue"
+        yield from describe_power_control(change, aborts=aborts)
+
+    def change_members(self, change: BlockChange) -> Iterator[Step]:
+        if change.is_new:
+            yield require(
+                f"Orchestrator runs {change.where}, and has discovered the master. It does not "
+                "move clients: they must find the new master",
+                f"{_MANUAL}/install.md",
+            )
+        else:
+            yield from super().change_members(change)
+
+    def format_lines(self, change: BlockChange) -> tuple[str, ...]:
+        return format_json({name: json.loads(text) for name, text in self.spell(change).items()})
+
+
+RENDERER: Final = _OrchestratorRenderer()

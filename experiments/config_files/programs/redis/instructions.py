@@ -1,0 +1,143 @@
+"""The text of a change for Redis: the line of ``redis.conf``, and ``CONFIG SET``."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterable, Iterator
+from typing import TYPE_CHECKING, ClassVar, Final
+
+from sengu.experiments.config_files.base.hosts import host_aliases
+from sengu.experiments.config_files.base.instructions import BlockChange, Path, Renderer, Step, warn
+from sengu.experiments.config_files.base.placeholders import is_placeholder
+from sengu.experiments.config_files.base.places import Place, find_places
+from sengu.models.redis.versions import option_for_version
+
+if TYPE_CHECKING:
+    from sengu.experiments.config_files.assembly.deployment import Deployment
+    from sengu.experiments.config_files.base.directives import Directive
+
+MANUAL: Final = "https://github.com/redis/redis-doc/blob/master/docs/management"
+
+
+def format_login(file: Directive, default_port: int, port: str = "") -> str:
+    """Return the options of ``redis-cli`` for the port, password and TLS of a server's file.
+
+    ``port`` replaces the file's own, for another server that is assumed to be set up alike.
+    """
+    plain_port = file.text("port") or str(default_port)
+    tls_port = file.text("tls-port")
+    if not port:
+        is_tls_only = plain_port == "0" and tls_port != ""
+        port = tls_port if is_tls_only else plain_port
+    options = f"-p {shlex.quote(port)}"
+
+    default_user = file.last("user", "default")
+    has_acl = "nopass" not in default_user.words if default_user else file.last("aclfile")
+    if file.text("requirepass") or has_acl:
+        options += " --askpass"
+
+    has_tls = tls_port not in ("", "0")
+    if has_tls and port != plain_port:
+        options += " --tls"
+    return options
+
+
+def list_server_files(change: BlockChange) -> dict[str, Directive]:
+    """Return the file of each server of a change that has one, by host."""
+    if not change.deployment:
+        return {}
+
+    group = change.deployment.inventory.groups.get(("redis", change.name))
+    if group is None:
+        return {}
+    return {host: file for host, _, file in group.members if file and host in change.hosts}
+
+
+class RedisRenderer(Renderer):
+    """Redis, whose durations are bare seconds (``config.c``)."""
+
+    file = "redis.conf"
+    switch = ("no", "yes")
+    activation = "needs no restart if the running server gets it too, with CONFIG SET"
+    members: ClassVar[tuple[str, ...]] = ("master", "replicas")
+    joining = "Redis on {hosts} is a replica of the master, with the options of the others"
+    leaving = "{hosts} has no replica, and no Sentinel remembers it"
+    procedure = f"{MANUAL}/replication.md"
+    by_host: ClassVar = {"replica-priorities": "replica-priority"}
+    advice: ClassVar = {
+        "forgets-role": "{value} of the servers forget their role at a restart. To keep it, a "
+        "server needs its own redis.conf, in a persistent directory that Redis can write, with "
+        "its current role in that file and no replicaof in its start command"
+    }
+    warnings: ClassVar = {
+        # "How I can switch to AOF" in persistence.md.
+        "appendonly": "a server that restarts with appendonly, before it has written an AOF, "
+        "starts empty. Before you edit the file, run CONFIG SET and wait until INFO persistence "
+        "shows no rewrite running, scheduled or failed"
+    }
+    brief_warnings: ClassVar = {
+        "appendonly": "run CONFIG SET and let the rewrite finish first, or data can be lost"
+    }
+    risks: ClassVar = {
+        "repl-timeout": "a full sync that stalls for {value}, as a large one may, starts over",
+        "min-replicas-max-lag": "a replica that is busy for {value} no longer counts for writes",
+    }
+
+    def name(self, path: Path, version: str = "") -> str:
+        return option_for_version(path[-1], version)
+
+    def list_sections(
+        self, change: BlockChange, deployment: Deployment, path: Path
+    ) -> Iterable[Directive]:
+        return list_server_files(change).values()
+
+    def locate(self, change: BlockChange, path: Path) -> Iterable[Place]:
+        if change.deployment is None:
+            return ()
+        return find_places(self.list_sections(change, change.deployment, path), path[-1])
+
+    def write(self, change: BlockChange) -> Iterator[Step]:
+        yield from super().write(change)
+        yield from self._warn_of_refusals(change)
+        yield from self._update_running_servers(change)
+
+    def _warn_of_refusals(self, change: BlockChange) -> Iterator[Step]:
+        count = change.values.get(("min-replicas-to-write",))
+        if not count:
+            return
+
+        refusal = f"the master refuses writes while its connected replicas are fewer than {count}"
+        yield Step(refusal, summary="the master refuses writes while too few replicas are up")
+        if change.added:
+            yield warn("the new replica must be in sync first, or the master can refuse writes")
+
+    def _update_running_servers(self, change: BlockChange) -> Iterator[Step]:
+        """Yield ``CONFIG SET`` for each server whose file shows how to send it."""
+        covered = set()
+        for host, file in list_server_files(change).items():
+            is_uncertain = is_placeholder(file.text("port")) or file.last("rename-command")
+            if host in change.added or is_uncertain:
+                continue
+            yield self._build_config_set(change, host, file)
+            covered.add(host)
+
+        others = [host for host in change.hosts if host not in covered]
+        if covered and others:
+            yield Step(f"Redis on {', '.join(others)} needs it too: at its start, or by CONFIG SET")
+
+    def _build_config_set(self, change: BlockChange, host: str, file: Directive) -> Step:
+        login = format_login(file, 6379)
+        addresses = host_aliases(file.values("bind")).addresses
+        if addresses:
+            heading = "for the running servers"
+            client = f"redis-cli -h {shlex.quote(addresses[0])} {login}"
+        else:
+            heading = f"on {host}"
+            client = f"redis-cli {login}"
+
+        options = self.spell(change).items()
+        lines = [f"{client} CONFIG SET {shlex.join(option)}" for option in options]
+        return Step(heading, tuple(lines))
+
+
+RENDERER: Final = RedisRenderer()
