@@ -20,7 +20,7 @@ from tests.support.paths import ROOT
         ("experiments/commands/tune/question.py", "tests/experiments/cli/test_tune.py"),
         ("experiments/commands/overview/answer.py", "tests/experiments/cli/test_overview.py"),
         ("experiments/commands/sweep/answer.py", "tests/experiments/study/test_sweep_agreement.py"),
-        ("experiments/config_files/programs/sentinel/reader.py", "tests/models/assembly"),
+        ("experiments/config_files/programs/sentinel/reader.py", "tests/experiments/config_files"),
     ],
 )
 def test_a_changed_module_selects_its_tests(changed: str, wanted: str) -> None:

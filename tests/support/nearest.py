@@ -1,8 +1,7 @@
 """Print the tests that cover the changes since the main branch, one per line, for `make check`.
 
 Tests mirror the source: `models/keepalived/vrrp.py` is covered by `tests/models/keepalived`. A
-system also has fidelity tests, its reader those of whole deployments, and a command all test files
-that begin with its name.
+system also has fidelity tests, and a command all test files that begin with its name.
 """
 
 from __future__ import annotations
@@ -45,8 +44,6 @@ def _find_tests(file: Path) -> Iterator[Path]:
     elif top == "models" and len(rest) > 1:
         yield TESTS / "models" / rest[0]
         yield from TESTS.glob(f"fidelity/test_*{rest[0]}*.py")
-        if rest[1] == "config":
-            yield TESTS / "models/assembly"
     elif top == "experiments" and len(rest) > 2 and rest[0] == "commands":
         yield TESTS / "experiments/commands" / rest[1]
         yield from TESTS.glob(f"experiments/**/test_{rest[1]}*.py")

@@ -1,7 +1,7 @@
 """Small Compose, Helm, Kustomize and Ansible projects, to compare with the real tools' output.
 
-The outputs are stored in ``tests/models/assembly/data/rendered``. To regenerate them, put
-``docker-compose``, ``helm``, ``kubectl`` and ``ansible-inventory`` on the path, and run
+The outputs are stored in ``tests/experiments/config_files/assembly/data/rendered``. To regenerate
+them, put ``docker-compose``, ``helm``, ``kubectl`` and ``ansible-inventory`` on the path, and run
 ``python -m tests.support.rendered_pairs``.
 """
 
@@ -14,7 +14,7 @@ from typing import Final, NamedTuple
 
 from tests.support.deployments import write
 
-RENDERED: Final = Path(__file__).parents[1] / "models" / "assembly" / "data" / "rendered"
+RENDERED: Final = Path(__file__).parents[1] / "experiments/config_files/assembly/data/rendered"
 ROOT_MARKER: Final = "/PROJECT"
 
 

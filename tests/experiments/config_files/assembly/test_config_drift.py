@@ -281,7 +281,7 @@ def test_the_programs_of_a_machine_share_its_host(hosts: tuple[str, ...], tmp_pa
     assert design.haproxy["proxy"].hosts == (design.redis["redis"].master,) == hosts[:1]
 
 
-DATA = TESTS / "models" / "assembly" / "data"
+DATA = TESTS / "experiments" / "config_files" / "assembly" / "data"
 SAMPLES = [
     DATA / "talk",
     *sorted(DATA.glob("deployments/*")),

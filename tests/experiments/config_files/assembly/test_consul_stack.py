@@ -14,7 +14,7 @@ from sengu.models.assembly.design.design import DesignSpec
 from tests.support.config_rule_cases import GTIDS
 
 TALK = Path(__file__).parent / "data" / "talk"
-BASELINE = Path(__file__).parents[3] / "notebooks" / "baseline.yaml"
+BASELINE = Path(__file__).parents[4] / "notebooks" / "baseline.yaml"
 VERSIONS = {"redis": "3.0.3", "consul": "0.5.2", "mysql": "5.6", "consul-template": "0.10.0"}
 PARTITION = "cut east-west at 60s for 5min"
 

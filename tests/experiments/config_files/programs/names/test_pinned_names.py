@@ -147,7 +147,9 @@ def test_a_generated_file_is_no_pin(
 
 def test_a_name_that_a_hook_publishes_can_be_pinned(tmp_path: Path) -> None:
     """If this fails, the talk's generated file is a pin, or its hand-written copy is none."""
-    shutil.copytree(TESTS / "models/assembly/data/talk", tmp_path, dirs_exist_ok=True)
+    shutil.copytree(
+        TESTS / "experiments/config_files/assembly/data/talk", tmp_path, dirs_exist_ok=True
+    )
     agent = json.loads((tmp_path / "east/db01/etc/consul.d/agent.json").read_text())
     before = design_of(tmp_path)
     write(tmp_path, {"east/web01/etc/hosts": f"{agent['bind_addr']} db01 db-master\n"})
