@@ -1,5 +1,6 @@
 """The rules that decide whether a difference matters, and which design is better.
 
+estimates.py        the annual estimates that these rules read
 materiality.py      whether a difference matters, between annual figures or between trials
 dominance.py        the advantages of each design over each other one, and which are decisive
 lead.py             the leader of a comparison, its runner-up, and their differences

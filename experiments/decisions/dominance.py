@@ -28,9 +28,9 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.statistics.decision import CONFIDENCE
 
 if TYPE_CHECKING:
+    from sengu.experiments.decisions.estimates import Estimates
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import Point
-    from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
 
 Pair = tuple[str, str]
 """The names of two designs: ``(design, other)``."""
@@ -79,7 +79,7 @@ class Evidence:
 
     def __init__(
         self,
-        estimates: AnnualEstimates,
+        estimates: Estimates,
         points: Mapping[str, Point],
         metrics: Sequence[Metric],
         decided: Metric | None,

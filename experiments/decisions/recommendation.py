@@ -30,8 +30,8 @@ from sengu.experiments.results.metrics import (
 )
 
 if TYPE_CHECKING:
+    from sengu.experiments.decisions.estimates import Estimates
     from sengu.experiments.results.summary import Point
-    from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
 
 HEADLINE: Final = (DOWNTIME, WORST_YEAR, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
 """The metrics of the default table."""
@@ -137,7 +137,7 @@ class Recommendation:
 
 
 def recommend(
-    estimates: AnnualEstimates,
+    estimates: Estimates,
     points: Sequence[Point],
     decided: Metric | None = None,
     *,

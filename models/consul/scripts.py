@@ -7,15 +7,15 @@ Source: "How we failed at redundancy" (kenjiskywalker, YAPC::Asia Tokyo 2015), s
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Final, Literal
+from typing import Final
 
+from sengu.models.base.stores.store import Role
 from sengu.models.consul.checks import Outcome
 from sengu.models.consul.dns import DnsAnswer
 from sengu.models.consul.http_api import Done, HttpApi, Status
 from sengu.models.consul.spec import CheckSpec, HooksSpec
 from sengu.models.consul.spec import Status as CheckStatus
 
-Role = Literal["master", "slave", "down", "hung"]
 RoleProbe = Callable[[], Role]
 """A function that returns the role in the local ``redis-cli info``, from observable state."""
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from itertools import combinations
-from typing import TYPE_CHECKING, Any, ClassVar, Final
+from typing import Any, ClassVar, Final
 
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
@@ -25,9 +25,6 @@ from sengu.sim.network import Network
 from sengu.sim.packet_loss import LossyConnection, interpolate_wait_s, p_silence, silence_s
 from sengu.sim.state import Entity, computed
 from sengu.sim.trace import Trace
-
-if TYPE_CHECKING:
-    from sengu.models.application.application import Application
 
 _CLOSED_AFTER_S: Final = 5.0
 
@@ -174,7 +171,7 @@ class EtcdCluster(Entity):
 def build_etcd(
     infra: Infrastructure,
     stores: Mapping[str, Store],
-    applications: Mapping[str, tuple[Application, ...]],
+    applications: Mapping[str, object],
 ) -> EtcdCluster:
     """Start the members in the steady state; their clients are built later."""
     spec = infra.design.etcd

@@ -18,16 +18,13 @@ from sengu.models.base.spec.base import (
     SupervisorDelay,
 )
 from sengu.models.base.spec.blocks import Place, find_earlier_block, listed, require_server
+from sengu.models.base.spec.health_checks import CheckOption
 from sengu.models.base.system import PlacedProgram
 from sengu.models.haproxy.system import HAPROXY
 from sengu.sim.clock import from_seconds
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
-
-CheckOption = Literal[
-    "connect", "redis-check", "mysql-check", "pgsql-check", "tcp-check", "httpchk"
-]
 
 REQUEST_OPTIONS: Final[dict[CheckOption, str]] = {"tcp-check": "expect", "httpchk": "uri"}
 """The checks that send a request, each with the option that specifies it."""

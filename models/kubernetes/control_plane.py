@@ -6,7 +6,7 @@ Keys never expire here. Each reader decides by its own clock whether a key is st
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.stores.leased_keys import LeaseTimes
@@ -15,16 +15,13 @@ from sengu.models.etcd.cluster import EtcdCluster, start_etcd_cluster
 from sengu.models.etcd.spec import EtcdSpec
 from sengu.sim.clock import YEAR_NS
 
-if TYPE_CHECKING:
-    from sengu.models.application.application import Application
-
 _NEVER: Final = LeaseTimes(min_ttl_ns=250 * YEAR_NS, after_election_ns=0, check_interval_ns=0)
 
 
 def build_kubernetes(
     infra: Infrastructure,
     stores: Mapping[str, Store],
-    applications: Mapping[str, tuple[Application, ...]],
+    applications: Mapping[str, object],
 ) -> EtcdCluster:
     """Start the API servers in the steady state, each with its etcd member."""
     spec = infra.design.kubernetes

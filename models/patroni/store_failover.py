@@ -22,7 +22,7 @@ from sengu.models.patroni.system import PATRONICTL
 from sengu.models.postgresql.store import PostgresqlStore
 
 if TYPE_CHECKING:
-    from sengu.models.haproxy.spec import CheckOption
+    from sengu.models.base.spec.health_checks import CheckOption
 
 _STABLE_ROLES: Final = ("primary", "replica")
 

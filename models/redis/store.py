@@ -16,7 +16,7 @@ from sengu.models.redis.server import RedisServer
 from sengu.models.redis.spec import RedisGroupSpec
 
 if TYPE_CHECKING:
-    from sengu.models.consul.scripts import Role
+    from sengu.models.base.stores.store import Role
 
 
 class RedisStore(BranchingStore[RedisServer]):

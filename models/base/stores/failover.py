@@ -26,8 +26,8 @@ if TYPE_CHECKING:
     from sengu.models.base.fencing.actions import Fencing
     from sengu.models.base.people.on_call import OnCall
     from sengu.models.base.people.operator import Operator
+    from sengu.models.base.spec.health_checks import CheckOption
     from sengu.models.base.stores.runbook import Runbook
-    from sengu.models.haproxy.spec import CheckOption
 
 D_co = TypeVar("D_co", bound=Store, covariant=True)
 

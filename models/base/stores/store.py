@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Mapping
 from functools import partial
 from types import MappingProxyType
-from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, TypeAlias, TypeVar
+from typing import Any, ClassVar, Final, Generic, Literal, TypeAlias, TypeVar
 
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.branches import Branches
@@ -20,8 +20,8 @@ from sengu.models.base.system import Lane
 from sengu.sim.engine import Kernel
 from sengu.sim.state import Entity, computed
 
-if TYPE_CHECKING:
-    from sengu.models.consul.scripts import Role
+Role = Literal["master", "slave", "down", "hung"]
+"""The role of a server, as a script on its host sees it."""
 
 Clusters: TypeAlias = Mapping[str, Any]
 """The consensus clusters of a world, keyed by their block in the design, such as ``consul``.
