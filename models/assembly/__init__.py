@@ -1,1 +1,1 @@
-"""Code that combines all systems: their registry, the design schema, faults and config import."""
+"""Code that combines all systems: their registry, the design schema and the faults."""

@@ -1,1 +1,4 @@
-"""dnsmasq: serves the hosts file as read at its start, and forwards Consul's domain."""
+"""dnsmasq: serves the hosts file as read at its start, and forwards Consul's domain.
+
+Its reader is in ``experiments/config_files/programs/dnsmasq``.
+"""

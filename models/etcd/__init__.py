@@ -1,1 +1,4 @@
-"""etcd: a replicated key-value store with leases."""
+"""etcd: a replicated key-value store with leases.
+
+Its reader is in ``experiments/config_files/programs/etcd``.
+"""

@@ -2,4 +2,6 @@
 
 Source: ``gcomm/src`` of codership/galera, and 72 failures of real clusters
 (``tests/fidelity/data/galera``).
+
+Its reader is in ``experiments/config_files/programs/galera``.
 """

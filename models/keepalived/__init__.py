@@ -1,1 +1,4 @@
-"""keepalived: a virtual IP address that moves between hosts by VRRP."""
+"""keepalived: a virtual IP address that moves between hosts by VRRP.
+
+Its reader is in ``experiments/config_files/programs/keepalived``.
+"""

@@ -1,1 +1,4 @@
-"""Kubernetes: the API server, Services and pod placement."""
+"""Kubernetes: the API server, Services and pod placement.
+
+Its reader is in ``experiments/config_files/programs/kubernetes``.
+"""

@@ -2,4 +2,6 @@
 
 Source: the MySQL Reference Manuals (server system variables, replication options, GTIDs and
 semisynchronous replication), and the bugs and worklogs cited in the code.
+
+Its reader is in ``experiments/config_files/programs/mysql``.
 """

@@ -1,1 +1,4 @@
-"""PostgreSQL with streaming replication: commits, WAL shipping, timelines and data loss."""
+"""PostgreSQL with streaming replication: commits, WAL shipping, timelines and data loss.
+
+Its reader is in ``experiments/config_files/programs/postgresql``.
+"""

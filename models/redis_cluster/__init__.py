@@ -1,1 +1,4 @@
-"""Redis Cluster: shards of Redis servers that monitor each other and elect new masters."""
+"""Redis Cluster: shards of Redis servers that monitor each other and elect new masters.
+
+Its reader is in ``experiments/config_files/programs/redis_cluster``.
+"""

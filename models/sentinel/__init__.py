@@ -12,11 +12,12 @@ failover through these modules:
 
 ``timers`` has the protocol's constants, ``known_instances`` the discovery of replicas and peers,
 and ``event_loop`` the delays caused by disk writes. ``spec`` defines the options. ``group`` and
-``store_failover`` connect the Sentinels to the rest of a design. ``config`` reads and checks real
-configuration files.
+``store_failover`` connect the Sentinels to the rest of a design.
 
 The real program checks everything at each timer tick. The model simulates a tick only if it changes
 something: it starts or ends SDOWN or ODOWN, starts or advances a failover, or expires a reply.
 Likewise, it simulates only unanswered PINGs, INFO replies that report a change or cause a
 reconfiguration, hellos with new information, and queries to peers whose reply has changed.
+
+Its reader is in ``experiments/config_files/programs/sentinel``.
 """

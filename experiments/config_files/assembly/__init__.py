@@ -1,7 +1,7 @@
 """Read the configuration files of real programs, assign them to hosts, and cross-check them.
 
-Each system defines its own options in ``config/reader.py``, and its lint rules in
-``config/rules.py``. This package handles the files of all systems together.
+Each program has its own reader and lint rules in ``programs``. This package handles the files of
+all programs together.
 
 programs.py       the registry of programs, and file type detection by content
 non_config.py     files that are not configuration: logs, tables, binaries

@@ -1,7 +1,6 @@
 """Shared code for configuration readers: syntax tree, formats, errors, rules and edits.
 
-It is independent of any system. Each system defines its options in ``config/reader.py``, and its
-lint rules in ``config/rules.py``.
+It is independent of any program. Each one has its reader and lint rules in ``programs``.
 
 contents.py       read a file, with a size limit
 errors.py         positions in files, and errors at a position

@@ -1,6 +1,6 @@
 """The plug-in interface by which a system reads, drafts and edits its configuration files.
 
-Each system whose file is read has a ``config/reader.py`` with its :class:`ConfiguredProgram`.
+Each program whose file is read has a ``reader.py`` with its :class:`ConfiguredProgram`.
 ``experiments/config_files/assembly/programs.py`` registers them.
 """
 

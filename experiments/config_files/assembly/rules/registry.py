@@ -22,7 +22,7 @@ from sengu.models.assembly.systems import SYSTEMS
 
 
 def _system_modules() -> Iterator[ModuleType]:
-    """Yield each system's ``config/rules.py`` and ``config/*_rules.py`` modules."""
+    """Yield each program's ``rules.py`` and ``*_rules.py`` modules."""
     for name in dict.fromkeys(system.name for system in SYSTEMS):
         package_name = f"sengu.experiments.config_files.programs.{name}"
         if find_spec(package_name) is None:

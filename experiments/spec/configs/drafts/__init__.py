@@ -1,4 +1,4 @@
-"""Draft designs from configuration files. Each system's ``config/reader.py`` adds its block.
+"""Draft designs from configuration files. Each program's ``reader.py`` adds its block.
 
 sites.py     the site of each host
 writing.py   the draft as a YAML file with comments
