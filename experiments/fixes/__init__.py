@@ -15,6 +15,7 @@ costs.py             replays the costs of a step after later steps
 errors.py            the errors of `sengu check`, and their fixes; error_line.py: in words
 credit.py            the steps that reduce a finding; rises.py: the annual harms that they raise
 residual.py          what remains after all steps; unlisted.py: new hosts that never fail
+alternative.py       the price of surviving the loss of a site
 final_survival.py    the closing verdict: the faults that are still fatal
 
 candidates.py        the changes to try; options.py: those of single options

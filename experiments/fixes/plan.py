@@ -12,6 +12,7 @@ from functools import reduce
 from typing import Final
 
 from sengu.experiments.api.progress import show_phase
+from sengu.experiments.fixes.alternative import Alternative
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.confirmation import confirm_first, estimate_effect
 from sengu.experiments.fixes.credit import Credit
@@ -49,6 +50,7 @@ class Plan:
         further_flaws: flaws that are not among ``findings``, each with its separate fix.
         errors: the errors of `sengu check` if there is no step; otherwise ``residual`` has them.
         vetoes: the changes that were ranked first, but failed the check against single faults.
+        alternative: other changes that survive the loss of a site, if the steps do not.
     """
 
     steps: PlanSteps = ()
@@ -59,6 +61,7 @@ class Plan:
     further_flaws: tuple[Finding, ...] = ()
     errors: tuple[RemainingError, ...] = ()
     vetoes: tuple[Veto, ...] = ()
+    alternative: Alternative | None = None
 
     @property
     def reduced_by(self) -> dict[int, int]:
