@@ -41,7 +41,7 @@ from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import printable
 from sengu.models.base.spec.remarks import user_stacklevel
 from sengu.models.base.tracebacks import shorten_refusals
-from sengu.models.script.code import Code, code_warnings, use_code
+from sengu.models.script.code import Code, code_warnings, format_script_args, use_code
 from sengu.sim.distributions import distribution_from_mapping, distribution_to_text
 from sengu.sim.process_lock import Exclusive, exclusive
 
@@ -180,6 +180,15 @@ class Loaded(Exclusive, Generic[M]):
         return Path(self.word) if self._document.folder and is_path(self.word) else None
 
     @property
+    def _is_addressable(self) -> bool:
+        """Whether a command line can select the document, unlike a dict, a string or a pipe."""
+        if self._document.is_shipped:
+            return True
+        if self._document.deployment is not None:
+            return not self._document.draft_arguments and Path(self.word).exists()
+        return self.file is not None and self.file.is_file()
+
+    @property
     def title(self) -> str:
         """The title from the file."""
         return str(getattr(self.spec, "title", ""))
@@ -203,7 +212,7 @@ class Loaded(Exclusive, Generic[M]):
         return f"<{self.kind} {self.name}: {self.title}>"
 
 
-@unlisted("deployment", "draft_arguments", "remarks", "require_service")
+@unlisted("command_arguments", "deployment", "draft_arguments", "remarks", "require_service")
 @hint_attributes("designs", _VALUE_HINTS | _DESIGN_HINTS)
 class Design(Loaded[DesignSpec]):
     """A design: hosts, the programs on them, and their settings.
@@ -246,6 +255,21 @@ class Design(Loaded[DesignSpec]):
         if self.deployment is None or self.file is not None:
             return ()
         return self._document.draft_arguments or (self.word,)
+
+    def command_arguments(self) -> list[str] | None:
+        """Return the command-line arguments that select this design, with its changes and scripts.
+
+        Returns None if there are none: the design is a dict or a string, or a script is a function.
+        """
+        codes = (script.code for script in self.spec.scripts.values())
+        files = [code.file for code in codes if code]
+        if not self._is_addressable or not all(Path(file).is_file() for file in files):
+            return None
+
+        arguments = [self.word]
+        for change in self._changes:
+            arguments += ["--set", change]
+        return [*arguments, *format_script_args(files)]
 
     @property
     def short_yaml(self) -> str:
@@ -357,11 +381,13 @@ def draft_document(deployment: Deployment, name: str, label: str) -> Document:
 
 def list_arguments(design: Design, profile: Profile) -> tuple[str, ...]:
     """Return the command-line arguments that select both; none if one is a dict or a string."""
-    if design.word == design.kind or profile.word == profile.kind:
+    arguments = design.command_arguments()
+    if arguments is None or not profile._is_addressable:
         return ()
-    words = [design.word, "--profile", profile.word]
-    for setting in (*design._changes, *(f"profile.{each}" for each in profile._overrides)):
-        words += ["--set", setting]
+    source, *options = arguments
+    words = [source, "--profile", profile.word, *options]
+    for setting in profile._overrides:
+        words += ["--set", f"profile.{setting}"]
     return tuple(words)
 
 
