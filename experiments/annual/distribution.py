@@ -27,6 +27,7 @@ from sengu.experiments.annual.lives import Lives, draw_lives
 from sengu.experiments.annual.model import AnnualModel, random_signs
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
+from sengu.experiments.results.statistics.rates import poisson_rate
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 
 _MAX_TALLIES: Final = 8
@@ -86,6 +87,20 @@ class HarmDistribution(ABC):
         """Return the probability that a year has a long split brain."""
         count = partial(count_long_split_brains, longer_than_s=longer_than_s)
         return self.exceedance(_AT_LEAST_ONE, measure=count)
+
+    def count_episodes(self, longer_than_s: float, column: int = EPISODE) -> dict[str, Interval]:
+        """Return the incidents a year with a long split brain, by cause.
+
+        ``column`` is as for `count_long_split_brains`.
+        """
+        counts = count_long_split_brains(self.harms, longer_than_s, column)
+        causes = np.array(self.causes)
+        seen = dict.fromkeys(causes[counts > 0].tolist())
+        return {cause: self._estimate_count(counts * (causes == cause)) for cause in seen}
+
+    def _estimate_count(self, counts: Floats) -> Interval:
+        """Return the annual mean of a count that each row has."""
+        return poisson_rate(int(counts[self.lives.rows].sum()), self.lives.years)
 
     def totals(self, per_year: int = 1, measure: Measure = downtime_of) -> Floats:
         """Return the harm in each period; by default the seconds of downtime in each year."""
@@ -219,6 +234,10 @@ class DrawnYears(HarmDistribution):
         # A missed split brain adds to the risk only in a year that has no other.
         missed = (1 - risk.value) * hypot(*tails_per_year)
         return risk._replace(hidden=hypot(risk.hidden, missed))
+
+    def _estimate_count(self, counts: Floats) -> Interval:
+        per_year = float(self.model.frequencies @ counts)
+        return Estimate(per_year, self.model.deviations @ counts).interval(self._size)
 
     def find_least_certain_cause(self, longer_than_s: float) -> str:
         """Return the cause with the largest allowance for long split brains that were missed."""

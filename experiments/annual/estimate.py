@@ -12,7 +12,14 @@ import numpy as np
 
 from sengu.experiments.annual.bounds import Estimate
 from sengu.experiments.annual.distribution import DrawnYears, HarmDistribution
-from sengu.experiments.annual.harm import DURATIONS, Floats, coefficients_of, name_of
+from sengu.experiments.annual.harm import (
+    DURATIONS,
+    EPISODE,
+    Floats,
+    coefficients_of,
+    index_of,
+    name_of,
+)
 from sengu.experiments.annual.model import REPLICATES
 from sengu.experiments.annual.released import MeanYear, list_years
 from sengu.experiments.annual.sources import IncidentSource
@@ -37,6 +44,7 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
+from sengu.experiments.results.statistics.risk_shares import apportion_risk
 from sengu.experiments.results.statistics.unknown_rates import (
     RateUncertainty,
     add_rate_uncertainty,
@@ -253,6 +261,20 @@ class YearlyTotal:
         if estimate is None:
             return None
         return estimate.interval(self.sample_size, largest=1.0)
+
+    def risk_by_cause(
+        self, longer_than_s: float = LONG_SPLIT_BRAIN_S, store: str | None = None
+    ) -> dict[str, Interval]:
+        """Return each profile entry's part of `risk` or of `store_risk`, the largest first.
+
+        A part is the risk times the entry's share of the long split brains, so the parts add up.
+        The result is empty for a part of an estimate, and if the store's risk is unknown.
+        """
+        risk = self.store_risk(store, longer_than_s) if store else self.risk(longer_than_s)
+        if self.distribution is None or risk is None:
+            return {}
+        column = index_of(f"episode_s:{store}", self.stores) if store else EPISODE
+        return apportion_risk(risk, self.distribution.count_episodes(longer_than_s, column))
 
     def rate_range_of(self, harm: Metric | str) -> Interval | None:
         """Return the 95 % range of a mean that also allows for uncertain failure rates.

@@ -2,6 +2,7 @@
 
     interval.py          an estimate with its bounds, the type of every result
     rates.py             event rates and probabilities
+    risk_shares.py       each cause's part of a risk
     shares.py            the share of months that miss an SLO
     compound_poisson.py  means of sums of outages: downtime, split brain, lost writes
     unknown_rates.py     intervals that include the uncertainty of the failure rates
