@@ -422,11 +422,11 @@ def _find_unserved_users(service: ServiceState) -> UnservedUsers | None:
 
 
 def _find_new_masters(trial: Trial) -> dict[str, str]:
-    """Return the host of each store's only master, unless that is still its first one."""
+    """Return the host of each store's only new master; its first one may be writable too."""
     hosts = {}
     for name, store in trial.world.stores.items():
-        masters = store.writable_masters
-        if len(masters) == 1 and masters[0] is not store.first_master:
+        masters = [each for each in store.writable_masters if each is not store.first_master]
+        if len(masters) == 1:
             hosts[name] = masters[0].process.host.name
     return hosts
 

@@ -89,11 +89,14 @@ INITIAL: Final = Placement()
 
 
 def reached_placements(outcomes: Iterable[FaultOutcome]) -> list[Placement]:
-    """Return the placements that remain after trials from which service has recovered."""
+    """Return the placements that remain after trials from which service has recovered.
+
+    A failover that ends with two masters counts, since an operator then demotes the old one.
+    """
     placements = set()
     for outcome in outcomes:
         for trial in outcome.trials:
-            if trial.service == "by a person":
+            if trial.serving == "by a person":
                 continue
             for store, host in trial.new_masters.items():
                 placements.add(Placement(store, host))

@@ -78,3 +78,17 @@ def test_the_campaign_notices_a_skipped_step(monkeypatch):
     monkeypatch.setattr(placements, "_move_sentinels", lambda design, store, master: [])
     with pytest.raises(Disagreement, match="a loss is survived"):
         check_negations(analyse_losses(MOVED), MOVED)
+
+
+def test_a_failover_with_two_masters_reaches_its_new_master():
+    """An unfenced mysqlfailover would seem to survive the loss of its second master."""
+    design = parse_design("""
+        hosts: {east: [db1, web], west: [db2, ops]}
+        mysql: {orders: [db1, db2]}
+        mysqlfailover: {monitor: ops}
+        applications: {shop: [web]}
+    """)
+    (death,) = survey(design, "down db1")
+
+    assert death.trials[0].one_master == "by a person"
+    assert placements.reached_placements([death]) == [Placement("orders", "db2")]
