@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Container, Iterable, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from math import exp
 from typing import NamedTuple
@@ -33,6 +33,7 @@ from sengu.experiments.results.formatting import (
 from sengu.experiments.results.metrics import (
     CLASS_DOWN,
     DATA_LOST,
+    DATA_SAVED,
     DOWNTIME,
     HARM,
     LONG_SPLIT_BRAIN_S,
@@ -178,11 +179,12 @@ class YearlyTotal:
     def interval_of(self, harm: Metric | str) -> Interval:
         """Return the mean of a harm with its 95 % confidence interval, at the profile's rates.
 
-        The harms of one data store are ``split_brain_s:STORE`` and ``writes_lost:STORE``. The lower
-        bound of lost writes excludes losses of all data, whose size is only an upper estimate.
+        The harms of one data store are ``split_brain_s:STORE`` and ``writes_lost:STORE``. The size
+        of a loss of all data is approximate. So the lower bound of lost writes excludes such
+        losses, and the upper bound assumes that no dump saves any write.
         """
         harm = name_of(harm)
-        return self._widen_for_data_loss(harm, self._sampling_interval(harm))
+        return self._widen_for_data_loss(harm, lambda year: year._sampling_interval(harm))
 
     def estimate(
         self, metric: Metric, long_split_brain_s: float = LONG_SPLIT_BRAIN_S
@@ -219,12 +221,22 @@ class YearlyTotal:
         estimate = self.estimate_of(harm)
         return estimate.interval(self.sample_size, self._period, largest=_largest(harm))
 
-    def _widen_for_data_loss(self, harm: str, interval: Interval) -> Interval:
-        """Remove the share of total losses from the lower bound of lost writes."""
+    def _widen_for_data_loss(
+        self, harm: str, find_interval: Callable[[YearlyTotal], Interval]
+    ) -> Interval:
+        """Return an interval; for lost writes, from no total loss up to losses without dumps."""
+        interval = find_interval(self)
         kind, _, store = harm.partition(":")
-        if kind != WRITES_LOST.harm or not interval.low:
+        if kind != WRITES_LOST.harm or not interval.estimate:
             return interval
+
         stores = (store,) if store else self.stores
+        if any(self.mean_of(DATA_SAVED.of_store(name)) for name in stores):
+            without_dumps = replace(self, faults=tuple(map(_ignore_dumps, self.faults)))
+            interval = replace(interval, high=find_interval(without_dumps).high)
+        if not interval.low:
+            return interval
+
         in_total_losses = sum(self.mean_of(DATA_LOST.of_store(name)) for name in stores)
         other_share = max(0.0, 1 - in_total_losses / interval.estimate)
         return replace(interval, low=interval.low * other_share)
@@ -284,14 +296,16 @@ class YearlyTotal:
         harm = name_of(harm)
         if self.distribution is not None and harm in self.distribution.rate_ranges:
             return self.distribution.rate_ranges[harm]
-        by_cause = self._split_by_cause(harm)
-        uncertainty = self.rate_uncertainty(by_cause)
+        uncertainty = self.rate_uncertainty(self._split_by_cause(harm))
         if uncertainty is None:
             return None
+        return self._widen_for_data_loss(harm, lambda year: year._find_range(harm, uncertainty))
+
+    def _find_range(self, harm: str, uncertainty: RateUncertainty) -> Interval:
+        by_cause = self._split_by_cause(harm)
         parts = {cause: part._sampling_interval(harm) for cause, part in by_cause.items()}
         interval = add_rate_uncertainty(self._sampling_interval(harm), parts, uncertainty)
-        interval = replace(interval, high=min(interval.high or 0.0, _largest(harm)))
-        return self._widen_for_data_loss(harm, interval)
+        return replace(interval, high=min(interval.high or 0.0, _largest(harm)))
 
     def intervals_by_cause(self, harm: Metric | str) -> dict[str, Interval]:
         """Return the part of a harm from each profile entry that causes any."""
@@ -402,9 +416,8 @@ class YearlyTotal:
             swap = np.eye(len(total)) + np.outer(own - total, total)
             for other in set(fault.stores) - {store}:
                 swap -= np.diag(coefficients_of(f"data_lost:{other}", fault.stores))
-            return fault._replace(
-                mean=fault.mean @ swap, errors=fault.errors @ swap, unseen=fault.unseen @ swap
-            )
+                swap -= np.diag(coefficients_of(f"data_saved:{other}", fault.stores))
+            return _transform(fault, swap)
 
         return replace(self, faults=tuple(map(restrict, self.faults)), distribution=None)
 
@@ -427,6 +440,23 @@ class YearlyTotal:
     @property
     def _period(self) -> str:
         return "year" if self.fallback else INCIDENT
+
+
+def _transform(fault: YearlyFault, matrix: Floats) -> YearlyFault:
+    """Multiply each harm vector of a fault by a matrix."""
+    return fault._replace(
+        mean=fault.mean @ matrix, errors=fault.errors @ matrix, unseen=fault.unseen @ matrix
+    )
+
+
+def _ignore_dumps(fault: YearlyFault) -> YearlyFault:
+    """Count the writes that dumps save from a loss of all data as lost too."""
+    total = coefficients_of("writes_lost", fault.stores)
+    matrix = np.eye(len(total))
+    for store in fault.stores:
+        saved = coefficients_of(f"data_saved:{store}", fault.stores)
+        matrix += np.outer(saved, total + coefficients_of(f"writes_lost:{store}", fault.stores))
+    return _transform(fault, matrix)
 
 
 def _p_any(mean_count: float | None) -> float:

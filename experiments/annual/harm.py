@@ -26,6 +26,7 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
+from sengu.experiments.results.statistics.markov_chain import occupancy
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.recording.recorder import Recorder
 from sengu.models.base.stores.stages import STAGES
@@ -66,11 +67,20 @@ _BY_STORE: Final = (
     "data_lost",
     "episode_s",
     "subtracted_episode_s",
+    "new_dumps",
+    "new_masters",
+    "data_saved",
 )
-"""The harms of each data store. ``data_lost`` are its lost writes if it lost all its data."""
+"""The harms of each data store. ``data_lost`` are its lost writes if it lost all its data.
+
+The last three concern a volatile store; see `mark_dumps` and `limit_data_loss`.
+"""
 
 MEAN_AGE_S: Final = SERVICE_LIFE_YEARS * YEAR_S / 2
 """The seconds of writes that a total loss takes."""
+
+_MIN_LOSSES: Final = 1e-4
+"""Fewer total losses in a service life would only add rounding errors to their size."""
 
 DOWN, SPLIT, LOST, LONG = range(4)
 """The indices of the headline harms."""
@@ -199,20 +209,57 @@ def mark_data_loss(harm: Floats, write_rates: dict[str, float], erased: Containe
     harm[LOST] = lost.sum()
 
 
-def limit_data_loss(harms: Floats, frequencies: Floats, years: float) -> None:
-    """Reduce each loss of all data to the writes since the previous one, on average.
+def mark_dumps(harm: Floats, new_dumps: Floats, new_masters: Sequence[bool]) -> None:
+    """Enter each store's full resyncs per replica, and whether its master has changed.
 
-    At a rate r, the last such loss in T years is expected at T - (1 - exp(-rT)) / r, and all writes
-    before it are lost.
+    They save nothing in a store that has just lost all its data.
+    """
+    has_data = _by_store(harm, "data_lost") == 0
+    _by_store(harm, "new_dumps")[:] = np.where(has_data, new_dumps, 0.0)
+    _by_store(harm, "new_masters")[:] = np.where(has_data, new_masters, 0.0)
+
+
+def limit_data_loss(harms: Floats, frequencies: Floats, years: float) -> None:
+    """Reduce each loss of all data to the writes that it takes, on average.
+
+    It takes the writes since the previous such loss, except those in the master's dump. These are
+    entered as ``data_saved``.
     """
     lost = _by_store(harms, "writes_lost")
     data_lost = _by_store(harms, "data_lost")
-    counts = np.maximum(years * frequencies @ np.sign(data_lost), 1e-4)
-    ages_s = years * YEAR_S * (1 + np.expm1(-counts) / counts) / counts
-    excess = data_lost * (1 - ages_s / MEAN_AGE_S)
+    data_saved = _by_store(harms, "data_saved")
+
+    losses = np.maximum(frequencies @ np.sign(data_lost), _MIN_LOSSES / years)
+    dumps = np.maximum(frequencies @ _by_store(harms, "new_dumps"), 0.0)
+    promotions = np.maximum(frequencies @ _by_store(harms, "new_masters"), 0.0)
+
+    # At a rate r, the last loss in T years is expected at T - (1 - exp(-rT)) / r.
+    counts = years * losses
+    p_overtaken = 1 + np.expm1(-counts) / counts
+    p_lost = p_overtaken.copy()
+    for store in np.flatnonzero(dumps * promotions):
+        p_lost[store] = _find_p_lost(losses[store], dumps[store], promotions[store], years)
+
+    all_writes = data_lost * YEAR_S / (MEAN_AGE_S * losses)
+    excess = data_lost - all_writes * p_lost
+    data_saved[:] = all_writes * (p_overtaken - p_lost)
     lost -= excess
     data_lost -= excess
     harms[:, LOST] -= excess.sum(axis=1)
+
+
+def _find_p_lost(losses: float, dumps: float, promotions: float, years: float) -> float:
+    """Return the probability that a write to a volatile store is lost; the rates are per year.
+
+    A write is safe once a replica has dumped it in a full resync, and is then promoted. The time
+    that remains after a write is uniform, so the probability is an occupancy.
+    """
+    in_memory, dumped, safe, lost = range(4)
+    rates = np.zeros((4, 4))
+    rates[in_memory, dumped] = dumps
+    rates[dumped, safe] = promotions
+    rates[[in_memory, dumped], lost] = losses
+    return float(occupancy(rates, years)[lost])
 
 
 def _by_store(harms: Floats, name: str) -> Floats:

@@ -4,7 +4,15 @@ from __future__ import annotations
 
 from collections import Counter
 
-from sengu.experiments.annual.harm import Floats, mark_data_loss, mark_episodes, read_harm
+import numpy as np
+
+from sengu.experiments.annual.harm import (
+    Floats,
+    mark_data_loss,
+    mark_dumps,
+    mark_episodes,
+    read_harm,
+)
 from sengu.experiments.simulation.recording.driven_world import DrivenWorld
 from sengu.experiments.simulation.recording.redundancy import (
     Redundancy,
@@ -29,6 +37,8 @@ class IncidentMeter:
         self._recorder = run.recorder
         self._harm_before = self._read_totals()
         self._losses_before = self._count_total_losses()
+        self._dumps_before = self._count_dumps()
+        self._masters_before = [store.masters for store in run.world.stores.values()]
         self._incidents_before = len(run.recorder.incidents)
         self.redundancy: tuple[Redundancy, ...] = ()
         self._boot_causes = {source.lifecycle.cause for source in run.world.boot_sources}
@@ -42,6 +52,7 @@ class IncidentMeter:
         mark_episodes(harm, [self._find_episode_s(store) for store in self._world.stores])
         if erased := self._count_total_losses() - self._losses_before:
             mark_data_loss(harm, read_write_rates(self._world), erased)
+        mark_dumps(harm, self._count_dumps() - self._dumps_before, self._find_new_masters())
         return harm
 
     def _on_fault(self, fault: FaultOccurrence, began: bool) -> None:
@@ -59,6 +70,14 @@ class IncidentMeter:
 
     def _count_total_losses(self) -> Counter[str]:
         return Counter({name: store.total_losses for name, store in self._world.stores.items()})
+
+    def _count_dumps(self) -> Floats:
+        return np.array([store.dumps_per_replica for store in self._world.stores.values()])
+
+    def _find_new_masters(self) -> list[bool]:
+        """Return for each store whether it is volatile, and has another master than before."""
+        stores = zip(self._world.stores.values(), self._masters_before, strict=True)
+        return [store.is_volatile and store.masters != before for store, before in stores]
 
     def _find_episode_s(self, store: str) -> float:
         incidents = self._recorder.incidents[self._incidents_before :]

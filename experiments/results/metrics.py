@@ -245,6 +245,9 @@ WRITES_LOST: Final = Metric(
 DATA_LOST: Final = Metric(column="", label="writes lost with all data/year", harm="data_lost")
 """The writes that a store loses when it loses all its data; use it with `Metric.of_store`."""
 
+DATA_SAVED: Final = Metric(column="", label="writes saved by dumps/year", harm="data_saved")
+"""The writes that `DATA_LOST` would also have without the dumps of full resyncs."""
+
 # Failovers ---------------------------------------------------------------------------------------
 
 FAILOVERS_TRUE: Final = Metric(

@@ -21,6 +21,7 @@ class History(Branches):
         super().__init__()
         self._backlog_from: list[float] = [NO_BACKLOG]
         self._origin: list[int] = [0]
+        self.full_resyncs = 0
 
     def fork(self, head: Head, backlog_from: float = 0.0, *, keeps_offset: bool = True) -> Head:
         """Return the head of a new branch that begins at ``head``.

@@ -317,6 +317,7 @@ class RedisServer(ReplicatedData):
         """
         own_head = self.current_head()
         self.backlog_from = own_head.offset
+        self.history.full_resyncs += 1
         if not self.spec.appendonly:
             self.saved_head = own_head
             self.saved_at_ns = self.kernel.now

@@ -62,6 +62,14 @@ class RedisStore(BranchingStore[RedisServer]):
         """Whether both the append-only file and the dumps are turned off."""
         return self.spec.is_volatile
 
+    @property
+    def dumps_per_replica(self) -> float:
+        """The full resyncs of a volatile store so far, divided by the number of its replicas."""
+        replicas = len(self.servers) - 1
+        if not (self.is_volatile and replicas):
+            return 0.0
+        return self.history.full_resyncs / replicas
+
     def spec_of(self, infra: Infrastructure, name: str) -> RedisGroupSpec:
         """Return the group's block in the design."""
         return infra.design.redis[name]

@@ -48,7 +48,7 @@ def list_erased_stores(year: YearlyTotal) -> list[str]:
 
 
 def describe_data_loss(year: YearlyTotal, designs: Sequence[str] = ()) -> str:
-    """Say that the lost writes are an upper estimate, if the loss of all data adds much to them.
+    """Say that the lost writes are a rough estimate, if the loss of all data adds much to them.
 
     ``designs`` names the designs that this concerns, if it does not concern all.
     """
@@ -57,7 +57,7 @@ def describe_data_loss(year: YearlyTotal, designs: Sequence[str] = ()) -> str:
         return ""
 
     where = f" in {'; '.join(designs)}" if designs else ""
-    return f"Lost writes are an upper estimate: {join_words(affected)} can lose all data{where}."
+    return f"Lost writes are a rough estimate: {join_words(affected)} can lose all data{where}."
 
 
 def describe_first_year(year: YearlyTotal) -> str:

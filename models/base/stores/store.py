@@ -124,6 +124,11 @@ class StoreOf(Entity, Generic[S_co]):
         return 0
 
     @property
+    def dumps_per_replica(self) -> float:
+        """The full resyncs of a volatile store so far, divided by the number of its replicas."""
+        return 0.0
+
+    @property
     def replication_faults(self) -> list[ReplicationFaults]:
         """The replication faults of each server; empty if the model has none."""
         return [*filter(None, map(get_replication_faults, self.servers.values()))]

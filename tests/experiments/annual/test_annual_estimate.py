@@ -270,6 +270,29 @@ def test_a_loss_of_all_data_counts_the_writes_since_the_last_one(mtbf_years) -> 
     assert year.mean_of("writes_lost:shop") == pytest.approx(year.mean_of("writes_lost"))
 
 
+def test_the_dump_of_a_promoted_replica_survives_a_loss_of_all_data() -> None:
+    """Lost writes would be 3.7 times too high, or the upper bound would rely on the dumps."""
+    design = {
+        "hosts": ["a", "b", "c"],
+        "redis": {"shop": {"master": "a", "replicas": ["b"], "save": "", "restart": "1s"}},
+        "sentinel": {"shop": {"processes": ["a", "b", "c"], "down-after-milliseconds": "5s"}},
+        "applications": {"site": {"instances": ["c"], "stores": {"shop": {"write-rate": "2/s"}}}},
+    }
+    crashes = profile(
+        process=fault("kill", "stores", "1y"), host=fault("down", ["a", "b"], "0.25y", "5min")
+    )
+    lost = estimate(design, crashes, rough=True).interval_of("writes_lost")
+
+    # A year has one total loss, nine full resyncs and four promotions. So a write is still at risk
+    # after t years with probability 1.8 exp(-5t) - 0.8 exp(-10t).
+    def p_lost(rate: float) -> float:
+        return (1 + np.expm1(-10 * rate) / (10 * rate)) / rate
+
+    writes = 2 * YEAR_S
+    assert lost.estimate == pytest.approx(writes * (1.8 * p_lost(5) - 0.8 * p_lost(10)), rel=0.01)
+    assert lost.high == pytest.approx(1.05 * writes * p_lost(1), rel=0.04)
+
+
 def test_equal_designs_do_not_differ() -> None:
     """The sampling error of a level would hide a difference that paired incidents show."""
     rates = profile(cut=fault("cut", "site-paths", "1y", {"law": "exponential", "mean": "1h"}))

@@ -112,8 +112,8 @@ def test_two_shuffles_give_a_rough_busiest_share():
 
 
 @pytest.mark.parametrize("persists", [False, True])
-def test_the_loss_of_all_data_is_called_an_upper_estimate(persists):
-    """The figure would pass for a mean, although a dump may hold much of the data."""
+def test_the_loss_of_all_data_is_called_a_rough_estimate(persists):
+    """The figure would pass for precise, although the age of a dump is only approximated."""
     design = ALONE | {"redis": {"shop": {"master": "db", "save": "", "appendonly": persists}}}
     year = estimate(design, profile(crash=fault("down", ["db"], "1y", "5min")), rough=True)
-    assert ("upper estimate: shop" in describe_data_loss(year)) != persists
+    assert ("rough estimate: shop" in describe_data_loss(year)) != persists

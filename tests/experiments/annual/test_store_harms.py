@@ -102,7 +102,7 @@ def test_an_unknown_store_is_refused(year) -> None:
 
 
 def test_a_total_loss_is_not_in_the_lower_bound_of_its_store() -> None:
-    """An upper estimate would get an interval of 4 %, or widen that of a durable store."""
+    """A rough estimate would get an interval of 4 %, or widen that of a durable store."""
     design = pairs()
     design["redis"]["cache"] = {"master": "c1", "replicas": ["c2"], "save": ""}
     every = {"law": "exponential", "mean": "3y", "low": "1y", "high": "9y"}
