@@ -14,6 +14,7 @@ hints.py           rewords command-line hints for Python
 markdown.py        escaping and tables for Markdown
 progress.py        progress bars, time estimates and early output
 interim_means.py   the means of finished points, below the progress bar
+provisional.py     provisional results below a progress bar
 terminal.py        transient displays, and lines that wrap between words
 
 designs.py         `Design` and `Profile`: loading, and copies with overrides

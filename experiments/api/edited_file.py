@@ -50,8 +50,10 @@ def edit_design(
     return text
 
 
-def save_design(design: Design, overrides: Sequence[str], path: Path) -> bool:
-    """Write the file of a design with some edits, as ``show --short`` prints it.
+def save_design(
+    design: Design, overrides: Sequence[str], path: Path, remarks: Sequence[str] = ()
+) -> bool:
+    """Write a design with some edits, as ``show --short`` prints it, and then some comment lines.
 
     Returns whether it replaced a file with other contents.
     """
@@ -67,12 +69,25 @@ def save_design(design: Design, overrides: Sequence[str], path: Path) -> bool:
         text = "\n".join([*format_full_design(document.name, changed.spec, comments), ""])
 
     encoding = "utf-8-sig" if has_byte_order_mark(document) else "utf-8"
-    content = text.encode(encoding)
+    content = _append_comments(text, remarks).encode(encoding)
     is_replaced = not is_special_file(path) and path.is_file() and path.read_bytes() != content
 
     with atomic_write(path) as temporary:
         temporary.write_bytes(content)
     return is_replaced
+
+
+def _append_comments(text: str, lines: Sequence[str]) -> str:
+    """Add comment lines after a blank one, with the line breaks that the text has."""
+    from sengu.models.base.spec.quantities import printable
+
+    if not lines:
+        return text
+
+    newline = "\r\n" if "\r\n" in text else "\n"
+    ending = "" if text.endswith("\n") else newline
+    comments = [f"# {printable(line)}{newline}" for line in lines]
+    return "".join([text, ending, newline, *comments])
 
 
 def format_full_design(

@@ -41,6 +41,7 @@ from sengu.experiments.simulation.world.faults import (
 )
 from sengu.experiments.simulation.world.unmodelled import describe_unmodelled_faults
 from sengu.experiments.spec.catalogue import restore_profile_prefix, split_overrides
+from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.analysis.sweep.grid import Variation, read_variation
 from sengu.experiments.study.decision import DECIDABLE, DEFAULT_MARGIN, MIN_YEARS, Decision, Goal
 from sengu.experiments.study.frequent_faults import describe_frequent_faults
@@ -300,11 +301,24 @@ def _note_unmodelled_faults(points: Sequence[StudyPoint], note: Note) -> None:
     """Report each omission once, with all the designs that it concerns."""
     designs: dict[str, list[str]] = {}
     for point in points:
-        targets = list_targets(point.design)
-        if text := describe_unmodelled_faults(point.profile, (point.design, targets)):
+        if text := _list_unmodelled(point.design, point.profile):
             designs.setdefault(text, []).append(point.design_name)
     for text, names in designs.items():
-        note(f"in {join_words([*dict.fromkeys(names)])}, {text} (not modelled)")
+        note(_format_unmodelled(names, text))
+
+
+def describe_unmodelled(name: str, design: DesignSpec, profile: ProfileSpec) -> str:
+    """Return the note of `build_study` on the effects that one design's models omit, if any."""
+    text = _list_unmodelled(design, profile)
+    return _format_unmodelled([name], text) if text else ""
+
+
+def _list_unmodelled(design: DesignSpec, profile: ProfileSpec) -> str:
+    return describe_unmodelled_faults(profile, (design, list_targets(design)))
+
+
+def _format_unmodelled(names: Sequence[str], text: str) -> str:
+    return f"in {join_words([*dict.fromkeys(names)])}, {text} (not modelled)"
 
 
 def _is_inapplicable(point: StudyPoint, cause: str) -> bool:

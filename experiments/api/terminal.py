@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import re
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Final, TextIO
@@ -59,6 +59,28 @@ class TransientDisplay:
 
 _VISIBLE: Final = ContextVar[TransientDisplay | None]("visible", default=None)
 
+_PINNED: Final = ContextVar["list[RenderableType]"]("pinned")
+"""The details below every display: none, or one."""
+
+
+@contextmanager
+def pin_details(display: TransientDisplay) -> Iterator[Callable[[RenderableType], None]]:
+    """Show a display; yield a function that sets details below it, and below any in its place."""
+    pinned: list[RenderableType] = []
+
+    def pin(details: RenderableType) -> None:
+        pinned[:] = [details]
+        display.show_below(details)
+        if visible := _VISIBLE.get():
+            visible.show_below(details)
+
+    token = _PINNED.set(pinned)
+    try:
+        with show_display(display):
+            yield pin
+    finally:
+        _PINNED.reset(token)
+
 
 @contextmanager
 def show_display(display: TransientDisplay) -> Iterator[None]:
@@ -66,6 +88,8 @@ def show_display(display: TransientDisplay) -> Iterator[None]:
     with hide_display():
         token = _VISIBLE.set(display)
         try:
+            for details in _PINNED.get([]):
+                display.show_below(details)
             display.start()
             yield
         finally:

@@ -220,7 +220,7 @@ def _print_findings(design: Design, year: YearlyTotal | None, workers: int) -> N
         weaknesses = find_weaknesses(evaluator, outcomes)
         findings = analyse(evaluator, outcomes, weaknesses, year).findings
 
-    emit(*format_brief_findings(findings[:_FINDINGS_SHOWN], design.spec, with_shares=False))
+    emit("", *format_brief_findings(findings[:_FINDINGS_SHOWN], design.spec))
 
 
 def _print_changes() -> None:
@@ -232,14 +232,19 @@ def _print_changes() -> None:
 
 
 def _print_comparison(result: StudyResult) -> None:
-    from sengu.experiments.commands.overview.brief_year import RISK_LEGEND, compare_years
+    from sengu.experiments.fmea.annual_rows import ANNUAL_HEADING, list_annual_rows
+    from sengu.experiments.fmea.outcome_table import CHANGED, NOW
+    from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
+    from sengu.experiments.results.number_table import compact_table
 
     totals = result.estimates.totals
     if totals:
-        table = compare_years(totals[_ORIGINAL, PROFILE], totals[_FIXED, PROFILE])
+        rows = list_annual_rows([totals[_ORIGINAL, PROFILE], totals[_FIXED, PROFILE]])
+        table = compact_table([ANNUAL_HEADING, NOW, CHANGED], *rows, text_columns=None)
     else:
         table = _compare_whole_years(result.estimates.summaries)
-    emit("", table, f"{RISK_LEGEND} Operator mistakes are excluded.")
+    legend = f"Risk: yearly chance of a split brain over {LONG_SPLIT_BRAIN_S:g} s."
+    emit("", table, f"{legend} Operator mistakes are excluded.")
 
 
 def _compare_whole_years(summaries: list[DesignSummary]) -> Table:

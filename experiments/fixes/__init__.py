@@ -17,6 +17,7 @@ credit.py            the steps that reduce a finding; rises.py: the annual harms
 residual.py          what remains after all steps; unlisted.py: new hosts that never fail
 alternative.py       the price of surviving the loss of a site
 final_survival.py    the closing verdict: the faults that are still fatal
+before_after.py      the outcome table without and with the steps
 
 candidates.py        the changes to try; options.py: those of single options
 tiebreakers.py       a third site for all majorities and single failover managers

@@ -37,7 +37,7 @@ from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.placements import Placement
 from sengu.experiments.fmea.regressions import Regression
-from sengu.experiments.fmea.survival import FatalFault, Survival
+from sengu.experiments.fmea.survival import FatalFault, FaultCase, Survival
 from sengu.models.assembly.design.design import DesignSpec
 
 _RECORDS: Final = (
@@ -53,6 +53,7 @@ _RECORDS: Final = (
     UnlistedTargets,
     Survival,
     FatalFault,
+    FaultCase,
     Failover,
     Regression,
     Placement,

@@ -66,5 +66,5 @@ def _describe_need(remaining: RemainingError) -> str:
     if change.new_hosts:
         return pluralise(len(change.new_hosts), "more host")
 
-    drawback = "would undo a step" if remaining.undoes_step else "does other harm"
+    drawback = "would undo a step" if remaining.undoes_step else "is not recommended"
     return f"“{change.text}”, which {drawback}"

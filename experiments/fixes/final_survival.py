@@ -1,7 +1,7 @@
 """The closing verdict: the single faults that a design with all steps still does not survive.
 
 It screens every fault with one seed, mostly with the trials that have checked the last step. The
-faults that are fatal with or without the steps get all seeds, as do the failures of a master.
+faults that are fatal with or without the steps get all seeds, and losses as many as in any verdict.
 """
 
 from __future__ import annotations
@@ -11,10 +11,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 from typing import TYPE_CHECKING
 
-from sengu.experiments.fmea.analysis import find_weaknesses
+from sengu.experiments.fmea.analysis import find_weaknesses, judge_design
 from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario, Settings
-from sengu.experiments.fmea.failovers import choose_failover_seeds, measure_failovers
+from sengu.experiments.fmea.evidence import add_trials, extend_trials
+from sengu.experiments.fmea.failovers import choose_failover_seeds
 from sengu.experiments.fmea.failure_modes import possible_faults
 from sengu.experiments.fmea.finding_builder import describe_harm
 from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
@@ -27,7 +28,7 @@ from sengu.experiments.fmea.survival import (
     judge_other_faults,
     select_lasting_trials,
 )
-from sengu.experiments.fmea.verdict import design_verdict
+from sengu.experiments.fmea.trial_summary import NEW_SHARE, TrialSummary
 from sengu.experiments.fmea.weaknesses import MAX_PLACEMENTS, list_weaknesses
 from sengu.experiments.fmea.wording import fault_row
 
@@ -69,14 +70,16 @@ def find_final_survival(
     weaknesses = list_weaknesses(design, evaluator.profile, outcomes[INITIAL], outcomes)
     flaws = [*remaining, *(weakness for weakness in weaknesses if weakness.is_flaw)]
 
-    failovers = measure_failovers(evaluator, scenario, outcomes[INITIAL])
+    # A loss that is only rarely fatal must not vanish because a few trials miss that.
+    doubtful = {
+        outcome.mode.fault
+        for outcome, placement in opening.cases
+        if placement == INITIAL and TrialSummary(outcome).varies
+    }
+    evidence = add_trials(evaluator, settings, outcomes, doubtful)
 
-    # A loss that is only rarely fatal must not vanish because the table's few trials miss that.
-    fatal_before = {loss.fault for loss in opening.losses}
-    outcomes[INITIAL] += [each.outcome for each in failovers if each.fault in fatal_before]
-
-    survival = judge_losses(design, outcomes, failovers)
-    survival = judge_other_faults(survival, outcomes, flaws, FaultRates(design, evaluator.profile))
+    survival = judge_losses(design, evidence)
+    survival = judge_other_faults(survival, evidence, flaws, FaultRates(design, evaluator.profile))
     return _mark_new_faults(evaluator, survival, opening)
 
 
@@ -102,7 +105,12 @@ def _mark_new_faults(evaluator: FixEvaluator, closing: Survival, opening: Surviv
 
 def _find_new_harms(evaluator: FixEvaluator, fatal: FatalFault, opening: Survival) -> set[HarmKind]:
     """Return the fatal harms of a fault that the unchanged design does not have."""
-    harms = _name_fatal_harms(fatal.outcome)
+    # The trials of the unchanged design may miss a very rare harm by chance.
+    least_trials = NEW_SHARE * len(fatal.outcome.trials)
+    lasting = select_lasting_trials(fatal.outcome)
+    rare = {harm for harm, outcome in lasting.items() if len(outcome.trials) < least_trials}
+
+    harms = _name_fatal_harms(fatal.outcome) - rare
     unchanged = Scenario((), fatal.placement)
 
     # Only the steps create this placement, so compare it with all that there were.
@@ -113,13 +121,15 @@ def _find_new_harms(evaluator: FixEvaluator, fatal: FatalFault, opening: Surviva
         return harms
 
     # A few trials can miss a harm that was always possible.
-    for seeds in (evaluator.seeds[:1], evaluator.seeds, choose_failover_seeds(evaluator)):
-        before = evaluator.replay_one(unchanged, fatal.outcome.mode, seeds)
-        if before is not None:
-            harms -= _name_fatal_harms(before)
-        if not harms:
-            break
-    return harms
+    before = evaluator.replay_one(unchanged, fatal.outcome.mode, evaluator.seeds[:1])
+    if before is None:
+        return harms
+
+    for seeds in (evaluator.seeds, choose_failover_seeds(evaluator), fatal.outcome.seeds):
+        harms -= _name_fatal_harms(before)
+        if harms and len(seeds) > len(before.trials):
+            (before,) = extend_trials(evaluator, unchanged, [before], seeds).values()
+    return harms - _name_fatal_harms(before)
 
 
 def _name_fatal_harms(outcome: FaultOutcome) -> set[HarmKind]:
@@ -134,7 +144,7 @@ def _find_opening_survival(evaluator: FixEvaluator, findings: Sequence[Finding])
     outcomes = list(evaluator.replay(BASELINE, _list_table_faults(evaluator, BASELINE)).values())
     weaknesses = find_weaknesses(evaluator, outcomes)
     rated = [finding for finding in findings if finding.annual]
-    return design_verdict(evaluator.design.spec, outcomes, weaknesses, rated).survival
+    return judge_design(evaluator, outcomes, weaknesses, rated).survival
 
 
 def _list_table_faults(evaluator: FixEvaluator, scenario: Scenario) -> Sequence[FailureMode]:

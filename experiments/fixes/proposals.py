@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from string import ascii_uppercase
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.api.designs import apply_change
 from sengu.experiments.fixes.error_line import describe_errors
 from sengu.experiments.fmea.annual_effect import OBJECTIONS
 from sengu.experiments.fmea.evaluator import Settings
@@ -14,6 +15,7 @@ from sengu.experiments.fmea.regressions import list_costs
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.spec.draft_location import DRAFT_NAME, suggest_directory
 from sengu.experiments.spec.overrides import is_replaced
+from sengu.experiments.study.analysis.assumed_rates import infer_site_kind
 from sengu.models.base import local_shell
 
 if TYPE_CHECKING:
@@ -114,19 +116,34 @@ class OpenFindings(NamedTuple):
 
 def list_needs(remedies: Sequence[Remedy]) -> list[str]:
     """Return the hosts, sites and other parts that some changes need together."""
-    counts = {
-        "more host": sum(remedy.added_hosts for remedy in remedies),
-        "more site": sum(remedy.added_sites for remedy in remedies),
-    }
-    added = [pluralise(number, noun) for noun, number in counts.items() if number > 0]
+    hosts = sum(remedy.added_hosts for remedy in remedies)
+    sites = sum(remedy.added_sites for remedy in remedies)
+    added = count_purchases(hosts=hosts, sites=sites)
 
-    needs = [join_words(added)] if added else []
+    needs = [added] if added else []
     for remedy in remedies:
         if remedy.change.needs_power_control:
             needs.append(POWER_CONTROL)
         if remedy.change.requires:
             needs.append(remedy.change.requires)
     return list(dict.fromkeys(needs))
+
+
+def list_purchases(remedy: Remedy) -> list[str]:
+    """Return what one change needs, in a few words each."""
+    change = remedy.change
+    added = count_purchases(hosts=remedy.added_hosts, sites=remedy.added_sites)
+
+    purchases = [added] if added else []
+    if change.needs_power_control:
+        purchases.append("needs IPMI or an API")
+    return purchases
+
+
+def count_purchases(*, hosts: int, sites: int) -> str:
+    """Count some further hosts and sites; empty for none."""
+    counts = {"more host": hosts, "more site": sites}
+    return join_words([pluralise(count, noun) for noun, count in counts.items() if count > 0])
 
 
 def describe_steps(plan: Plan) -> list[Proposal]:
@@ -286,6 +303,14 @@ def describe_unchanged_errors(plan: Plan) -> Iterator[str]:
         yield describe_errors(plan.errors, with_titles=True)
 
 
+def list_saved_settings(plan: Plan, design: Design) -> Settings:
+    """Return the overrides of all steps, and any that keeps the same profile the default."""
+    kind = infer_site_kind(design.spec).kind
+    if infer_site_kind(apply_change(design, plan.settings).spec).kind == kind:
+        return plan.settings
+    return *plan.settings, f"network.sites={kind}"
+
+
 def format_command(plan: Plan, design: Design, arguments: Sequence[str]) -> str:
     """Return the shell command that saves the design with all steps, under an unused name.
 
@@ -304,7 +329,7 @@ def format_command(plan: Plan, design: Design, arguments: Sequence[str]) -> str:
     for flag, value in zip(options[::2], options[1::2], strict=True):
         if flag == "--set" and not is_replaced(value, plan.settings, design.model):
             words += [flag, value]
-    for setting in plan.settings:
+    for setting in list_saved_settings(plan, design):
         words += ["--set", setting]
     improved = choose_file("improved", design.draft_arguments)
     return f"{drafting}{local_shell.join(words)} > {local_shell.quote(improved)}"

@@ -11,6 +11,7 @@ from sengu.experiments.config_files.base.instructions import Step, format_steps
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.proposals import (
     Proposal,
+    count_purchases,
     describe_separate_fixes,
     describe_steps,
     describe_unchanged_errors,
@@ -18,7 +19,9 @@ from sengu.experiments.fixes.proposals import (
     describe_vetoes,
 )
 from sengu.experiments.fmea.annual_effect import AnnualEffect
+from sengu.experiments.fmea.annual_rows import ANNUAL_HEADING, list_annual_rows
 from sengu.experiments.fmea.table import count_columns, wrap_item
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import write_amount, write_probability
 from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN, SPLIT_BRAIN_RISK
 from sengu.experiments.results.number_table import compact_table
@@ -26,6 +29,8 @@ from sengu.experiments.results.wording import format_probability
 
 if TYPE_CHECKING:
     from rich.table import Table
+
+    from sengu.experiments.fixes.alternative import Alternative
 
 
 def format_changes(
@@ -52,6 +57,9 @@ def format_changes(
         if command:
             yield Verbatim(f"To try them: {command}")
 
+    if everything and plan.alternative:
+        yield from _format_alternative(plan.alternative)
+
     separate_fixes = describe_separate_fixes(plan)
     if separate_fixes:
         heading = "Other changes" if plan.steps else "Changes"
@@ -70,6 +78,20 @@ def format_changes(
         for title, reason in describe_vetoes(plan):
             yield wrap_item(f"-  {title}.")
             yield wrap_item(f"   Why: {reason}.")
+
+
+def _format_alternative(alternative: Alternative) -> Iterator[Table | str]:
+    """Yield the changes that survive the loss of a site, with their price and their year."""
+    yield ""
+    yield f"Instead, to survive the loss of {join_words(alternative.sites, 'or')}"
+    for number, change in enumerate(alternative.steps, 1):
+        yield wrap_item(f"{number}  {change.text}.")
+
+    purchases = count_purchases(hosts=alternative.added_hosts, sites=alternative.added_sites)
+    if purchases:
+        yield f"Needs: {purchases}."
+    rows = list_annual_rows([alternative.year])
+    yield compact_table([ANNUAL_HEADING, ""], *rows, text_columns=None)
 
 
 def _format_proposals(proposals: Iterable[Proposal], *, everything: bool) -> Iterator[str]:

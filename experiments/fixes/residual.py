@@ -20,9 +20,7 @@ from sengu.experiments.fmea.failure_modes import QUICK_RESTART
 from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.regressions import Regression, find_regression
-from sengu.experiments.fmea.survival import rank_faults
-from sengu.experiments.fmea.survival_wording import describe_survival
-from sengu.experiments.fmea.verdict_lines import list_fault_lines, list_loss_lines
+from sengu.experiments.fmea.survival_wording import describe_fatal_faults, describe_survival
 from sengu.experiments.fmea.wording import PERSON, fault_row
 from sengu.experiments.phrases import pluralise
 
@@ -126,8 +124,8 @@ class Residual(NamedTuple):
         if self.trade_off:
             yield self.trade_off
         if with_verdict:
-            yield f"Then it {describe_survival(self.survival, with_slowest=True)}"
-            yield from self._describe_fatal_faults(everything)
+            yield f"Then it {describe_survival(self.survival)}"
+            yield from describe_fatal_faults(self.survival, everything=everything)
         if self.errors:
             yield describe_errors(self.errors, with_titles=True)
 
@@ -138,16 +136,6 @@ class Residual(NamedTuple):
             yield f"Remaining cost of step {cost.step}: {cost.text}."
         if shown.hidden:
             yield f"The steps make {pluralise(shown.hidden, 'more fault')} worse; see {details}."
-
-    def _describe_fatal_faults(self, everything: bool) -> Iterator[str]:
-        """Yield a sentence for each fault that the steps make fatal, or for every fatal one."""
-        survival = self.survival
-        ranked = rank_faults(survival.other_faults + survival.limits)
-        losses = [loss for loss in survival.losses if everything or loss.is_new]
-        others = [fatal for fatal in ranked if everything or fatal.is_new]
-
-        for line in list_loss_lines(survival, losses) + list_fault_lines(others, survival.design):
-            yield f"If {line}."
 
     def _list_unnamed_costs(self) -> list[RemainingCost]:
         """Return the costs that the closing verdict does not state. It counts no lost writes."""

@@ -18,10 +18,12 @@ pair_examples.py     a trial for each group of overlapping faults
 incident_causes.py   the cause of a group that no trial reproduces, from the estimate's own incident
 weaknesses.py        the findings of the table, whatever their rates
 survival.py          the single faults that a design does not survive; survival_wording.py: words
-verdict_fields.py    the same as labelled fields; verdict_lines.py: a line for each fault
+evidence.py          gives a loss more trials where a few could miss an outcome
+trial_summary.py     the harms of a fault's trials, and whether other trials are clearly worse
 failovers.py         the outage of a failover, and its slow case
 verdict.py           what the design survives, and its worst fault; violations.py: its rules
-verdict_table.py     the faults that support the verdict; harm_cells.py: their cells
+outcome_table.py     single faults, with a column for each design; annual_rows.py: its year
+outcome_rows.py      ranks its rows; outcome_cell.py: words its cells
 safeguards.py        what the verdict owes to assumed safeguards
 clauses.py           describes a fault and its effect
 placements.py        where the master runs after a failover

@@ -15,11 +15,11 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fmea.annual_share import AnnualShare
-from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
+from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.evidence import collect_evidence
 from sengu.experiments.fmea.examples import SIMILAR, find_example
 from sengu.experiments.fmea.explanation import Explanation, build_explanation
 from sengu.experiments.fmea.extents import split_by_extent
-from sengu.experiments.fmea.failovers import measure_failovers
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.harm_groups import (
     METRIC_OF_HARM,
@@ -33,8 +33,9 @@ from sengu.experiments.fmea.pair_examples import find_pair_example
 from sengu.experiments.fmea.ranking import rank_findings
 from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
-from sengu.experiments.fmea.weaknesses import list_weaknesses, survey_placements, survey_slow_losses
+from sengu.experiments.fmea.weaknesses import list_weaknesses, survey_placements
 from sengu.experiments.fmea.worst_loss import FatalLoss, find_worst_loss
+from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.study.annual_study import estimate_year
 
@@ -91,22 +92,28 @@ def analyse(
         explanations = _replay_incidents(explanations, year, evaluator)
         rated = merge_causes(explanations, evaluator)
 
-    failovers = measure_failovers(evaluator, BASELINE, outcomes)
-    files = evaluator.design.deployment
-    verdict = design_verdict(
-        design,
-        outcomes,
-        weaknesses,
-        rated,
-        files,
-        failovers,
-        slow_losses=survey_slow_losses(evaluator),
-        rates=evaluator.rates,
-    )
-
+    verdict = judge_design(evaluator, outcomes, weaknesses, rated)
     ranked = rank_findings(weaknesses, rated, loss.finding if loss else None)
     findings = [_add_source(finding, evaluator.rates) for finding in ranked]
     return Analysis(verdict=verdict, findings=findings)
+
+
+def judge_design(
+    evaluator: FixEvaluator,
+    outcomes: Sequence[FaultOutcome],
+    weaknesses: Sequence[Finding],
+    rated: Sequence[Finding] = (),
+) -> DesignVerdict:
+    """Return `design_verdict` for the unchanged design, with the further trials that it needs."""
+    return design_verdict(
+        evaluator.design.spec,
+        outcomes,
+        weaknesses,
+        rated,
+        evaluator.design.deployment,
+        evidence=collect_evidence(evaluator, outcomes, weaknesses),
+        rates=evaluator.rates,
+    )
 
 
 def explain_year(evaluator: FixEvaluator, year: YearlyTotal) -> list[Finding]:
@@ -127,6 +134,9 @@ def _explain_groups(
     totals = {harm: year.mean_of(metric) for harm, metric in METRIC_OF_HARM.items()}
     selected = _select_groups(groups, totals, required=loss.group if loss else None)
 
+    long_splits = year.distribution.count_episodes(LONG_SPLIT_BRAIN_S) if year.distribution else {}
+    long_splits_per_year = sum(count.estimate for count in long_splits.values())
+
     explanations = []
     for done, group in enumerate(selected):
         on_progress(done / len(selected))
@@ -140,7 +150,7 @@ def _explain_groups(
 
         if loss and group is loss.group:
             example = loss.choose_example(example)
-        annual = AnnualShare(group=group, totals=totals)
+        annual = AnnualShare(group=group, totals=totals, long_splits_per_year=long_splits_per_year)
         explanations.append(build_explanation(annual, example, evaluator))
     return explanations
 

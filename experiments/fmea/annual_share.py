@@ -6,11 +6,13 @@ from collections.abc import Mapping, Sequence
 from math import isfinite
 from typing import TYPE_CHECKING, NamedTuple
 
+from sengu.experiments.annual.harm import count_long_split_brains
 from sengu.experiments.api.annual_table import formatter_for
 from sengu.experiments.decisions.materiality import WEIGHTS_S
 from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM, HarmGroup
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_rate
+from sengu.experiments.results.metrics import SPLIT_BRAIN, SPLIT_BRAIN_RISK, Metric
 
 if TYPE_CHECKING:
     from sengu.experiments.simulation.trials.causes import HarmKind
@@ -27,6 +29,8 @@ class AnnualShare(NamedTuple):
         event: the fault and all its targets, as a clause.
         second_event: the same for the second of two overlapping faults.
         kind: the verb of a single fault, such as ``hang``; faults of a profile may share it.
+        short_event: ``event`` in the words of the outcome table, if they differ.
+        long_splits_per_year: the long split brains of the whole design, which make up its risk.
     """
 
     group: HarmGroup
@@ -35,6 +39,8 @@ class AnnualShare(NamedTuple):
     event: str = ""
     second_event: str = ""
     kind: str = ""
+    short_event: str = ""
+    long_splits_per_year: float = 0.0
 
     @property
     def groups(self) -> tuple[HarmGroup, ...]:
@@ -105,16 +111,23 @@ class AnnualShare(NamedTuple):
         return min(1.0, amount / total)
 
     @property
+    def risk_share(self) -> float:
+        """Its share of the split-brain risk, which is that of the long split brains."""
+        rows = [row for group in self.groups if group.harm == "split brain" for row in group.rows]
+        per_year = sum(row.per_year * float(count_long_split_brains(row.harm)) for row in rows)
+        return min(1.0, per_year / self.long_splits_per_year) if self.long_splits_per_year else 0.0
+
+    @property
     def share(self) -> str:
         """Its share of the figure for each of its harms: ``62 % of the downtime``."""
-        return describe_shares([self])
+        return describe_shares([self], with_risk=True)
 
     @property
     def text(self) -> str:
         """The share and the amount of its main harm."""
         harm = self.group.harm
         format_amount = formatter_for(METRIC_OF_HARM[harm])
-        share = _describe_share(harm, self.share_of(harm))
+        share = _describe_share(METRIC_OF_HARM[harm], self.share_of(harm))
         return f"{share}, {format_amount(self.amounts[harm])} a year"
 
 
@@ -135,10 +148,29 @@ def combine_shares(shares: Sequence[AnnualShare]) -> dict[HarmKind, float]:
     return combined
 
 
-def describe_shares(shares: Sequence[AnnualShare]) -> str:
+def describe_shares(shares: Sequence[AnnualShare], *, with_risk: bool = False) -> str:
     """Return the combined share of each harm: ``62 % of the downtime``."""
-    combined = combine_shares(shares)
-    return join_words([_describe_share(harm, share) for harm, share in combined.items()])
+    by_metric = _combine_by_metric(shares)
+    if not with_risk:
+        by_metric.pop(SPLIT_BRAIN_RISK, None)
+    return join_words([_describe_share(metric, share) for metric, share in by_metric.items()])
+
+
+def describe_main_share(shares: Sequence[AnnualShare]) -> str:
+    """Return the largest combined share of the downtime, the risk and the lost writes."""
+    by_metric = _combine_by_metric(shares)
+    if SPLIT_BRAIN_RISK in by_metric:
+        del by_metric[SPLIT_BRAIN]
+
+    metric = max(by_metric, key=lambda metric: by_metric[metric])
+    return _describe_share(metric, by_metric[metric])
+
+
+def _combine_by_metric(shares: Sequence[AnnualShare]) -> dict[Metric, float]:
+    by_metric = {METRIC_OF_HARM[harm]: share for harm, share in combine_shares(shares).items()}
+    if risk_share := min(1.0, sum(share.risk_share for share in shares)):
+        by_metric[SPLIT_BRAIN_RISK] = risk_share
+    return by_metric
 
 
 def format_share(share: float) -> str:
@@ -147,5 +179,5 @@ def format_share(share: float) -> str:
     return f"{percent} %"
 
 
-def _describe_share(harm: HarmKind, share: float) -> str:
-    return f"{format_share(share)} of the {METRIC_OF_HARM[harm].name}"
+def _describe_share(metric: Metric, share: float) -> str:
+    return f"{format_share(share)} of the {metric.name}"

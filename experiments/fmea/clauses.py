@@ -60,6 +60,9 @@ _CLAUSES: Final = {
 """The clause template of each fault kind."""
 
 _SHORT_CLAUSES: Final = {
+    "partition": "{} is partitioned",
+    QUICK_RESTART: "{} restarts within 1 s",
+    "stop-all": "all servers of {} restart",
     "flap": "link {} flaps",
     "slow": "disk of {} is slow",
     "disk-stall": "disk of {} stalls",
@@ -75,6 +78,9 @@ _TARGET_NOUNS: Final = {"pair": "the link", "group": "the group"}
 _MAX_NAMES: Final = 6
 """Heuristic: of more targets or ranges of hosts, a clause names only the first few."""
 
+_MAX_LABEL_NAMES: Final = 4
+"""Heuristic: the same for the label of a row."""
+
 
 class FaultClause(NamedTuple):
     """A fault as a clause; ``template`` has a placeholder for ``target``."""
@@ -86,6 +92,27 @@ class FaultClause(NamedTuple):
     def text(self) -> str:
         """The clause, such as ``redis on a crashes``."""
         return self.template.format(self.target)
+
+
+def label_faults(faults: Sequence[Fault], design: DesignSpec) -> str:
+    """Describe faults of one kind on any of their targets, for a table: ``a or b dies``."""
+    clauses = [build_label(fault, design) for fault in sorted(faults)]
+    if faults[0].sort == "process" and len(faults) > 1:
+        targets = _name_processes(sorted(faults))
+    else:
+        targets = compress_names([clause.target for clause in clauses], _MAX_LABEL_NAMES)
+
+    is_long = len(targets) > _MAX_LABEL_NAMES
+    return clauses[0].template.format(join_first(targets) if is_long else join_words(targets, "or"))
+
+
+def build_label(fault: Fault, design: DesignSpec) -> FaultClause:
+    """Describe a single fault for a table, such as ``east-west is cut``."""
+    if fault.kind != "cut":
+        return build_clause(fault, design, is_short=True)
+    if any("-" in name for name in fault.names):
+        return FaultClause("link {} is cut", " to ".join(fault.names))
+    return FaultClause("{} is cut", fault.target)
 
 
 def build_clause(fault: Fault, design: DesignSpec, *, is_short: bool = False) -> FaultClause:
@@ -359,6 +386,23 @@ def hosts_of_masters(design: DesignSpec, placement: Placement = INITIAL) -> dict
             master_host = placement.moves.get(program.group, program.copies)
             terms_by_host[master_host] = program.system.leader
     return terms_by_host
+
+
+def list_stores_by_master(design: DesignSpec) -> dict[str, list[str]]:
+    """Return the data stores by the host of their master, or else of their first server."""
+    master_hosts: dict[str, str] = {}
+    for program in design.programs():
+        if not program.system.stores_data:
+            continue
+        if program.copies:
+            master_hosts[program.group] = program.copies
+        else:
+            master_hosts.setdefault(program.group, program.host)
+
+    stores_by_host: dict[str, list[str]] = {}
+    for store, host in sorted(master_hosts.items()):
+        stores_by_host.setdefault(host, []).append(store)
+    return stores_by_host
 
 
 def affects_only(outcome: FaultOutcome, hosts: Set[str], design: DesignSpec) -> bool:

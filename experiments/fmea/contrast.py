@@ -1,4 +1,4 @@
-"""Contrast designs by their single faults, as rows of a table and as sentences.
+"""Contrast designs by their single faults, in sentences.
 
 This needs no failure rates; ``changes.py`` decides what differs. The most severe difference comes
 first: a loss of all data, then a lasting harm. Of equal ones, the fault with the widest scope wins.
@@ -17,15 +17,14 @@ from sengu.experiments.decisions.materiality import MANY_WRITES
 from sengu.experiments.fmea.changes import Change, is_serious, worsened_harm
 from sengu.experiments.fmea.clauses import FaultClause, build_clause, describe_effect
 from sengu.experiments.fmea.counterparts import MatchedFault, match_faults
-from sengu.experiments.fmea.harm_cells import summarise_harms
 from sengu.experiments.fmea.harm_rules import harms_of
-from sengu.experiments.fmea.verdict_table import list_stores_by_master
 from sengu.experiments.fmea.wording import LONG, fault_row
 from sengu.experiments.phrases import join_words
 from sengu.models.base.spec.host_ranges import compress_names
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.fault import Fault
+    from sengu.experiments.fmea.outcome_table import OutcomeTable
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.models.assembly.design.design import DesignSpec
@@ -45,11 +44,10 @@ Designs = Mapping[str, "DesignSpec"]
 
 
 class Contrast(NamedTuple):
-    """A sentence that contrasts designs. One about a fault also has its clause and its outcomes."""
+    """A sentence that contrasts designs. One about a fault also has its outcomes."""
 
     text: str
     differ: bool = False
-    fault: str = ""
     outcomes: tuple[FaultOutcome | None, ...] = ()
 
 
@@ -129,43 +127,14 @@ def contrast_designs(
     return sentences
 
 
-def list_contrast_rows(
-    designs: Designs, outcomes: Mapping[str, Sequence[FaultOutcome]], contrasts: Sequence[Contrast]
-) -> list[tuple[str, tuple[FaultOutcome | None, ...]]]:
-    """Return the contrasts' faults and the deaths of masters that differ, with their outcomes."""
-    first_design = next(iter(designs.values()))
-    master_hosts = list_stores_by_master(first_design)
+def list_remarks(contrasts: Sequence[Contrast], table: OutcomeTable) -> list[str]:
+    """Return the sentences about no particular fault, unless the table contradicts them.
 
-    deaths = []
-    for row in match_faults([(design, outcomes[name]) for name, design in designs.items()]):
-        in_first_design = row.found[0]
-        if in_first_design is None:
-            continue
-        fault = in_first_design.mode.fault
-        if fault.is_loss and fault.host in master_hosts and _differs(row):
-            deaths.append(row)
-
-    rows = [(contrast.fault, contrast.outcomes) for contrast in contrasts if contrast.outcomes]
-    for death in deaths[:MAX_SENTENCES]:
-        is_shown = any(found[0] is death.found[0] for _, found in rows)
-        if not is_shown:
-            named = _name_fault(death, _quote_names(designs))
-            rows.append((_name_targets([named.clause], named.aliases), death.found))
-
-    return [(label_fault(clause, found, designs), found) for clause, found in rows]
-
-
-def label_fault(clause: str, outcomes: Sequence[FaultOutcome | None], designs: Designs) -> str:
-    """Turn the clause of a fault into the label of a row: ``host a dies``."""
-    first_word, _, _ = clause.partition(" ")
-    subject = first_word.rstrip(",")
-    is_host = any(subject in design.hosts for design in designs.values())
-
-    # The first word about a process may be a host's name too: "redis on a", "a backend of".
-    is_process = all(outcome.mode.fault.sort == "process" for outcome in outcomes if outcome)
-    if is_host and not is_process:
-        return f"host {clause}"
-    return clause.removeprefix("the ")
+    The table has more trials than they do, and other placements of the masters.
+    """
+    differs = any(row.differs for row in table.rows)
+    general = [contrast for contrast in contrasts if not contrast.outcomes]
+    return [contrast.text for contrast in general if contrast.differ or not differs]
 
 
 def _quote_names(designs: Designs) -> Designs:
@@ -243,11 +212,11 @@ def _describe_shared_weakness(rows: Sequence[MatchedFault], designs: Designs) ->
     effects = _describe_effects(row, sides, harms)
     if effects:
         fault = _name_targets([named.clause], named.aliases)
-        return Contrast(f"When {fault}: {effects}.", fault=fault, outcomes=row.found)
+        return Contrast(f"When {fault}: {effects}.", outcomes=row.found)
 
     fault = named.clause.text
     effect = describe_effect(outcomes[0], max(harms))
-    return Contrast(f"In all designs: when {fault}, {effect}.", fault=fault, outcomes=row.found)
+    return Contrast(f"In all designs: when {fault}, {effect}.", outcomes=row.found)
 
 
 def _name_fault(row: MatchedFault, designs: Designs) -> _NamedFault:
@@ -339,21 +308,7 @@ def _join_differences(differences: Sequence[_Difference]) -> Contrast:
     """Join faults with the same effects into one sentence."""
     first = differences[0]
     faults = _name_targets([difference.clause for difference in differences], first.aliases)
-
-    # A row shows more harms than the sentence, so it may stand for fewer faults.
-    first_cells = [summarise_harms(outcome) for outcome in first.row.found]
-    row_clauses = []
-    for difference in differences:
-        cells = [summarise_harms(outcome) for outcome in difference.row.found]
-        if cells == first_cells:
-            row_clauses.append(difference.clause)
-
-    return Contrast(
-        text=f"When {faults}: {first.effects}.",
-        differ=True,
-        fault=_name_targets(row_clauses, first.aliases),
-        outcomes=first.row.found,
-    )
+    return Contrast(f"When {faults}: {first.effects}.", differ=True, outcomes=first.row.found)
 
 
 def _name_targets(clauses: Sequence[FaultClause], aliases: Sequence[str]) -> str:

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import formatter_for
-from sengu.experiments.fmea.clauses import describe_any
+from sengu.experiments.fmea.clauses import describe_any, label_faults
 from sengu.experiments.fmea.examples import Example, is_lost_after_trial
 from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.finding_builder import describe_harm
@@ -117,7 +117,10 @@ def _describe_events(annual: AnnualShare, evaluator: FixEvaluator) -> AnnualShar
     event = _describe_source(widest.source, annual.targets, evaluator)
     if not annual.group.pairs:
         spec = evaluator.profile.faults.get(widest.source.cause)
-        return annual._replace(event=event, kind=spec.fault if spec else "")
+        short_event = _describe_source(widest.source, annual.targets, evaluator, is_short=True)
+        return annual._replace(
+            event=event, short_event=short_event, kind=spec.fault if spec else ""
+        )
 
     second_source = annual.group.pairs[0].second
     second_targets = {pair.second.target for group in annual.groups for pair in group.pairs}
@@ -126,7 +129,11 @@ def _describe_events(annual: AnnualShare, evaluator: FixEvaluator) -> AnnualShar
 
 
 def _describe_source(
-    source: IncidentSource, targets: Sequence[str], evaluator: FixEvaluator
+    source: IncidentSource,
+    targets: Sequence[str],
+    evaluator: FixEvaluator,
+    *,
+    is_short: bool = False,
 ) -> str:
     """Describe a fault or the planned work of the profile, on any of some targets, as a clause."""
     design = evaluator.design.spec
@@ -144,4 +151,7 @@ def _describe_source(
         faults = [Fault(kind=spec.fault, sort="group", names=tuple(names))]
     elif spec.fault == "partition" and all(name in design.sites for name in names):
         faults = [fault._replace(sort="site") for fault in faults]
+
+    if is_short and faults[0].sort in ("pair", "host", "process"):
+        return label_faults(faults, design)
     return describe_any(faults, is_partial=len(source.exposed_hosts) > 1)

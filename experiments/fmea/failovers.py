@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
-from dataclasses import replace
+from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import MAX_STORES
 from sengu.experiments.fmea.clauses import explain_slow_failover, hosts_of_masters
 from sengu.experiments.fmea.fault import lose_host
 from sengu.experiments.fmea.placements import INITIAL, Placement
+from sengu.experiments.fmea.trial_summary import Harm, TrialSummary
 from sengu.experiments.fmea.wording import SLOW, SOME_TIME, FaultRow, OutageDuration, failover_row
-from sengu.experiments.phrases import join_words
 from sengu.experiments.simulation.trials.slow_failovers import (
     FAILOVER_TRIALS,
     SlowCase,
@@ -20,7 +19,7 @@ from sengu.experiments.simulation.trials.slow_failovers import (
 from sengu.models.base.stores.cause import NO_CAUSE
 
 if TYPE_CHECKING:
-    from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
+    from sengu.experiments.fmea.evaluator import FixEvaluator
     from sengu.experiments.fmea.fault import Fault
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.models.assembly.design.design import DesignSpec
@@ -63,14 +62,19 @@ class Failover(NamedTuple):
         return find_slow_case([trial.before_repair_s for trial in self.outcome.trials])
 
     @property
+    def slow_trials(self) -> int:
+        """The number of trials that recover, but slowly."""
+        return len(TrialSummary(self.outcome).select(Harm.SLOW))
+
+    @property
     def is_slow(self) -> bool:
         """Whether the median is slow, or there is a `slow_case`."""
         return self.row.is_slow or self.slow_case is not None
 
     @property
     def cause(self) -> str:
-        """Why it `is_slow`, in a few words; otherwise empty."""
-        if self.slow_case is None:
+        """The cause of the median outage if that is slow, or else of the slowest slow trial."""
+        if self.row.is_slow or not self.slow_trials:
             return explain_slow_failover(self.outcome.before_repair)
 
         slowest = max(self.outcome.trials, key=lambda trial: trial.before_repair_s)
@@ -79,6 +83,8 @@ class Failover(NamedTuple):
     @property
     def remark(self) -> str:
         """The `slow_case` and the `cause`, as far as there are any."""
+        if not self.is_slow:
+            return ""
         count = self.slow_case.text if self.slow_case else ""
         return ": ".join(filter(None, [count, self.cause]))
 
@@ -100,57 +106,6 @@ def choose_failover_seeds(evaluator: FixEvaluator) -> range:
     return range(evaluator.seeds.start, evaluator.seeds.start + trials)
 
 
-def measure_failovers(
-    evaluator: FixEvaluator, scenario: Scenario, outcomes: Iterable[FaultOutcome]
-) -> list[Failover]:
-    """Return `list_failovers` with more trials, since those of a table can miss the slow case."""
-    design = evaluator.require(scenario)
-    deaths = [failover.outcome for failover in list_failovers(design, outcomes)]
-
-    further_seeds = range(evaluator.seeds.stop, choose_failover_seeds(evaluator).stop)
-    first = evaluator.replay(scenario, [death.mode for death in deaths])
-    if not further_seeds:
-        return list_failovers(design, first.values())
-
-    further = evaluator.replay(scenario, first, further_seeds)
-    extended = [
-        replace(death, trials=death.trials + further[mode].trials) for mode, death in first.items()
-    ]
-    return list_failovers(design, extended)
-
-
 def find_failover(outcome: FaultOutcome, failovers: Iterable[Failover]) -> Failover | None:
     """Return the failover that has the same fault as some trials, if there is one."""
     return next((each for each in failovers if each.outcome.mode == outcome.mode), None)
-
-
-def describe_failovers(design: DesignSpec, failovers: Sequence[Failover]) -> str:
-    """State the median outages as a sentence; empty for none."""
-    if not failovers:
-        return ""
-    return f"A failover typically takes {join_words(list_failover_times(design, failovers))}."
-
-
-def list_failover_times(
-    design: DesignSpec, failovers: Sequence[Failover], *, brief: bool = False
-) -> list[str]:
-    """Return each median outage with its slow case, as a phrase. A cause is stated once.
-
-    ``brief`` omits the cause of a slow case, which is that of only one trial.
-    """
-    has_several_masters = len(hosts_of_masters(design)) > 1
-    clauses = []
-    stated_remarks = set()
-    for failover in failovers:
-        clause = failover.typical.text
-        if has_several_masters:
-            clause += f" from {failover.fault.host}"
-
-        is_repeated = failover.remark in stated_remarks and not failover.slow_case
-        if brief and failover.slow_case:
-            clause += f" ({failover.slow_case.text})"
-        elif failover.remark and not is_repeated:
-            clause += f" ({failover.remark})"
-            stated_remarks.add(failover.remark)
-        clauses.append(clause)
-    return clauses

@@ -134,6 +134,11 @@ class FailureMode(NamedTuple):
         return self.faults[0]
 
     @property
+    def is_loss(self) -> bool:
+        """Whether it is only the loss of a host or a site."""
+        return len(self.faults) == 1 and self.fault.is_loss
+
+    @property
     def name(self) -> str:
         """Its name, such as ``down a01``."""
         return name_faults(self.faults)

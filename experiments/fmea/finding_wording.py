@@ -8,6 +8,7 @@ from sengu.experiments.fmea.annual_share import AnnualShare, describe_shares
 from sengu.experiments.fmea.clauses import describe_any
 from sengu.experiments.phrases import capitalise_first, join_words, lowercase_first
 from sengu.experiments.results.formatting import format_seconds
+from sengu.models.base.stores.cause import Cause
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
@@ -15,6 +16,7 @@ if TYPE_CHECKING:
 
     from sengu.experiments.fmea.findings import Finding
     from sengu.experiments.fmea.survey import FaultOutcome
+    from sengu.experiments.simulation.trials.causes import HarmKind
 
 NOT_IDENTIFIED: Final = "not identified"
 
@@ -100,21 +102,42 @@ def list_explanations(finding: Finding) -> list[tuple[str, str]]:
 
 def describe_cause(finding: Finding) -> str:
     """Return the mechanism as a sentence, with the options that are shown to cause it."""
-    return f"{_describe_mechanism(finding)}."
+    return f"{_describe_mechanism(finding, finding.known_cause)}."
 
 
-def _describe_mechanism(finding: Finding) -> str:
-    return finding.known_cause.describe(_list_blamed_settings(finding)) or NOT_IDENTIFIED
+def _describe_mechanism(finding: Finding, cause: Cause) -> str:
+    return cause.describe(_list_blamed_settings(finding)) or NOT_IDENTIFIED
 
 
-def list_store_causes(finding: Finding) -> list[StoreCause]:
-    """Return the cause for each blocked data store, and each further blocker."""
-    factors = finding.known_cause.describe_factors(_list_blamed_settings(finding))
+def list_store_causes(finding: Finding, *, brief: bool = False) -> list[StoreCause]:
+    """Return the cause for each blocked data store, and each further blocker.
+
+    ``brief`` omits what leads up to each cause.
+    """
+    cause = _shorten(finding.known_cause, finding.harm) if brief else finding.known_cause
+    factors = cause.describe_factors(_list_blamed_settings(finding))
     if not factors:
-        return [StoreCause(_name_sole_store(finding), _describe_mechanism(finding))]
+        return [StoreCause(_name_sole_store(finding), _describe_mechanism(finding, cause))]
 
     has_several = finding.outcome.several_stores
     return [StoreCause(stores if has_several else "", text) for stores, text in factors]
+
+
+def _shorten(cause: Cause, harm: HarmKind) -> Cause:
+    """Return the last stage of an outage, or the safeguard that would prevent a split brain.
+
+    A master that restarts needs another safeguard, so that cause stays whole.
+    """
+    if cause.factors:
+        factors = [factor._replace(cause=_shorten(factor.cause, harm)) for factor in cause.factors]
+        return cause._replace(factors=tuple(factors))
+    if cause.option or "restarted-master" in cause.kinds:
+        return cause
+    if harm == "split brain":
+        return cause.root
+
+    last_stage = cause.details[-1] if cause.key == "then" else cause
+    return last_stage if isinstance(last_stage, Cause) else cause
 
 
 def _list_causes(finding: Finding) -> list[tuple[str, str]]:

@@ -10,7 +10,6 @@ from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.failure_modes import resolve_faults
 from sengu.experiments.fmea.fault import Fault, lose_site, simplify_partition
 from sengu.experiments.phrases import join_words
-from sengu.models.assembly.faults.options import FaultOptions
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
@@ -45,7 +44,6 @@ class FaultRates:
     def __init__(self, design: DesignSpec, profile: ProfileSpec) -> None:
         self._per_year: dict[Fault, float] = defaultdict(float)
         self._origins: dict[Fault, list[_Origin]] = defaultdict(list)
-        self._exact_per_year: dict[Fault, float] = defaultdict(float)
 
         for name, spec in profile.faults.items():
             if spec.every is None:
@@ -53,8 +51,6 @@ class FaultRates:
 
             p_long = _share_of_long_faults(spec, profile)
             long_per_year = YEAR_S / spec.every.mean_s * p_long
-            for fault in _list_exact_rows(spec, design):
-                self._exact_per_year[fault] += long_per_year
 
             for fault, probability in _list_rows(spec, design):
                 per_year = probability * long_per_year
@@ -109,10 +105,6 @@ class FaultRates:
         """Return the rate of a fault; a pause or a partition counts from one minute on."""
         return self._per_year.get(fault, 0.0)
 
-    def exact_per_year(self, fault: Fault) -> float:
-        """Return the part of `per_year` that the profile states for this very fault."""
-        return self._exact_per_year.get(fault, 0.0)
-
     def covers(self, fault: Fault) -> bool:
         """Return whether the profile has this fault, however short."""
         return fault in self._per_year
@@ -145,15 +137,6 @@ def _share_of_long_faults(spec: FaultSpec, profile: ProfileSpec) -> float:
     durations_s = [duration.quantile((index + 0.5) / STRATA) for index in range(STRATA)]
     long_durations_s = [duration_s for duration_s in durations_s if duration_s >= LONG_S]
     return len(long_durations_s) / STRATA
-
-
-def _list_exact_rows(spec: FaultSpec, design: DesignSpec) -> Iterator[Fault]:
-    """Yield the rows that equal a fault of the profile; none for a variant, such as one way."""
-    if spec.options != FaultOptions():
-        return
-
-    for fault in resolve_faults(spec, design):
-        yield simplify_partition(fault, design) if fault.kind == "partition" else fault
 
 
 def _list_rows(spec: FaultSpec, design: DesignSpec) -> Iterator[tuple[Fault, float]]:

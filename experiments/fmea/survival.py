@@ -1,7 +1,4 @@
-"""The single faults that a design does not survive.
-
-``verdict_lines.py`` words them as lines, and ``survival_wording.py`` as sentences.
-"""
+"""The single faults that a design does not survive; ``survival_wording.py`` has the sentences."""
 
 from __future__ import annotations
 
@@ -11,9 +8,10 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.fmea.consequences import LASTING_RETURNS
-from sengu.experiments.fmea.failovers import Failover
+from sengu.experiments.fmea.failovers import Failover, list_failovers
 from sengu.experiments.fmea.finding_builder import describe_harm
 from sengu.experiments.fmea.placements import INITIAL, Placement
+from sengu.experiments.fmea.trial_summary import Harm, TrialSummary
 from sengu.experiments.fmea.weaknesses import Tables, measure_severity
 from sengu.experiments.fmea.wording import fault_row
 
@@ -26,13 +24,19 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
+class FaultCase(NamedTuple):
+    """The trials of a fault, with the masters in some placement."""
+
+    outcome: FaultOutcome
+    placement: Placement = INITIAL
+
+
 class FatalFault(NamedTuple):
     """The trials of a fault that is not survived, with the masters in some placement.
 
     Attributes:
         when: the fault as a clause, as in a `Finding`; only a loss of all data has it.
         per_year: its rate, by which it is ranked; 0 without one.
-        has_exact_rate: the profile gives that rate to this very fault.
         is_new: one of its harms is due to the recommended changes.
     """
 
@@ -40,7 +44,6 @@ class FatalFault(NamedTuple):
     placement: Placement = INITIAL
     when: str = ""
     per_year: float = 0.0
-    has_exact_rate: bool = False
     is_new: bool = False
 
     @property
@@ -73,8 +76,9 @@ class Survival(NamedTuple):
         limits: further such faults, which sound designs do not survive either.
         data_losses: the faults that lose all data of a store.
         failovers: the losses of the masters' hosts that users wait for, the slowest first.
-        slow_losses: the survived losses whose median outage is slow.
-        slowest: a survived loss with a slow median or slow case; that of a host, if there is one.
+        slow_losses: the losses with a slow trial, in a placement in which they are not fatal.
+        slowest: the slowest of those that are never fatal; that of a host, if there is one.
+        cases: all the trials that were judged.
     """
 
     design: DesignSpec
@@ -85,6 +89,7 @@ class Survival(NamedTuple):
     failovers: tuple[Failover, ...] = ()
     slow_losses: tuple[Failover, ...] = ()
     slowest: Failover | None = None
+    cases: tuple[FaultCase, ...] = ()
 
     @property
     def has_sites(self) -> bool:
@@ -92,9 +97,21 @@ class Survival(NamedTuple):
         return len(self.design.sites) > 1
 
     @property
-    def survives_hosts(self) -> bool:
-        """Whether the design survives the loss of any host."""
+    def recovers_from_hosts(self) -> bool:
+        """Whether service returns by itself after the loss of any host, however slowly."""
         return all(loss.fault.sort == "site" for loss in self.losses)
+
+    @property
+    def unsurvived(self) -> list[Fault]:
+        """The losses with a slow or a fatal trial."""
+        return [*(loss.fault for loss in self.losses), *(loss.fault for loss in self.slow_losses)]
+
+    @property
+    def single_points(self) -> list[str]:
+        """The hosts whose loss usually keeps users down, with no master moved."""
+        initial = [loss for loss in self.losses if loss.placement == INITIAL]
+        down = [loss.fault for loss in initial if TrialSummary(loss.outcome).is_usual(Harm.DOWN)]
+        return [fault.host for fault in down if fault.host]
 
     @property
     def is_fragile(self) -> bool:
@@ -134,31 +151,29 @@ class Survival(NamedTuple):
         return hosts, [site for site in design.sites if site in targets and site not in hosts]
 
 
-def judge_losses(
-    design: DesignSpec, tables: Tables, failovers: Sequence[Failover] = ()
-) -> Survival:
+def judge_losses(design: DesignSpec, tables: Tables) -> Survival:
     """Judge the loss of each host and site; `judge_other_faults` completes the result."""
     losses = list(_list_losses(design, tables))
     fatal_losses = _select_fatal(design, losses)
 
-    # A failover has more trials than the same loss in the table.
-    by_case = {(loss.fault, loss.placement): loss for loss in (*losses, *failovers)}
     fatal_in = {loss.fault: loss.placement for loss in fatal_losses}
-    survived = [loss for loss in by_case.values() if loss.fault not in fatal_in]
+    survived = [loss for loss in losses if loss.fault not in fatal_in]
 
     # A loss that is fatal only after a failover may be slow before it.
     slow: dict[Fault, Failover] = {}
-    for loss in by_case.values():
+    for loss in losses:
         is_fatal = fatal_in.get(loss.fault) in (INITIAL, loss.placement)
-        if loss.row.is_slow and not is_fatal:
+        if loss.slow_trials and not is_fatal:
             slow.setdefault(loss.fault, loss)
 
+    cases = [FaultCase(outcome, key) for key, table in tables.items() for outcome in table]
     return Survival(
         design=design,
         losses=fatal_losses,
-        failovers=tuple(failovers),
+        failovers=tuple(list_failovers(design, tables.get(INITIAL, ()))),
         slow_losses=tuple(slow.values()),
         slowest=select_slowest(survived),
+        cases=tuple(cases),
     )
 
 
@@ -209,10 +224,7 @@ def select_lasting_trials(outcome: FaultOutcome) -> dict[HarmKind, FaultOutcome]
 def _add_rate(fatal: FatalFault, rates: FaultRates | None) -> FatalFault:
     if rates is None:
         return fatal
-
-    exact_per_year = rates.exact_per_year(fatal.fault)
-    per_year = exact_per_year or rates.per_year(fatal.fault)
-    return fatal._replace(per_year=per_year, has_exact_rate=exact_per_year > 0)
+    return fatal._replace(per_year=rates.per_year(fatal.fault))
 
 
 def _list_lasting_faults(tables: Tables) -> Iterator[FatalFault]:
@@ -230,7 +242,7 @@ def _list_losses(design: DesignSpec, tables: Tables) -> Iterator[Failover]:
         for outcome in tables[placement]:
             fault = outcome.mode.fault
             is_only_site = fault.sort == "site" and len(design.sites) == 1
-            if len(outcome.mode.faults) == 1 and fault.is_loss and not is_only_site:
+            if outcome.mode.is_loss and not is_only_site:
                 yield Failover(outcome, placement)
 
 
@@ -253,7 +265,7 @@ def select_slowest(losses: Iterable[Failover]) -> Failover | None:
         has_initial_masters = loss.placement == INITIAL
         return is_host, has_initial_masters, loss.typical
 
-    slow = [loss for loss in losses if loss.is_slow]
+    slow = [loss for loss in losses if loss.slow_trials]
     return max(slow, key=rank, default=None)
 
 

@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.fmea.clauses import build_label
+from sengu.experiments.fmea.consequences import LASTING_RETURNS
 from sengu.experiments.fmea.failure_modes import QUICK_RESTART, STOP_ALL, UPGRADE
+from sengu.experiments.fmea.outcome_cell import describe_trials
 from sengu.experiments.fmea.placements import UNTIL_MOVED
 from sengu.experiments.fmea.survival import rank_faults
-from sengu.experiments.fmea.verdict_table import MAX_NAMED
+from sengu.experiments.fmea.trial_summary import TrialSummary
 from sengu.experiments.phrases import join_words, lowercase_first
+from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 from sengu.models.base.spec.host_ranges import compress_names
 
 if TYPE_CHECKING:
@@ -51,23 +56,30 @@ _NOUNS: Final = {
 }
 """Fault kinds as nouns; any other keeps the name that it has in the table of single faults."""
 
+MAX_NAMED: Final = 4
+"""Heuristic: more hosts than this are counted, not named."""
+
 _MAX_KINDS: Final = 3
 """Heuristic: further kinds of fatal fault are only counted."""
 
 
-def describe_survival(survival: Survival, *, with_slowest: bool = False) -> str:
-    """Say what a design survives and what not. The first sentence lacks its subject."""
+def describe_survival(survival: Survival) -> str:
+    """Say what a design survives and what not. The first sentence lacks its subject.
+
+    "Survives" means that no trial was slow or fatal.
+    """
     losses = ", or of ".join(list_losses(survival.losses))
-    if not survival.survives_hosts:
+    verb = "recovers from" if survival.slowest else "survives"
+    if not survival.recovers_from_hosts:
         clause = f"does not survive the loss of {losses}"
     elif survival.losses:
-        clause = f"survives the loss of any host, but not of {losses}"
+        clause = f"{verb} the loss of any host, but not of {losses}"
     elif survival.has_sites:
-        clause = "survives the loss of any host or site"
+        clause = f"{verb} the loss of any host or site"
     else:
-        clause = "survives the loss of any host"
+        clause = f"{verb} the loss of any host"
 
-    if with_slowest and survival.slowest:
+    if survival.slowest:
         link = ";" if survival.losses else ", but"
         clause += f"{link} {describe_wait(survival.slowest)}"
     sentences = [f"{clause}."]
@@ -81,7 +93,7 @@ def describe_survival(survival: Survival, *, with_slowest: bool = False) -> str:
 
 
 def describe_wait(failover: Failover) -> str:
-    """State the median outage after a loss, and its slow case, as a clause."""
+    """State the median outage after a loss, its slow trials and their cause, as a clause."""
     target = failover.fault.target
     if failover.placement.moves:
         target += f" ({failover.placement.condition.strip()})"
@@ -91,7 +103,23 @@ def describe_wait(failover: Failover) -> str:
         clause = f"a failover from {target} takes {wait}"
     else:
         clause = f"{failover.row.affected_users} wait {wait} without {target}"
-    return f"{clause} ({failover.slow_case.text})" if failover.slow_case else clause
+
+    remarks = []
+    if not failover.row.is_slow:
+        count = f"{failover.slow_trials} of {len(failover.outcome.trials)} trials"
+        remarks.append(f"over {format_seconds(SLOW_S)} in {count}")
+    if failover.cause:
+        remarks.append(failover.cause)
+    return f"{clause} ({': '.join(remarks)})" if remarks else clause
+
+
+def describe_fatal_faults(survival: Survival, *, everything: bool) -> Iterator[str]:
+    """Yield a sentence for each fault that the changes make fatal, or for every fatal one."""
+    for fatal in (*survival.losses, *rank_faults(survival.other_faults + survival.limits)):
+        if everything or fatal.is_new:
+            fault = build_label(fatal.fault, survival.design).text + fatal.placement.condition
+            outcome = describe_trials(TrialSummary(fatal.outcome))
+            yield f"If {fault}: {outcome}{' (new)' if fatal.is_new else ''}."
 
 
 def list_losses(losses: Sequence[FatalFault]) -> list[str]:
@@ -99,7 +127,8 @@ def list_losses(losses: Sequence[FatalFault]) -> list[str]:
     # The losses without a condition come first.
     by_condition: dict[str, list[FatalFault]] = {"": []}
     for loss in losses:
-        by_condition.setdefault(loss.placement.condition, []).append(loss)
+        condition = loss.placement.condition + _count_fatal_trials(loss)
+        by_condition.setdefault(condition, []).append(loss)
 
     clauses = []
     for condition, members in by_condition.items():
@@ -113,6 +142,13 @@ def list_losses(losses: Sequence[FatalFault]) -> list[str]:
         if names:
             clauses.append(_list_some(names, 2 * MAX_NAMED, "others") + condition)
     return clauses
+
+
+def _count_fatal_trials(loss: FatalFault) -> str:
+    """Return a suffix such as `` (in 3 of 100 trials)`` for a loss that is only rarely fatal."""
+    trials = loss.outcome.trials
+    fatal = sum(trial.service in LASTING_RETURNS for trial in trials)
+    return f" (in {fatal} of {len(trials)} trials)" if fatal < len(trials) / 2 else ""
 
 
 def _name_targets(losses: Sequence[Fault]) -> list[str]:

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.config_files.base.findings import finding_sort_key
 from sengu.experiments.fmea.changes import FEW_WRITES
-from sengu.experiments.fmea.failovers import Failover, describe_failovers, list_failovers
 from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.finding_builder import describe_harm
 from sengu.experiments.fmea.placements import INITIAL
@@ -18,7 +17,6 @@ from sengu.experiments.fmea.survival import (
     judge_other_faults,
 )
 from sengu.experiments.fmea.survival_wording import describe_survival
-from sengu.experiments.fmea.verdict_table import VerdictTable, build_verdict_table
 from sengu.experiments.fmea.violations import list_violations
 from sengu.experiments.fmea.weaknesses import Tables, measure_severity
 from sengu.experiments.phrases import join_first, join_words, lowercase_first
@@ -27,7 +25,6 @@ from sengu.experiments.spec.blocking_errors import (
     find_design_errors,
     format_condition,
 )
-from sengu.experiments.spec.fault_names import name_profile_fault
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
@@ -38,19 +35,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
-class Reservation(NamedTuple):
-    """A limit of a verdict other than a fatal fault: as a labelled field, and as prose."""
-
-    label: str
-    facts: tuple[str, ...]
-    sentence: str
-
-
-_HARMFUL_PAIRS: Final = Reservation(
-    label="But",
-    facts=("much of its harm comes from two faults at once",),
-    sentence="But much of its harm comes from two faults at once.",
-)
+_HARMFUL_PAIRS: Final = "But much of its harm comes from two faults at once."
 
 
 class DesignVerdict(NamedTuple):
@@ -58,27 +43,19 @@ class DesignVerdict(NamedTuple):
 
     Attributes:
         simulated: the verdict of the trials, with the fatal faults and its qualifiers.
-        table: the single faults that support it.
-        survival: the fatal faults and the failover times, as records.
+        survival: the fatal faults and all trials, as records.
         is_sound: it has no flaw; see `design_verdict`.
         worst_flaw: its worst flaw, if a trial shows one.
-        failover: the failover time as a sentence, for places without the table; it may be empty.
         errors: the unsimulated errors that can prevent a failover; all else assumes their fixes.
-        reservations: what else speaks against the design.
-        is_partly_invented: it is a draft with uncertain guesses or extra hosts.
-        decisive_guesses: the guesses that decide what happens when a host is lost.
+        objection: why it is not sound although no trial shows a flaw, as sentences; or empty.
     """
 
     simulated: str
-    table: VerdictTable
     survival: Survival
     is_sound: bool = False
     worst_flaw: Finding | None = None
-    failover: str = ""
     errors: tuple[BlockingError, ...] = ()
-    reservations: tuple[Reservation, ...] = ()
-    is_partly_invented: bool = False
-    decisive_guesses: tuple[str, ...] = ()
+    objection: str = ""
 
     @property
     def fatal(self) -> FatalLosses:
@@ -105,19 +82,18 @@ def design_verdict(
     weaknesses: Sequence[Finding],
     rated: Sequence[Finding] = (),
     files: Deployment | None = None,
-    failovers: Sequence[Failover] | None = None,
     *,
-    slow_losses: Sequence[Failover] = (),
+    evidence: Tables | None = None,
     rates: FaultRates | None = None,
 ) -> DesignVerdict:
     """Judge a design by its table of single faults, and the weaknesses in it.
 
-    A design *survives* a fault if service returns by itself, with one master, before the repair.
+    A design *survives* a fault if service returns by itself, with one master, in every trial, and
+    never slowly.
     It is *sound* if it survives the loss of any host or site, all its findings are inherent,
     neither it nor its ``files`` break a rule of `sengu check`, and sengu invented no part of it.
     The ``rated`` findings of the annual estimate matter only if the table shows no flaw.
-    ``failovers`` may have more trials than the table; see `measure_failovers`.
-    ``slow_losses`` are those with a master moved, and ``rates`` rank the fatal faults.
+    ``evidence`` has more trials than the table, and ``rates`` rank the fatal faults.
     """
     errors = find_design_errors(design, files)
     if design.provenance and errors:
@@ -125,80 +101,57 @@ def design_verdict(
 
     single_rated = [finding for finding in rated if not finding.is_pair]
 
-    if failovers is None:
-        failovers = list_failovers(design, outcomes)
-    tables = _collect_tables(outcomes, weaknesses, slow_losses)
-    survival = judge_losses(design, tables, failovers)
+    tables = evidence or _collect_tables(outcomes, weaknesses)
+    survival = judge_losses(design, tables)
 
     flaws = [finding for finding in weaknesses if finding.is_flaw]
     if not flaws and not survival.is_fragile:
         flaws = [finding for finding in single_rated if finding.is_flaw and finding.reason]
     survival = judge_other_faults(survival, tables, flaws, rates)
 
-    cases = _list_worst_cases(design, flaws) if flaws else weaknesses[:1]
-    table = build_verdict_table(design, outcomes, weaknesses, cases, failovers)
-
     # A design without a flaw may still have something else that keeps it from being sound.
-    objection = None if flaws else _describe_objection(design, files, single_rated, errors)
-    is_sound = not (flaws or survival.is_fragile or objection or errors)
+    objection = "" if flaws else _describe_objection(design, files, single_rated, errors)
+    is_sound = not (flaws or survival.unsurvived or objection or errors)
 
     if is_sound and any(finding.is_pair and finding.known_cause for finding in rated):
         objection = _HARMFUL_PAIRS
 
-    survived_flaw = _describe_survived_flaw(survival, flaws)
-    predicate = _describe_faults(survival, survived_flaw)
+    predicate = _describe_faults(survival, flaws)
     if is_sound:
         sentences = [f"The design is sound: it {predicate}"]
     else:
         sentences = [_qualify_survival(design, predicate, survival.fatal_targets)]
 
     if objection:
-        sentences.append(objection.sentence)
+        sentences.append(objection)
     elif _is_inconclusive(design) and any(flaw.loses_all_data for flaw in flaws):
         sentences.append("It can lose all data.")
 
     return DesignVerdict(
         simulated=" ".join(sentences),
         errors=errors,
-        table=table,
         is_sound=is_sound,
-        worst_flaw=cases[0] if flaws else None,
-        failover="" if _is_inconclusive(design) else describe_failovers(design, failovers),
+        worst_flaw=_find_worst_fault(design, flaws) if flaws else None,
         survival=survival,
-        reservations=tuple(filter(None, [survived_flaw, objection])),
-        is_partly_invented=_is_partly_invented(design),
-        decisive_guesses=tuple(design.provenance.decisive) if design.provenance else (),
+        objection=objection,
     )
 
 
-def _collect_tables(
-    outcomes: Sequence[FaultOutcome], weaknesses: Sequence[Finding], slow_losses: Sequence[Failover]
-) -> Tables:
+def _collect_tables(outcomes: Sequence[FaultOutcome], weaknesses: Sequence[Finding]) -> Tables:
     """Return the table, and the faults that are worse in each other placement of the masters."""
     tables = {INITIAL: list(outcomes)}
     for weakness in weaknesses:
         if weakness.placement != INITIAL:
             tables.setdefault(weakness.placement, []).extend(weakness.outcomes)
-    for loss in slow_losses:
-        tables.setdefault(loss.placement, []).append(loss.outcome)
     return tables
 
 
-def _describe_survived_flaw(survival: Survival, flaws: Sequence[Finding]) -> Reservation | None:
-    """Return the worst flaw of a design that has no fatal fault."""
-    if not flaws or survival.fatal_faults:
-        return None
-
-    worst = max(flaws, key=measure_severity)
-    when = lowercase_first(worst.when)
-    return Reservation("Flaw", (f"{when}, {worst.effect}",), f"But it has a flaw {when}.")
-
-
-def _describe_faults(survival: Survival, survived_flaw: Reservation | None) -> str:
+def _describe_faults(survival: Survival, flaws: Sequence[Finding]) -> str:
     """State the fatal faults, or else the worst flaw. The first sentence lacks its subject."""
-    sentences = [describe_survival(survival, with_slowest=bool(survival.slow_losses))]
-    if survived_flaw:
-        sentences.append(survived_flaw.sentence)
+    sentences = [describe_survival(survival)]
+    if flaws and not survival.fatal_faults:
+        worst = max(flaws, key=measure_severity)
+        sentences.append(f"But it has a flaw {lowercase_first(worst.when)}.")
     if not survival.has_sites:
         sentences.append("All hosts are at one site.")
     return " ".join(sentences)
@@ -213,7 +166,7 @@ def _is_inconclusive(design: DesignSpec) -> bool:
     return bool(design.provenance and design.provenance.decisive)
 
 
-def _is_partly_invented(design: DesignSpec) -> bool:
+def is_partly_invented(design: DesignSpec) -> bool:
     """Return whether a design that was drafted from files has uncertain guesses or extra hosts."""
     if design.provenance is None:
         return False
@@ -222,7 +175,7 @@ def _is_partly_invented(design: DesignSpec) -> bool:
 
 def _qualify_survival(design: DesignSpec, survival: str, fatal: FatalLosses) -> str:
     """State what a design survives, or else the guess on which that depends."""
-    if design.provenance is None or not _is_partly_invented(design):
+    if design.provenance is None or not is_partly_invented(design):
         return f"The design {survival}"
 
     guesses = design.provenance.decisive
@@ -241,8 +194,8 @@ def _describe_objection(
     files: Deployment | None,
     rated: Sequence[Finding],
     errors: Sequence[BlockingError],
-) -> Reservation | None:
-    """Say why a design is not sound although no trial shows a flaw; None if nothing says so."""
+) -> str:
+    """Say why a design is not sound although no trial shows a flaw; empty if nothing says so."""
     reported = {error.rule for error in errors}
     violations = [
         violation
@@ -252,61 +205,34 @@ def _describe_objection(
     if violations:
         return _describe_violation(min(violations, key=finding_sort_key))
 
-    if _is_partly_invented(design):
+    if is_partly_invented(design):
         return _describe_doubt(design)
 
     shares = [finding.annual for finding in rated if finding.annual and finding.is_flaw]
     if shares:
         costliest = max(shares, key=lambda share: share.weighted_s).group
-        cause = costliest.source.cause
-        return Reservation(
-            label="Flaw",
-            facts=(f"{costliest.noun} from {name_profile_fault(cause)}",),
-            sentence=f"But it can have {costliest.noun} ({cause}).",
-        )
-    return None
+        return f"But it can have {costliest.noun} ({costliest.source.cause})."
+    return ""
 
 
-def _describe_violation(violation: Violation) -> Reservation:
+def _describe_violation(violation: Violation) -> str:
     """Describe a rule that a design breaks, which may take two faults to show."""
     rule = violation.rule
     breach = violation.breach
     evidence = f"“{rule.title}” ({breach.values})"
     fix = f"Fix (not simulated): {breach.advice}."
-    return Reservation(
-        label="Breaks the rule",
-        facts=(evidence, rule.happens, fix),
-        sentence=f"But it breaks the rule {evidence}. {rule.happens} {fix}",
-    )
+    return f"But it breaks the rule {evidence}. {rule.happens} {fix}"
 
 
-def _describe_doubt(design: DesignSpec) -> Reservation:
+def _describe_doubt(design: DesignSpec) -> str:
     """Say why a partly invented design may not be the one that its files describe."""
     provenance = design.provenance
     assert provenance is not None
     if provenance.decisive:
-        advice = "this before you rely on the results"
-        return Reservation("Check", (advice,), f"Check {advice}.")
+        return "Check this before you rely on the results."
     if provenance.uncertain:
-        reason = f"sengu guessed {join_words(provenance.uncertain)}"
-        return Reservation("Inconclusive", (reason,), f"This is inconclusive, since {reason}.")
-
-    hosts = join_first(sorted(design.assumed_hosts))
-    return Reservation("Assumed hosts", (hosts,), f"These hosts are in none of the files: {hosts}.")
-
-
-def _list_worst_cases(design: DesignSpec, flaws: Sequence[Finding]) -> list[Finding]:
-    """Return the worst flaw and, however rare they are, a loss of all data and a split brain."""
-    worst = _find_worst_fault(design, flaws)
-    total_losses = [flaw for flaw in flaws if flaw.loses_all_data]
-    split_brains = [flaw for flaw in flaws if flaw.harm == "split brain"]
-
-    cases = [worst]
-    if total_losses and not worst.loses_all_data:
-        cases.append(total_losses[0])
-    if split_brains and worst.harm != "split brain":
-        cases.append(split_brains[0])
-    return cases
+        return f"This is inconclusive, since sengu guessed {join_words(provenance.uncertain)}."
+    return f"These hosts are in none of the files: {join_first(sorted(design.assumed_hosts))}."
 
 
 def _find_worst_fault(design: DesignSpec, flaws: Sequence[Finding]) -> Finding:

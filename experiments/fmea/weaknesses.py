@@ -11,7 +11,6 @@ from sengu.experiments.decisions.materiality import MANY_WRITES
 from sengu.experiments.fmea.changes import worsened_harm
 from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario
-from sengu.experiments.fmea.failovers import Failover
 from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.fault import lose_host
 from sengu.experiments.fmea.finding_builder import describe_harm
@@ -38,7 +37,7 @@ Tables = Mapping[Placement, Sequence["FaultOutcome"]]
 """The outcomes of single faults in each placement of the masters."""
 
 
-def _screen_placements(evaluator: FixEvaluator) -> dict[Placement, dict[FailureMode, FaultOutcome]]:
+def screen_placements(evaluator: FixEvaluator) -> dict[Placement, dict[FailureMode, FaultOutcome]]:
     """Return one trial of the losses and partitions in each placement that failovers lead to.
 
     A host that is interchangeable with one already examined is skipped.
@@ -70,20 +69,6 @@ def _screen_placements(evaluator: FixEvaluator) -> dict[Placement, dict[FailureM
     return tables
 
 
-def survey_slow_losses(evaluator: FixEvaluator) -> list[Failover]:
-    """Return the losses from which service usually recovers slowly, once a master has moved."""
-    losses = []
-    for placement, screened in _screen_placements(evaluator).items():
-        suspects = [
-            mode
-            for mode, outcome in screened.items()
-            if mode.fault.is_loss and fault_row(outcome).is_slow
-        ]
-        outcomes = evaluator.replay(Scenario((), placement), suspects)
-        losses += [Failover(outcome, placement) for outcome in outcomes.values()]
-    return [loss for loss in losses if loss.row.is_slow]
-
-
 def survey_placements(evaluator: FixEvaluator) -> Tables:
     """Return the weaknesses of each other master placement that failovers lead to.
 
@@ -92,7 +77,7 @@ def survey_placements(evaluator: FixEvaluator) -> Tables:
     """
     design = evaluator.design.spec
     tables = {}
-    for placement, screened in _screen_placements(evaluator).items():
+    for placement, screened in screen_placements(evaluator).items():
         scenario = Scenario((), placement)
 
         # Use all seeds for the fatal faults that are worse than in the initial placement.

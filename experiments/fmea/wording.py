@@ -184,7 +184,7 @@ class FaultRow(NamedTuple):
 _RECOVERY: Final = {"never gone": "", "by a person": "by an operator"}
 """The printed names of the kinds of recovery, where they differ from the JSON values."""
 
-_ALL: Final = 0.95
+ALL_USERS: Final = 0.95
 """Heuristic: the share from which an outage affects all users."""
 
 _PARTS: Final = {1 / 4: "a quarter", 1 / 3: "a third", 1 / 2: "half", 2 / 3: "two thirds"}
@@ -224,7 +224,7 @@ def fault_row(outcome: FaultOutcome | None) -> FaultRow:
     unprotected = outcome.unprotected and outcome.service != "by a person"
 
     share = outcome.unserved.share
-    affects_all_users = share >= _ALL
+    affects_all_users = share >= ALL_USERS
 
     return FaultRow(
         down=usual.rounded,

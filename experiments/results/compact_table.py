@@ -24,6 +24,12 @@ _WORD: Final = re.compile(r"\([^()]{,34}\)[^ ]*|(?:up to |\d[^ ]* to |[<+] |^[^ 
 """Unbreakable text: a short parenthesis, a range, a bound, a named value, or a word."""
 
 
+class Section(str):
+    """The label of a row that heads the following ones, and is not indented."""
+
+    __slots__ = ()
+
+
 class CompactTable(Table):
     """A table whose first heading serves as its title.
 
@@ -41,7 +47,8 @@ class CompactTable(Table):
 
         self._texts = [list(heads)]
         for label, *cells in rows:
-            indented = _INDENT + label.replace("\n", f"\n{_INDENT}")
+            indent = "" if isinstance(label, Section) else _INDENT
+            indented = indent + label.replace("\n", f"\n{indent}")
             self._texts.append([indented, *cells])
             self.add_row(indented, *cells)
 

@@ -18,6 +18,7 @@ from pydantic import (
 from sengu.models.application.clients import CLIENTS, ClientName
 from sengu.models.application.http_clients import HTTP_CLIENTS, HttpClient, HttpClientName
 from sengu.models.base.spec.base import (
+    DURATION_OR_NONE_SCHEMA,
     FieldError,
     Name,
     PerSecond,
@@ -26,7 +27,7 @@ from sengu.models.base.spec.base import (
     YesNo,
 )
 from sengu.models.base.spec.quantities import file_key, format_value
-from sengu.sim.clock import FOREVER_NS, YEAR_NS, from_seconds
+from sengu.sim.clock import FOREVER_NS, YEAR_NS, format_duration, from_seconds
 from sengu.sim.grid import Grid, Growing, Regular
 
 VipProvider = Literal["keepalived", "vip-manager", "address"]
@@ -64,6 +65,15 @@ Resolver = Literal[
 
 TCP_DEFAULT_TIMEOUT_NS: Final = from_seconds(924.6)
 """The time after which Linux drops a connection with unacknowledged data (``tcp_retries2`` 15)."""
+
+
+def _read_timeout(value: object) -> object:
+    """Read `none` as the duration that stands for no timeout."""
+    return format_duration(TCP_DEFAULT_TIMEOUT_NS) if value == "none" else value
+
+
+ReadTimeout = Annotated[PositiveDuration, BeforeValidator(_read_timeout), DURATION_OR_NONE_SCHEMA]
+"""A read timeout, or `none`."""
 
 SYN_TIMEOUT_NS: Final = from_seconds(131)
 """The time after which Linux gives up on a connection attempt (``tcp_syn_retries`` 6)."""
@@ -187,9 +197,9 @@ class StoreUseSpec(StrictModel):
     """The write rate of one instance."""
     connect_timeout: PositiveDuration
     """The timeout of a connection attempt. Default: from `client`, or `1s` (assumed)"""
-    read_timeout: PositiveDuration
-    """How long the client waits for a reply before it drops the connection. `924600ms` means that
-    the client has no such timeout. Default: from `client`, or `1s` (assumed)
+    read_timeout: ReadTimeout
+    """How long the client waits for a reply before it drops the connection. `none` or `924600ms`
+    means that it has no such timeout. Default: from `client`, or `1s` (assumed)
     """
     tcp_user_timeout: PositiveDuration = TCP_DEFAULT_TIMEOUT_NS
     """How long packets may stay unacknowledged before Linux drops the connection. This timeout does
@@ -444,7 +454,7 @@ class CallSpec(StrictModel):
     among the addresses, and `curl` gives each half of what is left. Default: from `client`, or `1s`
     (assumed)
     """
-    read_timeout: PositiveDuration = TCP_DEFAULT_TIMEOUT_NS
+    read_timeout: ReadTimeout = TCP_DEFAULT_TIMEOUT_NS
     """How long `nginx` waits for a reply before it tries the next address. With other clients, a
     request to a hung instance fails whatever this value. Default: from `client`, or none
     """

@@ -200,6 +200,7 @@ def propose_readiness_check(design: DesignSpec, system: System) -> Iterator[Prop
         note="in a split brain, it can send more writes to the master that loses them",
         labels=("a readiness check that writes",),
         requires=f"a load balancer in front of {subject}, which sengu assumes",
+        brief=f"Give the load balancer (assumed) of {subject} a readiness check that writes",
     )
 
 

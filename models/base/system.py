@@ -106,6 +106,7 @@ class ProposedChange(NamedTuple):
         slower_ns: the added latency of each write.
         price: a description of any cost that simulating single faults does not reveal.
         note: what else an operator must do to apply it.
+        precaution: the part of ``note`` without which it loses data, in a few words.
         labels: a few words for each of its edits; by default, the key of its first setting.
         requires: a part of the real system that it needs, and that the design does not state.
         changes_topology: it adds or removes a program or a host, or moves a host or a quorum.
@@ -114,6 +115,7 @@ class ProposedChange(NamedTuple):
         needs_power_control: it needs a way to power hosts off during a partition.
         is_only_for_errors: it is tried only against an error of `sengu check` that the other steps
             leave. Earlier, it could displace a step that makes the design sound.
+        brief: a shorter ``text`` for the first screen. It must name what the change ``requires``.
         parts: the single changes that it combines; empty if it is one itself.
     """
 
@@ -132,6 +134,8 @@ class ProposedChange(NamedTuple):
     needs_power_control: bool = False
     is_only_for_errors: bool = False
     parts: tuple[ProposedChange, ...] = ()
+    precaution: str = ""
+    brief: str = ""
 
     @property
     def actions(self) -> tuple[ProposedChange, ...]:

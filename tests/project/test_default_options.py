@@ -31,8 +31,8 @@ def record_work():
         open(f"worker-{os.getpid()}", "w").close()
 """
 
-TIME_ESTIMATE = re.compile(r"^sengu: (.*, )?about [\d.]+ (s|min|h)( left)?$", re.MULTILINE)
-"""A pipe has these lines in place of a progress bar."""
+PROGRESS = re.compile(r"(?m)^sengu: ((.*, )?about [\d.]+ (s|min|h)( left)?|searching for .*)$")
+"""A pipe has these lines in place of a progress bar and the provisional results."""
 
 
 def copy_inputs(directory):
@@ -67,8 +67,7 @@ def test_several_workers_leave_the_screen_of_one(arguments, tmp_path):
         stderr=subprocess.STDOUT,
         encoding="utf-8",
     )
-    piped = piped.replace(" --workers 1 --save ", " --save ")
-    assert screen.split() == TIME_ESTIMATE.sub("", piped).split()
+    assert screen.split() == PROGRESS.sub("", piped).split()
     assert len([*shared.glob("worker-*")]) == 2, "one pool must have served the whole command"
     if arguments.startswith("review"):
         assert (shared / "review.html").read_bytes() == (alone / "review.html").read_bytes()

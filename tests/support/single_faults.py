@@ -17,6 +17,8 @@ from sengu.experiments.fmea.consequences import Consequences
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, FailureMode, possible_faults
 from sengu.experiments.fmea.fault import Fault
+from sengu.experiments.fmea.outcome_rows import DesignTrials
+from sengu.experiments.fmea.outcome_table import tabulate_outcomes
 from sengu.experiments.fmea.ranking import rank_findings
 from sengu.experiments.fmea.survey import FaultOutcome, sort_worst_first, survey_faults
 from sengu.experiments.fmea.verdict import DesignVerdict
@@ -76,6 +78,9 @@ def year_with(**means: float) -> YearlyTotal:
     )
 
 
-def verdict_rows(verdict: DesignVerdict) -> dict[str, tuple[str, str, str]]:
-    """Return the outage, split brain and lost writes of each row of a verdict, by its label."""
-    return {row.label: row.cells for row in verdict.table.rows}
+def outcome_rows(design: sengu.Design, verdict: DesignVerdict) -> dict[str, str]:
+    """Return the cell of each row of a verdict's outcome table, with no further trials."""
+    evaluator = FixEvaluator(design, map, profile=HOST_CRASHES, has_fixed_trials=True)
+    evaluator.seeds = range(1)
+    table = tabulate_outcomes({"": DesignTrials(evaluator, verdict.survival)})
+    return {line.label: line.texts[0] for line in table.lines}

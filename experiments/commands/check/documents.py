@@ -66,7 +66,7 @@ def describe_design(design: Design) -> str:
 
 def introduce_design(design: Design) -> str:
     """Describe a design with only the assumptions that shape the answer."""
-    lines = [f"{design.name}: {_summarise_design(design.spec)}", design.read_as]
+    lines = [f"{design.name}: {_count_hosts(design.spec)}", design.read_as]
     main, _ = split_assumptions(design)
     if main:
         lines.append(f"Assumed: {'; '.join(main)}")
@@ -127,11 +127,15 @@ def kind_of(document: Document) -> Kind:
     return "design" if design_score > profile_score else "profile"
 
 
+def _count_hosts(design: DesignSpec) -> str:
+    return f"{pluralise(len(design.hosts), 'host')} at {pluralise(len(design.sites), 'site')}"
+
+
 def _summarise_design(design: DesignSpec) -> str:
     """Summarise a design: ``5 hosts at 2 sites, 2 Redis, 3 Sentinels``."""
 
     counts = Counter(program.system for program in design.programs() if program.text)
-    parts = [f"{pluralise(len(design.hosts), 'host')} at {pluralise(len(design.sites), 'site')}"]
+    parts = [_count_hosts(design)]
     for system in SYSTEMS:
         if number := counts[system]:
             parts.append(f"{number} {system.singular if number == 1 else system.plural}")

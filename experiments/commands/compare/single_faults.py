@@ -2,21 +2,25 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.progress import emit
+from sengu.experiments.api.progress import emit, show_phase
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.compare.survival import Resilience
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
-from sengu.experiments.fmea.contrast import contrast_designs, list_contrast_rows
-from sengu.experiments.fmea.failure_modes import REPAIRED_NS
-from sengu.experiments.fmea.harm_cells import describe_trials, summarise_harms
-from sengu.experiments.results.number_table import compact_table
+from sengu.experiments.fmea.analysis import find_weaknesses, judge_design
+from sengu.experiments.fmea.contrast import contrast_designs, list_remarks
+from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.outcome_rows import DesignTrials
+from sengu.experiments.fmea.outcome_table import tabulate_outcomes
+from sengu.experiments.study.worker_map import worker_map
 
 if TYPE_CHECKING:
     from rich.table import Table
 
+    from sengu.experiments.api.designs import Design
     from sengu.experiments.study.execution import Execution
     from sengu.experiments.study.plan import Study
 
@@ -29,27 +33,27 @@ class FaultContrast:
     parts: list[Table | str] = field(default_factory=list)
     resilience: dict[str, Resilience] = field(default_factory=dict)
 
-    def simulate(self, study: Study, execution: Execution) -> None:
+    def simulate(self, loaded: Sequence[Design], study: Study, execution: Execution) -> None:
         """Simulate the single faults of a study's designs, and print the result at once."""
-        designs = {point.design_name: point.design for point in study.points}
+        specs = {point.design_name: point.design for point in study.points}
         outcomes = {
-            name: single_faults(design, TRIALS, study.seed, execution)
-            for name, design in designs.items()
+            name: single_faults(spec, TRIALS, study.seed, execution) for name, spec in specs.items()
         }
-        self.resilience = {name: Resilience.of(designs[name], outcomes[name]) for name in designs}
 
-        contrasts = contrast_designs(designs, outcomes)
-        commits = list(describe_commit_latency(designs))
+        profile = study.points[0].profile
+        with worker_map(execution.workers, execution.dask) as map_over, show_phase("table"):
+            columns = {}
+            for name, design in zip(specs, loaded, strict=True):
+                evaluator = FixEvaluator(design, map_over, outcomes[name], profile=profile)
+                weaknesses = find_weaknesses(evaluator, outcomes[name])
+                survival = judge_design(evaluator, outcomes[name], weaknesses).survival
+                columns[name] = DesignTrials(evaluator, survival)
+                self.resilience[name] = Resilience.of(survival)
+            table = tabulate_outcomes(columns)
+
+        contrasts = contrast_designs(specs, outcomes)
+        commits = list(describe_commit_latency(specs))
         self.sentences = [contrast.text for contrast in contrasts] + commits
 
-        rows = []
-        for fault, design_outcomes in list_contrast_rows(designs, outcomes, contrasts):
-            cells = [summarise_harms(outcome) for outcome in design_outcomes]
-            rows.append([fault, *cells])
-        if rows:
-            headings = [describe_trials(list(designs.values()), REPAIRED_NS), *designs]
-            self.parts.append(compact_table(headings, *rows, text_columns=None))
-
-        self.parts += (contrast.text for contrast in contrasts if not contrast.outcomes)
-        self.parts += commits
+        self.parts += [table.format(), *list_remarks(contrasts, table), *commits]
         emit(*self.parts)

@@ -5,13 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.fmea.placements import INITIAL
-from sengu.experiments.fmea.survival import judge_losses
 from sengu.experiments.phrases import join_first, join_words
 
 if TYPE_CHECKING:
-    from sengu.experiments.fmea.survey import FaultOutcome
-    from sengu.models.assembly.design.design import DesignSpec
+    from sengu.experiments.fmea.survival import Survival
 
 
 class Resilience(NamedTuple):
@@ -23,10 +20,14 @@ class Resilience(NamedTuple):
     survived: Sequence[str]
 
     @classmethod
-    def of(cls, design: DesignSpec, outcomes: Sequence[FaultOutcome]) -> Resilience:
-        """Read the trials of a design's single faults."""
-        fatal = judge_losses(design, {INITIAL: outcomes}).fatal_targets.always
-        survived = [target for target in (*design.hosts, *design.sites) if target not in fatal]
+    def of(cls, survival: Survival) -> Resilience:
+        """Read the verdict on a design's losses, in any placement of the masters."""
+        design = survival.design
+        fatal = [*survival.fatal_targets.hosts, *survival.fatal_targets.sites]
+        hosts, sites = survival.list_targets(survival.unsurvived)
+
+        unsurvived = {*fatal, *hosts, *sites}
+        survived = [each for each in (*design.hosts, *design.sites) if each not in unsurvived]
         return cls(hosts=len(design.hosts), sites=len(design.sites), fatal=fatal, survived=survived)
 
     def list_advantages(self, other: Resilience) -> list[str]:

@@ -25,6 +25,7 @@ from sengu.experiments.api.progress import (
     show_progress,
 )
 from sengu.experiments.fixes.advice import attach_fixes, fix_fatal_faults, plan_changes
+from sengu.experiments.fixes.before_after import BeforeAfter
 from sengu.experiments.fixes.causes import find_causes
 from sengu.experiments.fixes.export import export_fixes, export_steps
 from sengu.experiments.fixes.plan import Plan
@@ -63,7 +64,6 @@ from sengu.experiments.fmea.survey import (
 from sengu.experiments.fmea.table import (
     change_table,
     command,
-    design_arguments,
     fault_table,
     finding_command,
     format_findings,
@@ -104,6 +104,8 @@ MAX_ROWS = 8
 MAX_COMMANDS = 3
 """Heuristic: the number of replay commands that ``--all`` prints; ``--json`` has one per row."""
 
+SEARCH_HINT = "Use .findings to search for changes that help; this display then includes them."
+
 
 class TableOptions(NamedTuple):
     """The arguments of `analyse_design` on which the findings of a table depend.
@@ -115,6 +117,7 @@ class TableOptions(NamedTuple):
         workers: the number of worker processes.
         exempt: the fault kinds that neither fail a gate nor count in a comparison.
         no_fixes: whether to skip the search for changes.
+        has_fixed_trials: whether the caller has chosen the number of trials.
     """
 
     lasts_ns: int = REPAIRED_NS
@@ -123,6 +126,7 @@ class TableOptions(NamedTuple):
     workers: int = 1
     exempt: Collection[str] = PROFILE_ONLY
     no_fixes: bool = False
+    has_fixed_trials: bool = False
 
 
 def analyse_design(
@@ -142,11 +146,12 @@ def analyse_design(
 ) -> Faults:
     """Inject each single fault of a design, or each pair, and return the FMEA table.
 
-    ``called`` lists the command-line arguments that select the design, including any ``--set``.
+    ``called`` replaces the design's own command-line arguments in the commands of its rows.
     ``profile`` replaces the design's default profile. A CI gate makes no annual estimate.
     """
     lasts_ns = read_duration("lasts", lasts)
     design.require_service()
+    has_fixed_trials = is_gate or trials is not None
     if trials is None:
         trials = TRIALS_OF_PAIRS if pairs else TRIALS
     trials = read_integer("trials", trials, 1, MOST_TRIALS)
@@ -188,8 +193,10 @@ def analyse_design(
         workers=read_workers(workers),
         exempt=exempt,
         no_fixes=no_fixes,
+        has_fixed_trials=has_fixed_trials,
     )
-    return Faults(design, outcomes, called or [design.name], tried, options=options)
+    called = called or design.command_arguments() or ()
+    return Faults(design, outcomes, called, tried, options=options)
 
 
 @contextmanager
@@ -220,7 +227,6 @@ def tabulate_faults(
     is_gate = limit_s is not None
     design = Design.of(of, settings)
     old_design = None if against is None else Design.of(against)
-    called = design_arguments(design.word, settings)
 
     # Both tables need the same rows, so they share the profile.
     rates = choose_profile(design, profile).spec
@@ -234,12 +240,12 @@ def tabulate_faults(
         # A gate, pairs and the rows in Python need no annual estimate.
         if is_command_line() and not is_gate and not options["pairs"]:
             refuse_large_design(design.name, design.spec)
-        result = analyse_design(design, called=called, **options)
+        result = analyse_design(design, **options)
     else:
         if old_design.name == design.name and settings:
             design = design.named(f"{design.name}, {label(settings)}")
-        new_table = analyse_design(design, called=called, **options)
-        old_table = analyse_design(old_design, called=[old_design.word], **options)
+        new_table = analyse_design(design, **options)
+        old_table = analyse_design(old_design, **options)
         result = new_table.against(old_table)
 
     if limit_s is not None:
@@ -312,7 +318,8 @@ class Faults(Rows):
         tried: the number of faults or pairs that were simulated.
         rows: ``outcomes`` as plain values: the downtime in seconds (median and worst trial), the
             duration of any split brain, the acknowledged writes lost, how service and redundancy
-            recover, and the command that replays the worst trial.
+            recover, and the command that replays the worst trial. That is empty for a design
+            without a file.
     """
 
     def __init__(
@@ -336,7 +343,7 @@ class Faults(Rows):
     @cached_property
     def rows(self) -> list[dict[str, Any]]:
         return [
-            row_of(outcome) | {"command": command(outcome, self._called)}
+            row_of(outcome) | {"command": command(outcome, self._called) if self._called else ""}
             for outcome in self.outcomes
         ]
 
@@ -391,14 +398,19 @@ class Faults(Rows):
             with self._evaluator.use_workers(self._options.workers):
                 plan = fix_fatal_faults(self._evaluator, plan, self._analysis.findings)
 
-        command_line = format_command(plan, self.design, self._called)
+        command_line = format_command(plan, self.design, self._called) if self._called else ""
         return format_changes(plan, command_line, everything=everything)
 
     @cached_property
     def _evaluator(self) -> FixEvaluator:
         options = self._options
         return FixEvaluator(
-            self.design, map, self.outcomes, lasts_ns=options.lasts_ns, profile=options.profile
+            self.design,
+            map,
+            self.outcomes,
+            lasts_ns=options.lasts_ns,
+            profile=options.profile,
+            has_fixed_trials=options.has_fixed_trials,
         )
 
     def json(self) -> object:
@@ -426,7 +438,7 @@ class Faults(Rows):
         """The command that replays the worst trial of each row of the table."""
         on_stated_hosts, on_assumed_hosts = self._split_by_assumed_hosts()
         groups = [*group_equal_outcomes(on_stated_hosts), *group_equal_outcomes(on_assumed_hosts)]
-        return [command(group[0], self._called) for group in groups]
+        return [command(group[0], self._called) for group in groups if self._called]
 
     @property
     def _compared(self) -> list[FaultOutcome]:
@@ -479,7 +491,10 @@ class Faults(Rows):
         return FaultChanges(self, before)
 
     def parts(self) -> Iterable[Table | str]:
-        """Yield the verdict, the sources, the first findings, the worst faults and the changes."""
+        """Yield the verdict, the sources, the first findings, the worst faults and the changes.
+
+        In Python, it does not start the search for changes.
+        """
         if self._has_pairs:
             if self.outcomes:
                 yield f"{headline(self.outcomes, self.design.name)}."
@@ -488,7 +503,26 @@ class Faults(Rows):
         else:
             yield from self._finding_parts(everything=False)
             yield from self._worst_rows_parts("faults")
-            yield from self._change_parts(everything=False)
+            if self._awaits_search:
+                yield from self._outcome_parts(Plan())
+                yield SEARCH_HINT
+            else:
+                yield from self._change_parts(everything=False)
+                yield from self._outcome_parts(self._plan)
+
+    @property
+    def _awaits_search(self) -> bool:
+        """Whether a display in Python would be the first to need the search for changes."""
+        is_searched = "_plan" in vars(self)
+        return not (is_command_line() or is_searched or self._options.no_fixes)
+
+    def _outcome_parts(self, plan: Plan) -> Iterable[Table | str]:
+        """Yield the outcome table, with a second column for any steps."""
+        verdict, findings = self._analysis
+        with self._evaluator.use_workers(self._options.workers):
+            table = BeforeAfter(self._evaluator, verdict, findings).tabulate(plan)
+        yield ""
+        yield table.format()
 
     def _worst_rows_parts(self, noun: str) -> Iterable[Table | str]:
         """Yield the table of the worst rows, unless there are none."""
@@ -525,7 +559,6 @@ class Faults(Rows):
         """Yield the verdict, the sources of the annual harm, and the findings."""
         verdict, findings = self._analysis
         yield verdict.text
-        yield from verdict.table.parts()
         yield from describe_safeguards(self._evaluator)
         yield ""
 
@@ -584,6 +617,8 @@ class Faults(Rows):
 
     def printed(self) -> Iterable[Table | str]:
         yield from self.parts()
+        if not self._called:
+            return
 
         if self._has_pairs:
             if self.outcomes:
@@ -600,6 +635,8 @@ class Faults(Rows):
             yield from self._finding_parts(everything=True)
         yield from self.table_parts()
         yield from self._change_parts(everything=True)
+        if not self._has_pairs:
+            yield from self._outcome_parts(self._plan)
         yield from _list_commands(self.commands)
 
     def remarks(self) -> Iterable[str]:
@@ -633,7 +670,8 @@ class FaultChanges(Rows):
     def commands(self) -> list[str]:
         """The command that replays the worst trial of each fault that is worse now."""
         by_fault = {row["fault"]: str(row["command"]) for row in self.now.rows}
-        return [by_fault[change.now.fault] for change in self.worse if change.now is not None]
+        commands = [by_fault[change.now.fault] for change in self.worse if change.now is not None]
+        return list(filter(None, commands))
 
     @property
     def rows(self) -> list[dict[str, Any]]:

@@ -26,7 +26,7 @@ from sengu.experiments.commands.check.documents import (
     load_document,
 )
 from sengu.experiments.commands.overview.files import read_all, write_draft
-from sengu.experiments.commands.overview.saving import list_draft_options, require_one_result
+from sengu.experiments.commands.overview.saving import require_one_result
 from sengu.experiments.commands.overview.violations import format_headlines
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.base.errors import SpecError
@@ -125,16 +125,10 @@ def report_on(
     for (path, design), simulated_profile in product(designs.items(), simulated_profiles):
         from sengu.experiments.commands.overview.simulation import FirstLook
 
-        # A directory may also hold other designs, which --save would refuse.
-        inputs = [path]
-        if configs and design_count == 1:
-            inputs = sources[path] + list_draft_options(
-                sites=sites, versions=versions, clients=clients, places=places, out=out
-            )
-
-        look = FirstLook(design, path, sources[path], simulated_profile, workers, inputs)
+        look = FirstLook(design, path, sources[path], simulated_profile, workers)
         violations = unprinted_violations.get(path, ())
-        look.run(violations, everything=everything, no_fixes=no_fixes, save=save)
+        can_save = design_count == len(simulated_profiles) == 1
+        look.run(violations, everything=everything, no_fixes=no_fixes, save=save, can_save=can_save)
     return Printed()
 
 

@@ -1,222 +1,116 @@
-"""The advice of ``sengu FILE``: the steps, their price, and the design that they lead to."""
+"""The advice of ``sengu FILE``: each step with its purchase and its precautions."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.annual_table import formatter_for
+from sengu.experiments.api.display import Verbatim, width
 from sengu.experiments.api.fields import Field, format_fields, format_heading
-from sengu.experiments.commands.overview.brief_verdict import align_with_verdict
-from sengu.experiments.commands.overview.brief_year import compare_years
-from sengu.experiments.config_files.base.instructions import summarise_risks
-from sengu.experiments.fixes.error_line import list_error_needs
+from sengu.experiments.commands.overview.brief_findings import name_findings
+from sengu.experiments.config_files.base.instructions import list_precautions
 from sengu.experiments.fixes.proposals import (
     Proposal,
     describe_separate_fixes,
     describe_steps,
     find_open_findings,
-    list_needs,
+    list_purchases,
 )
 from sengu.experiments.fmea.regressions import list_costs
-from sengu.experiments.fmea.verdict_fields import list_survival_fields
-from sengu.experiments.phrases import lowercase_first, pluralise
-from sengu.experiments.spec.blocking_errors import format_condition
-from sengu.experiments.spec.fault_names import name_profile_fault
+from sengu.experiments.phrases import capitalise_first, join_words, lowercase_first
 
 if TYPE_CHECKING:
-    from rich.table import Table
-
     from sengu.experiments.fixes.plan import Plan
-    from sengu.experiments.fixes.rises import AnnualRise
     from sengu.experiments.fmea.verdict import DesignVerdict
 
 
-def format_advice(
-    plan: Plan, verdict: DesignVerdict, *, full_warnings: bool = False
-) -> Iterator[Table | str]:
-    """Yield the changes, and then the year and the verdict, which must not scroll away."""
+def format_advice(plan: Plan, verdict: DesignVerdict) -> Iterator[str]:
+    """Yield the steps or the separate fixes, and the findings that they leave."""
+    separate_fixes = describe_separate_fixes(plan)
     if plan.steps:
         yield ""
-        yield format_heading(
-            "Changes (apply all, in this order)" if len(plan.steps) > 1 else "Change"
-        )
+        yield format_heading("Changes, in this order" if len(plan.steps) > 1 else "Change")
         for step in describe_steps(plan):
-            cost = Field("Cost", list_costs(step.remedy.change, ()))
-            yield from _format_proposal(step, [cost], full_warnings)
-        if price := list(format_fields(_list_price_fields(plan))):
-            yield from ("", *price)
-
-    if separate_fixes := describe_separate_fixes(plan):
+            yield from _format_proposal(step.label, step)
+        yield from _describe_annual_cost(plan)
+    elif (plan.findings or plan.errors) and not separate_fixes:
         yield ""
-        yield format_heading("Separate fixes (each simulated alone)")
+        yield f"No {'further change' if verdict.errors else 'change'} is recommended."
+
+    if separate_fixes:
+        yield ""
+        yield format_heading("Separate fixes, each simulated alone")
         for fix in separate_fixes:
-            yield from _format_proposal(fix, _list_fix_fields(fix, plan), full_warnings)
+            yield from _format_proposal("-", fix)
+            yield from format_fields(_list_fix_fields(fix, plan), indent=3)
 
-    if plan.steps:
-        yield from _format_result(plan, verdict)
-    elif plan.findings or plan.errors:
-        yield from _format_unchanged(plan, verdict)
+    if plan.residual or separate_fixes:
+        yield from _describe_open_findings(plan)
 
 
-def _format_proposal(
-    proposal: Proposal, fields: Sequence[Field], full_warnings: bool
-) -> Iterator[str]:
+def list_steps_so_far(plan: Plan) -> Iterator[str]:
+    """Yield one line for each step of a draft, so that a terminal has room for the table."""
+    for step in describe_steps(plan):
+        line = f"{step.label}  {step.remedy.change.text}"
+        yield Verbatim(line if len(line) < width() else f"{line[: width() - 2]}…")
+
+
+def _format_proposal(label: str, proposal: Proposal) -> Iterator[str]:
+    """Yield the change with its purchases and its findings, and then its precautions."""
     remedy = proposal.remedy
-    care = []
+    first, *others = (action.brief or action.text for action in remedy.change.actions)
+    text = ", and ".join([first, *map(lowercase_first, others)])
+
+    remarks = list_purchases(remedy)
     if proposal.completed_by:
-        care.append(f"harmful alone; apply it with step {proposal.completed_by}")
-
-    notes = []
-    if full_warnings:
-        care += [step.statement for step in remedy.steps if step.summary]
-        notes = [action.note for action in remedy.change.actions if action.note]
-    else:
-        care += summarise_risks(remedy.steps)
-
-    first, *others = (action.text for action in remedy.change.actions)
-    actions = [first, *(f"and {lowercase_first(text)}" for text in others)]
-    if purpose := _describe_purpose(proposal):
-        actions[-1] += f" ({purpose})"
-    yield from format_fields([Field(proposal.label, actions)])
-    yield from format_fields([*fields, Field("Care", care), Field("Note", notes)], indent=3)
-
-
-def _describe_purpose(proposal: Proposal) -> str:
-    purposes = []
+        remarks.append(f"only with step {proposal.completed_by}")
+    if remarks:
+        text += f" ({'; '.join(remarks)})"
     if proposal.findings:
-        purposes.append(_name_findings(proposal.findings))
-    purposes += proposal.aims
-    if proposal.harm and not purposes:
-        purposes.append(f"reduces {proposal.harm}")
-    return "; ".join(purposes)
+        text += f" [{', '.join(name_findings(proposal.findings))}]"
+    yield from format_fields([Field(label, [text])])
 
-
-def _name_findings(numbers: Sequence[int]) -> str:
-    noun = "finding" if len(numbers) == 1 else "findings"
-    return f"{noun}\N{NO-BREAK SPACE}{', '.join(map(str, numbers))}"
+    precautions = [*list_precautions(remedy.steps)]
+    precautions += [action.precaution for action in remedy.change.actions if action.precaution]
+    sentences = [f"{capitalise_first(precaution)}." for precaution in precautions]
+    sentences += [f"Cost: {cost}." for cost in list_costs(remedy.change, ())]
+    if sentences:
+        yield from format_fields([Field(" " * len(label), [" ".join(sentences)])])
 
 
 def _list_fix_fields(fix: Proposal, plan: Plan) -> list[Field]:
-    """Return the result of a separate fix in each finding's trial, and its price."""
+    """Return the result of a separate fix in each finding's example, and what it makes worse."""
     results = []
-    for number in fix.findings:
+    for number, letter in zip(fix.findings, name_findings(fix.findings), strict=True):
         own = plan.findings[number - 1].remedy
         assert own is not None
-        results.append(f"in the trial of finding {number}, {own.result}")
+        results.append(f"in the example of {letter}, {own.result}")
         if own.remains:
             results.append(f"no help when {own.remains}")
 
     remedy = fix.remedy
-    costs = list(list_costs(remedy.change, remedy.main_costs))
+    costs = [cost.text for cost in remedy.main_costs]
     if remedy.annual and remedy.annual.worse:
         costs.append(f"per year, {remedy.annual.cost}")
-    return [Field("Gain", results), Field("Needs", list_needs([remedy])), Field("Cost", costs)]
+    return [Field("Gain", results), Field("Cost", costs)]
 
 
-def _list_price_fields(plan: Plan) -> Iterator[Field]:
-    """Yield what all steps need, and what they make worse."""
-    yield Field("Needs", list_needs([step.remedy for step in plan.steps]))
-    yield Field("Cost", list(_list_costs(plan)))
-
-
-def _list_costs(plan: Plan) -> Iterator[str]:
-    if plan.effect and plan.effect.cost:
-        yield f"per year, {plan.effect.cost}"
+def _describe_annual_cost(plan: Plan) -> Iterator[str]:
+    """Yield the annual harm that the last step raises; the table has the effect of all steps."""
     if annual_cost := plan.steps[-1].annual_cost:
-        yield f"step {len(plan.steps)}: per year, {annual_cost}"
-
-    # After an interruption, it is not known which costs the later steps remove.
-    if plan.residual is None:
-        for number, step in enumerate(plan.steps, 1):
-            yield from (f"step {number}: {cost.text}" for cost in step.remedy.main_costs)
-        return
-
-    main = plan.residual.select_costs()
-    yield from map(_describe_rise, main.rises)
-    yield from (f"step {cost.step}: {cost.text}" for cost in main.costs)
-    if main.hidden:
-        yield f"more harm from {pluralise(main.hidden, 'other fault')} (see --all)"
+        yield f"Cost of step {len(plan.steps)}: per year, {annual_cost}."
 
 
-def _describe_rise(rise: AnnualRise) -> str:
-    amount = formatter_for(rise.harm)(rise.after - rise.before)
-    faults = name_profile_fault(rise.cause)
-    return f"{amount} more {rise.harm.name} a year from {faults} (included below)"
-
-
-def _format_result(plan: Plan, verdict: DesignVerdict) -> Iterator[Table | str]:
-    """Yield the year before and after the steps, and the closing verdict."""
-    yield ""
-    if plan.effect is None:
-        yield "No annual estimate has confirmed these changes."
-        return
-
-    yield from _format_condition(verdict)
-    yield compare_years(plan.effect.before, plan.effect.after)
-    residual = plan.residual
-    if residual is None:
-        return
-    if residual.unlisted.targets:
-        yield residual.unlisted.text
-
-    fields = [
-        *list_survival_fields(residual.survival, verdict),
-        *_list_open_findings(plan),
-        Field("Errors left", list_error_needs(residual.errors, with_titles=False)),
-    ]
-    yield ""
-    yield format_heading("With the changes")
-    yield from align_with_verdict(fields)
-
-
-def _format_unchanged(plan: Plan, verdict: DesignVerdict) -> Iterator[str]:
-    """Yield what stays broken in a design that gets no step."""
-    fields: list[Field] = []
-    if verdict.survival.fatal_faults:
-        fields += list_survival_fields(verdict.survival, verdict)
-    fields += _list_open_findings(plan)
-    fields.append(Field("Errors left", list_error_needs(plan.errors, with_titles=False)))
-
-    lines = list(align_with_verdict(fields))
-    has_fixes = any(finding.remedy for finding in plan.findings)
-    if has_fixes and not lines and not verdict.errors:
-        return
-
-    yield ""
-    yield from _format_condition(verdict)
-    if not has_fixes:
-        change = "further change" if verdict.errors else "change"
-        yield format_heading(f"No {change} is recommended")
-    elif lines:
-        yield format_heading("Without the separate fixes")
-    else:
-        yield "The separate fixes above apply."
-    yield from lines
-
-
-def _format_condition(verdict: DesignVerdict) -> Iterator[str]:
-    """Repeat the errors that outrank the simulation, since no step fixes them."""
-    if verdict.errors:
-        titles = list(dict.fromkeys(error.title for error in verdict.errors))
-        yield from format_fields([Field("Fix first", titles)])
-        yield format_heading(f"{format_condition(verdict.errors)}:")
-
-
-def _list_open_findings(plan: Plan) -> Iterator[Field]:
-    """Yield the findings that no single change is credited with."""
+def _describe_open_findings(plan: Plan) -> Iterator[str]:
+    """Yield the flaws that no change clearly reduces."""
     left = find_open_findings(plan)
-    if left.reduced_jointly:
-        yield Field("Also reduced", [_name_findings(left.reduced_jointly)])
     if left.reduced_partly:
-        names = _name_findings(left.reduced_partly)
-        yield Field("Partly reduced", [f"{names} (--all searches for separate fixes)"])
+        yield f"The steps reduce {join_words(name_findings(left.reduced_partly))} only in part."
     if not left.unfixed:
         return
 
-    names = _name_findings(left.unfixed)
-    if not left.is_searched:
-        label = "Not reduced" if left.persists else "No clear gain"
-        yield Field(label, [f"{names} (--all searches for separate fixes)"])
+    letters = join_words(name_findings(left.unfixed), "or")
+    if left.is_searched:
+        yield f"No fix was found for {letters}."
     else:
-        yield Field("No fix found", [f"{names} (sengu improve tries more)"])
+        yield f"No step {'reduces' if left.persists else 'clearly reduces'} {letters}."

@@ -40,8 +40,8 @@ def look(
 ) -> Printed:
     """Check and simulate a design or configuration files, on one screen.
 
-    Prints what was read, contradictory settings, a verdict, the annual figures,
-    three findings, and then changes that help. From configuration files, sengu
+    Prints errors, the annual figures, three findings, changes that help, and a
+    table of the design without and with them. From configuration files, sengu
     builds a design and saves it in the current directory as my-design.yaml.
 
     Args:
@@ -52,7 +52,7 @@ def look(
         everything: explain each rule violation, and print all findings, faults and sources, and
             the lines that apply each fix.
         no_fixes: skip the search for changes, which takes most of the time.
-        save: write the design with the recommended changes, and print their full warnings.
+        save: write the design with the recommended changes, and their warnings as comments.
             An existing file is replaced.
     """
     from sengu.experiments.commands.overview.answer import report_on

@@ -1,11 +1,18 @@
-"""``sengu FILE --save``: its preconditions, and the command that the screen suggests."""
+"""``sengu FILE --save``: its preconditions, and the comments in the saved design."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator
 from pathlib import Path
+from textwrap import TextWrapper
+from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.arguments import ArgumentError
+
+if TYPE_CHECKING:
+    from sengu.experiments.fixes.plan import Plan
+
+_COMMENT_COLUMNS: Final = 96
 
 
 def require_one_result(*, designs: int, profiles: int, no_fixes: bool) -> None:
@@ -24,25 +31,18 @@ def protect_draft(save: Path | None, *drafts: Path) -> None:
         raise ArgumentError("save", f"{save} is the draft of these files; choose another file")
 
 
-def list_draft_options(
-    *,
-    sites: Mapping[str, str],
-    versions: Mapping[str, str],
-    clients: Sequence[str],
-    places: Mapping[str, Sequence[str]],
-    out: Path | None,
-) -> list[str]:
-    """Return the options that draft the same design again."""
-    words = []
-    for site in dict.fromkeys(sites.values()):
-        members = [host for host in sites if sites[host] == site]
-        words += ["--site", f"{site}={','.join(members)}"]
-    for program, hosts in places.items():
-        words += ["--place", f"{program}={','.join(hosts)}"]
-    for program, version in versions.items():
-        words += ["--version", f"{program}={version}"]
-    for client in clients:
-        words += ["--client", client]
-    if out is not None:
-        words += ["--out", str(out)]
-    return words
+def list_warning_comments(plan: Plan) -> Iterator[str]:
+    """Yield the warnings and notes of each step, as lines for a comment in the saved design."""
+    from sengu.experiments.fixes.proposals import describe_steps
+
+    wrapper = TextWrapper(
+        _COMMENT_COLUMNS, subsequent_indent="     ", break_long_words=False, break_on_hyphens=False
+    )
+    for step in describe_steps(plan):
+        remedy = step.remedy
+        remarks = [line.statement for line in remedy.steps if line.is_risk or line.is_limit]
+        remarks += [action.note for action in remedy.change.actions if action.note]
+        if remarks:
+            yield from wrapper.wrap(f"Step {step.label}: {remedy.change.text}")
+        for remark in remarks:
+            yield from wrapper.wrap(f"   - {remark}")

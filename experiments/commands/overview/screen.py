@@ -25,24 +25,20 @@ class Screen(NamedTuple):
     """The output of the simulations, and what the closing lines need.
 
     Attributes:
-        answer: all that comes before the advice.
-        advice, saved_advice: the brief advice without and with ``--save``.
-        more: the values of the last field.
-        settings: the overrides of all steps.
-        has_warning: one of the steps has a warning.
+        parts: all that was printed.
+        commands: further commands to suggest.
+        settings: the overrides of the design that ``--save`` writes.
+        comments: the warnings that it writes with them.
     """
 
-    answer: Recording
-    advice: Recording
-    saved_advice: Recording
-    more: tuple[str, ...]
+    parts: Recording
+    commands: tuple[str, ...]
     settings: tuple[str, ...]
-    has_warning: bool
+    comments: tuple[str, ...]
 
-    def restore(self, *, is_saved: bool) -> Iterator[Table | str]:
-        """Yield the answer and the advice as they were printed."""
-        advice = self.saved_advice if is_saved else self.advice
-        for part in (*self.answer, *advice):
+    def restore(self) -> Iterator[Table | str]:
+        """Yield the parts as they were printed."""
+        for part in self.parts:
             if not isinstance(part, Line):
                 yield part
             elif part.label_length is None:

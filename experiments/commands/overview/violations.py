@@ -5,7 +5,6 @@ A violation comes from a static check of the settings, and a finding from a simu
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
@@ -20,6 +19,8 @@ from sengu.experiments.spec.configs.reports import format_finding_headline
 if TYPE_CHECKING:
     from sengu.experiments.config_files.base.findings import Finding as Violation
     from sengu.experiments.fmea.findings import Finding
+    from sengu.experiments.fmea.outcome_table import OutcomeTable
+    from sengu.models.base.stores.cause import Cause
 
 
 def format_headlines(violations: Iterable[Violation]) -> Iterator[str]:
@@ -50,30 +51,35 @@ def format_blocking_errors(errors: Sequence[BlockingError]) -> Iterator[str]:
         yield format_heading(f"{format_condition(errors)}:")
 
 
-def select_warnings(violations: Sequence[Violation], shown: Sequence[Finding]) -> list[Violation]:
-    """Return the warnings, except those about an option that a shown finding blames.
+def select_warnings(
+    violations: Sequence[Violation], shown: Sequence[Finding], table: OutcomeTable
+) -> list[Violation]:
+    """Return the warnings that explain a row: its harmful trials suspect their option.
 
-    A rule that is broken in several places stays, since a finding may concern only one of them.
+    An option that a shown finding already blames is left out.
     """
-    blamed_options: set[str] = set()
+    options = set(_list_suspected_options(table))
     for finding in shown:
-        blamed_options.update(_list_blamed_options(finding))
-    count_by_rule = Counter(violation.rule.name for violation in violations)
+        options.difference_update(_list_options(finding.reason))
 
-    warnings = []
-    for violation in violations:
-        if violation.rule.level != "warning":
-            continue
-        is_repeated = count_by_rule[violation.rule.name] > 1
-        if is_repeated or _read_option(violation) not in blamed_options:
-            warnings.append(violation)
-    return warnings
+    warnings = [violation for violation in violations if violation.rule.level == "warning"]
+    return [warning for warning in warnings if _read_option(warning) in options]
 
 
-def _list_blamed_options(finding: Finding) -> Iterator[str]:
-    """Yield the options that a finding's main cause and contributing factors name."""
-    contributing = [factor.cause for factor in finding.reason.factors]
-    for cause in (finding.reason, *contributing):
+def _list_suspected_options(table: OutcomeTable) -> Iterator[str]:
+    """Yield the options in the causes of the unchanged design's harmful cells."""
+    cells = [row.cells[0] for line in table.lines for row in line.rows]
+    for cell in filter(None, cells):
+        for summary in (cell.initial, cell.worst):
+            trials = [trial for harm in summary.harms for trial in summary.select(harm)]
+            for cause in {cause for trial in trials for cause in trial.reasons.values()}:
+                yield from _list_options(cause)
+
+
+def _list_options(reason: Cause) -> Iterator[str]:
+    """Yield the options that a main cause and its contributing factors name."""
+    contributing = [factor.cause for factor in reason.factors]
+    for cause in (reason, *contributing):
         for part in cause.walk():
             if part.option:
                 yield part.option

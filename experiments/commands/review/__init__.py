@@ -10,7 +10,9 @@ change_table  the annual figures of each change
 charts        the exceedance curve, downtime against risk, and the sources of each harm
 assumptions   what a reader must check before trusting the result
 fault_table   the table of single faults, in plain words
-contrast_table  the single faults that distinguish the designs
+outage_cell   the outage of one of its rows
+outcomes      the outcome table of the designs, or of one without and with its changes
+avoided_findings  the flaws that the annual figures omit, and another design avoids
 differences   a design's layout, and how it differs from another
 appendix      the collapsed sections: the tables and figures of the other commands
 page          renders the page from ``templates/``

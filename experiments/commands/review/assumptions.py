@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import describe_method, format_rate_range
 from sengu.experiments.api.latent_faults import describe_latent_faults
-from sengu.experiments.commands.review.contrast_table import list_avoided_findings
+from sengu.experiments.commands.review.avoided_findings import list_avoided_findings
 from sengu.experiments.decisions.materiality import MANY_WRITES
 from sengu.experiments.fmea.changes import FEW_WRITES
 from sengu.experiments.fmea.clauses import describe_effect, describe_fault

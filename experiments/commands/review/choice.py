@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.commands.review.contrast_table import list_avoided_findings
+from sengu.experiments.commands.review.avoided_findings import list_avoided_findings
 from sengu.experiments.decisions.recommendation_reasons import describe_gap
 from sengu.experiments.fmea.contrast import QUOTED
 from sengu.experiments.phrases import join_words

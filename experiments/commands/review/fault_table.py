@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.commands.review.outage_cell import format_outage
 from sengu.experiments.fmea.clauses import (
     SLOW_RECOVERY_S,
     build_clause,
@@ -13,7 +14,6 @@ from sengu.experiments.fmea.clauses import (
 )
 from sengu.experiments.fmea.failovers import Failover, find_failover
 from sengu.experiments.fmea.fault import lose_host, lose_site
-from sengu.experiments.fmea.harm_cells import format_outage
 from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.table import group_equal_outcomes
 from sengu.experiments.fmea.wording import FaultRow, fault_row
@@ -23,7 +23,6 @@ from sengu.experiments.results.formatting import format_rate, short_number
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
     from sengu.experiments.fmea.survey import FaultOutcome
-    from sengu.experiments.fmea.verdict_table import VerdictTable
     from sengu.models.assembly.design.design import DesignSpec
 
 MAX_TARGETS: Final = 3
@@ -104,19 +103,6 @@ def _group_by_importance(review: Review, name: str) -> Sequence[Sequence[FaultOu
 
     harmful = [outcome for outcome in review.designs[name].outcomes if not outcome.harmless]
     return sorted(group_equal_outcomes(harmful), key=importance, reverse=True)
-
-
-def build_verdict_rows(table: VerdictTable) -> Iterator[list[FaultCell]]:
-    """Yield the rows of a verdict's table, with the lasting and the slow ones in colour."""
-    for row in table.rows:
-        harms = fault_row(row.outcome)
-        outage, split_brain, lost = row.cells
-        yield [
-            FaultCell(row.label, colour="detail" if row.is_detail else "", note=row.remark),
-            FaultCell(outage, colour=_colour_outage(harms, row.failover)),
-            FaultCell(split_brain, colour=_colour_split_brain(harms)),
-            FaultCell(lost),
-        ]
 
 
 def _colour_outage(row: FaultRow, failover: Failover | None) -> str:

@@ -17,16 +17,16 @@ from sengu.experiments.commands.review import (
     assumptions,
     charts,
     design_table,
+    outcomes,
     verdict,
 )
 from sengu.experiments.commands.review.change_table import list_change_rows
-from sengu.experiments.commands.review.contrast_table import build_contrast
 from sengu.experiments.commands.review.differences import (
     describe_layout,
     group_by_drawing,
     list_own_options,
 )
-from sengu.experiments.commands.review.fault_table import build_fault_rows, build_verdict_rows
+from sengu.experiments.commands.review.fault_table import build_fault_rows
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
@@ -37,7 +37,8 @@ from sengu.experiments.fixes.proposals import (
     describe_unfixed,
     format_command,
 )
-from sengu.experiments.fmea import verdict_fields
+from sengu.experiments.fmea.annual_rows import ANNUAL_HEADING
+from sengu.experiments.fmea.survival_wording import describe_survival
 from sengu.experiments.fmea.table import finding_command
 from sengu.experiments.results.formatting import format_odds, format_seconds
 from sengu.experiments.results.wrapping import keep_units_attached
@@ -62,17 +63,17 @@ _HELPERS: Final = {
     "charts": charts,
     "assumptions": assumptions,
     "verdict": verdict,
-    "verdict_fields": verdict_fields,
+    "outcomes": outcomes,
+    "ANNUAL_HEADING": ANNUAL_HEADING,
     "list_own_options": list_own_options,
     "describe_layout": describe_layout,
     "describe_unchanged_errors": describe_unchanged_errors,
+    "describe_survival": describe_survival,
     "describe_unfixed": describe_unfixed,
     "list_change_rows": list_change_rows,
     "draw": draw,
     "group_by_drawing": group_by_drawing,
-    "build_contrast": build_contrast,
     "build_fault_rows": build_fault_rows,
-    "build_verdict_rows": build_verdict_rows,
     "describe_frequency": describe_frequency,
     "describe_profile_guess": describe_profile_guess,
     "design_table": design_table,

@@ -18,6 +18,7 @@ from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.decisions.recommendation import Recommendation, recommend
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
 from sengu.experiments.fixes.advice import fix_worst_flaw, plan_changes
+from sengu.experiments.fixes.before_after import BeforeAfter
 from sengu.experiments.fixes.causes import find_causes
 from sengu.experiments.fixes.confirmation import estimate_effect
 from sengu.experiments.fixes.plan import Plan
@@ -28,7 +29,9 @@ from sengu.experiments.fixes.proposals import (
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.contrast import QUOTED
 from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.findings import SHOWN, Finding
+from sengu.experiments.fmea.findings import SHOWN, Finding, list_examples
+from sengu.experiments.fmea.outcome_rows import DesignTrials
+from sengu.experiments.fmea.outcome_table import FEW_ROWS, OutcomeTable, tabulate_outcomes
 from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.survey import load_operators
 from sengu.experiments.fmea.verdict import DesignVerdict
@@ -69,12 +72,11 @@ class DesignReview(NamedTuple):
     @property
     def survived_losses(self) -> list[str]:
         """The kinds of loss that the design always survives: none, hosts, or hosts and sites."""
-        fatal = self.verdict.fatal
-        if fatal.hosts:
+        survival = self.verdict.survival
+        hosts, sites = survival.list_targets(survival.unsurvived)
+        if hosts:
             return []
-        if fatal.sites or len(self.spec.sites) < 2:
-            return ["host"]
-        return ["host", "site"]
+        return ["host", "site"] if survival.has_sites and not sites else ["host"]
 
 
 class ChangedDesign(NamedTuple):
@@ -102,6 +104,7 @@ class Review:
         changed: the subject after each step and with each separate fix, by their settings.
         variations: the studies of ``--sensitivity``, by ``path=value``.
         evaluator: the cache of the subject's trials.
+        table: the outcome table of all designs; of a single one, also with its changes.
         has_changes: the search for fixes has ended.
     """
 
@@ -117,6 +120,7 @@ class Review:
     evaluator: FixEvaluator
     findings: Sequence[Finding]
     scenes: Sequence[tuple[Scene, Scene, Scene]]
+    table: OutcomeTable
     has_changes: bool = False
     changes: Plan = field(default_factory=Plan)
     changed: Mapping[tuple[str, ...], ChangedDesign] = field(default_factory=dict)
@@ -191,6 +195,7 @@ def run_review(
         subject=subject,
         evaluator=surveys[subject].evaluator,
         findings=findings,
+        table=_tabulate(surveys, designs, subject, execution),
         scenes=[_record_key_scenes(finding, plan.designs[subject]) for finding in findings],
         variations={
             setting: simulate_study(replace(study, replications=years), execution)
@@ -213,7 +218,27 @@ def add_changes(review: Review, execution: Execution) -> Review:
         changes = plan_changes(evaluator, subject.findings, year)
         changes = fix_worst_flaw(evaluator, changes, flaws)
         changed = _estimate_fixes(review.plan, evaluator, changes)
-    return replace(review, changes=changes, changed=changed, has_changes=True)
+
+        table = review.table
+        if len(review.designs) == 1:
+            table = BeforeAfter(evaluator, subject.verdict, subject.findings).tabulate(changes)
+    return replace(review, changes=changes, changed=changed, table=table, has_changes=True)
+
+
+def _tabulate(
+    surveys: Mapping[str, _FaultSurvey],
+    designs: Mapping[str, DesignReview],
+    subject: str,
+    execution: Execution,
+) -> OutcomeTable:
+    """Return the outcome table of the unchanged designs, with the examples of the findings."""
+    with worker_map(execution.workers, execution.dask) as map_over, show_phase("table"):
+        columns = {}
+        for name, survey in surveys.items():
+            evaluator = survey.evaluator.fork()
+            evaluator.map_over = map_over
+            columns[name] = DesignTrials(evaluator, designs[name].verdict.survival)
+        return tabulate_outcomes(columns, list_examples(designs[subject].findings), FEW_ROWS)
 
 
 def _collect_profiles(plan: PagePlan) -> dict[str, ProfileSpec]:

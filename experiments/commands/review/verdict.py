@@ -8,9 +8,7 @@ from sengu.experiments.api.annual_table import format_mean
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.review.choice import PageVerdict, choose_design
 from sengu.experiments.decisions.materiality import MANY_WRITES
-from sengu.experiments.fmea.fault import lose_host
-from sengu.experiments.fmea.verdict_table import MAX_NAMED
-from sengu.experiments.fmea.wording import fault_row
+from sengu.experiments.fmea.survival_wording import MAX_NAMED
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import (
     format_elapsed,
@@ -24,7 +22,7 @@ from sengu.experiments.study.analysis.promise import error_budget_s, format_exac
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
-    from sengu.experiments.commands.review.review import DesignReview, Review
+    from sengu.experiments.commands.review.review import Review
     from sengu.experiments.study.analysis.promise import Promise
 
 _NOTABLE_RISK: Final = 0.01
@@ -68,7 +66,7 @@ def describe_slo(slo: Promise) -> str:
 
 def _judge_design(review: Review) -> PageVerdict:
     """Return the verdict on a single design: its single points of failure and its annual harm."""
-    single_points = _list_single_points(review.designs[review.subject])
+    single_points = review.designs[review.subject].verdict.survival.single_points
     years = list(review.annual.values())
 
     if len(years) > 1:
@@ -115,11 +113,3 @@ def _describe_single_points(hosts: list[str]) -> str:
 def _name_slo_verdict(slo: Promise) -> str:
     verb = {"yes": "met", "no": "not met"}.get(slo.answer, "undecided")
     return f"; the SLO of {format_exact_percent(slo.share)} is {verb}"
-
-
-def _list_single_points(design: DesignReview) -> list[str]:
-    """Return the hosts whose loss keeps users down until a repair, or until an operator acts."""
-    fatal_faults = {
-        outcome.mode.fault for outcome in design.outcomes if not fault_row(outcome).worst.is_brief
-    }
-    return [host for host in design.spec.hosts if lose_host(host) in fatal_faults]

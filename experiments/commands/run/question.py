@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -154,11 +155,13 @@ def compare(
     """
     from sengu.experiments.api.arguments import ArgumentError, as_list
     from sengu.experiments.api.design_input import choose_profile_name
+    from sengu.experiments.api.designs import Design
     from sengu.experiments.api.planning import StudyRequest
     from sengu.experiments.api.studies import build_execution, simulate_designs
     from sengu.experiments.commands.compare.answer import build_comparison
     from sengu.experiments.commands.compare.single_faults import FaultContrast
     from sengu.experiments.commands.run.answer import Results
+    from sengu.experiments.spec.catalogue import split_overrides
 
     if len(as_list(designs)) < 2:
         raise ArgumentError("", "a comparison needs two designs; use sengu run for a single one")
@@ -180,9 +183,13 @@ def compare(
         max_years=max_years,
     ).choose_method()
 
+    design_settings, _ = split_overrides(settings)
+    loaded = [Design.of(design, design_settings) for design in as_list(designs)]
+
     faults = FaultContrast()
+    simulate_faults = partial(faults.simulate, loaded)
     result, notes = simulate_designs(
-        designs, profile, request, execution, out, force=force, before_start=faults.simulate
+        designs, profile, request, execution, out, force=force, before_start=simulate_faults
     )
     results = Results(result, notes)
     return build_comparison(result, notes, faults, results, is_profile_guessed=is_guessed)

@@ -10,7 +10,7 @@ from sengu.experiments.config_files.base.instructions import (
     Step,
     caution,
     require,
-    warn,
+    warn_of_side_effect,
 )
 from sengu.models.base.fencing.names import (
     MAKE_WRITABLE,
@@ -48,7 +48,7 @@ def describe_scripts(change: BlockChange, key: str, hook: str, link: str = "") -
         state = f"{hook} begins with a script that must {_DUTIES[action]}"
         yield require(f"{state}; it gives up after {timeout_s:g} s", link)
         if action == POWER_OFF:
-            yield warn(_HEALTHY_MASTER)
+            yield warn_of_side_effect(_HEALTHY_MASTER)
 
 
 def describe_power_control(change: BlockChange, *, aborts: bool) -> Iterator[Step]:
@@ -56,5 +56,5 @@ def describe_power_control(change: BlockChange, *, aborts: bool) -> Iterator[Ste
     if aborts and change.split("power-control", "on-failure")[0]:
         yield caution("a host that loses power with its controller blocks the failover")
     if change.values.get(("fencing", "power-control")) == "out-of-band":
-        yield warn(_HEALTHY_MASTER)
+        yield warn_of_side_effect(_HEALTHY_MASTER)
         yield require("the fencing script reaches the power controller without the hosts' network")

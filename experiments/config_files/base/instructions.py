@@ -53,16 +53,17 @@ class Step(NamedTuple):
         file: the name of the file; empty for commands.
         is_risk: whether the text states a harm that the change can do to a healthy system. It is
             printed wherever the change is recommended, even without the other steps.
-        summary: that harm, or an intended refusal of writes, in about one line.
-        is_warning: the harm comes from applying the change, not from a limit of the models.
+        precaution: what an operator must do or know to avoid that harm, in about one line. The
+            first screen prints only this.
+        is_limit: the text states an intended refusal of writes.
     """
 
     text: str
     lines: tuple[str, ...] = ()
     file: str = ""
     is_risk: bool = False
-    summary: str = ""
-    is_warning: bool = False
+    precaution: str = ""
+    is_limit: bool = False
 
     @property
     def comment(self) -> str:
@@ -388,21 +389,24 @@ def require(state: str, procedure: str = "") -> Step:
     return Step(f"{AFTERWARDS}{state}. See {procedure}" if procedure else AFTERWARDS + state)
 
 
-def warn(text: str, summary: str = "") -> Step:
-    """Return a warning that a change can stop a healthy system."""
-    return Step(_WARNING + text, is_risk=True, summary=summary or text, is_warning=True)
+def warn(text: str, precaution: str = "") -> Step:
+    """Return a warning that a change can stop a healthy system, unless an operator takes care."""
+    return Step(_WARNING + text, is_risk=True, precaution=precaution or text)
+
+
+def warn_of_side_effect(text: str) -> Step:
+    """Return a warning about a harm that no precaution avoids."""
+    return Step(_WARNING + text, is_risk=True)
 
 
 def caution(harm: str) -> Step:
     """Return a harm of a change that the models leave out."""
-    return Step(f"not simulated: {harm}", is_risk=True, summary=harm)
+    return Step(f"not simulated: {harm}", is_risk=True)
 
 
-def summarise_risks(steps: Iterable[Step]) -> list[str]:
-    """Return the summaries of the warnings among some steps, or else all their summaries."""
-    risks = [step for step in steps if step.summary]
-    warnings = [step for step in risks if step.is_warning]
-    return [step.summary for step in warnings or risks]
+def list_precautions(steps: Iterable[Step]) -> list[str]:
+    """Return the distinct precautions among some steps."""
+    return list(dict.fromkeys(step.precaution for step in steps if step.precaution))
 
 
 def describe_risks(steps: Iterable[Step]) -> str:

@@ -125,6 +125,10 @@ DURATION_OR_NEVER_SCHEMA: Final = _text_schema(
     "duration or never", f"{_DURATION}|^{NEVER}$", "30d", NEVER
 )
 
+DURATION_OR_NONE_SCHEMA: Final = _text_schema(
+    "duration or none", f"{_DURATION}|^none$", "5s", "none"
+)
+
 PerSecond = Annotated[
     float,
     BeforeValidator(read_rate),

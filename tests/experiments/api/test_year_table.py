@@ -16,7 +16,7 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
 )
 from sengu.experiments.results.number_table import compact_table
-from tests.support.single_faults import survey, verdict_rows
+from tests.support.single_faults import outcome_rows, survey
 
 STORES = {f"customer-sessions-europe-{number}": 600.0 * number for number in range(6)}
 WIDE = YearColumn(
@@ -74,10 +74,9 @@ def test_a_remark_spans_the_columns_and_markup_stays_text():
 
 def test_the_verdict_names_the_harmed_store():
     """A split brain of the sessions would be taken for one of the orders."""
-    outcomes = survey(TWO_STORES, "down a")
-    rows = verdict_rows(design_verdict(TWO_STORES.spec, outcomes, []))
-    _, split_brain, _ = rows["host a (sessions, site east) dies"]
-    assert re.fullmatch(r"sessions: \d+ s", split_brain)
+    outcomes = survey(TWO_STORES, "cut east-west")
+    rows = outcome_rows(TWO_STORES, design_verdict(TWO_STORES.spec, outcomes, []))
+    assert rows["east-west is cut"].startswith("two masters of sessions")
 
 
 @pytest.mark.usefixtures("few_trials")

@@ -36,13 +36,13 @@ def test_the_demo_fits_one_screen(capsys: pytest.CaptureFixture[str]) -> None:
 
     printed = capsys.readouterr().out
     lines = printed.splitlines()
-    assert re.search(r"(?s)Finding 1: .*Changes .*now +with changes.*split-brain risk", printed)
+    assert re.search(r"(?s)\nA  .*Changes .*now +with the changes.*split-brain risk", printed)
     assert len(lines) <= 30
     assert max(map(len, lines)) <= 80
 
     # The first cause is that of the split brain, and the second that of the downtime.
     causes = (
-        "Why +Sentinel promotes b .* Why +with b as master, web on a cannot reach the master on b"
+        "A  Two masters: nothing stops the old master.* B  .*web on a cannot reach the master on b"
     )
     assert re.search(causes, " ".join(lines))
 
@@ -75,7 +75,7 @@ def test_the_original_is_simulated_once_and_printed_first(
 
     # The interrupted demo is replaced by the next one, even if that has other options.
     assert main(["demo", "--workers", "1", "--years", "5", "--out", "first"]) == 0
-    assert "Finding 1: " in capsys.readouterr().out
+    assert "\nA  Two masters: " in capsys.readouterr().out
 
 
 @pytest.mark.slow
@@ -90,9 +90,9 @@ def test_the_fix_is_the_advice_of_sengu_file(capsys: pytest.CaptureFixture[str])
     assert advised.spec == parse_design(demo.FIXED_DESIGN).spec
 
     assert re.findall(r"(?m)^(\d)  ", printed) == ["1", "2", "3", "4", "5"]
-    needs = "Needs 1 more site a load balancer in front of web, which sengu assumes"
-    assert f"{needs} An average year" in advice  # The demo omits no line of costs.
-    assert "a command that blocks the master for 5s starts a failover" in advice
+    assert "(1 more site" in advice and "load balancer (assumed)" in advice
+    assert "Cost" not in advice and "(worse)" not in advice  # The demo omits no line of costs.
+    assert "a command that blocks the master for 5s" in Path("new.yaml").read_text(encoding="utf-8")
 
 
 @pytest.mark.parametrize(("design", "refuses"), [(demo.DESIGN, False), (demo.FIXED_DESIGN, True)])

@@ -76,22 +76,22 @@ def test_files_are_checked_drafted_and_simulated(capsys: pytest.CaptureFixture[s
     assert read_as.startswith("Read as: Redis on 192.0.2.11, 192.0.2.12 (sentinel.conf)")
     assert "Read as" not in err
     assert findings.startswith("sentinel.conf:2: error: No failover once one host is lost")
-    verdict, assumed = "One fault of 30 min", "not mentioned in any file: app1 and app2"
+    table, assumed = "One fault of 30 min", "not mentioned in any file: app1 and app2"
     places = [
         rest.index(text)
         for text in (
-            verdict,
             "An average year under",
             "Where it comes from",
             "\n1. ",
             "single faults",
             assumed,
+            table,
         )
     ]
     assert places == sorted(places)
     title = rest[rest.index("\n1. ") : rest.index("\n   Cause: ")]
     assert "192.0.2.1" in title and "app1" not in title
-    assert "\n        sengu tune sentinel.conf\n" in rest
+    assert "\n       sengu tune sentinel.conf\n" in rest
     assert "my-design.yaml: the design made from these files" in err
     first = Path("my-design.yaml").read_text()
     Path("my-design.yaml").write_text(f"{first}# mine\n")
@@ -115,16 +115,13 @@ def test_a_design_is_simulated_as_it_is(
     out = capsys.readouterr().out
     assert out.startswith("sentinel-2-hosts: ")
     assert "error: No failover once one host is lost" in out
-    parts = "Does not survive", "An average year", "Finding 1: ", "Finding 3: ", "Changes ("
+    parts = "an average year has", "\nA  ", "\nC  ", "Changes, in", "with the changes", "One fault"
     assert sorted(parts, key=out.index) == [*parts]
-    assert out.count("\n  Why ") == 3
-    assert "Report  sengu review sentinel-2-hosts" in out
+    assert "  sengu review sentinel-2-hosts" in out
     assert not [line for line in out.splitlines() if line.startswith(" " * 5 + "#")]
-    answer, _, changes = out.partition("\nChanges (")
-    assert count_text_lines(answer) <= 36
-    assert count_text_lines(changes) <= 30
-    assert "with changes" in "".join(out.splitlines()[-24:])
-    assert " -> " not in changes
+    assert count_text_lines(out) <= 45
+    assert "with the changes" in "".join(out.splitlines()[-24:])
+    assert " -> " not in out
     assert [path.name for path in Path().iterdir()] == ["sentinel.conf"]
 
 
@@ -138,7 +135,8 @@ def test_no_fixes_skips_the_search(
     options = ["--no-fixes", "--workers", "1"]
     assert main([*command, "sentinel-2-hosts", *options]) == 0
     out = capsys.readouterr().out
-    assert out.count("Cause: " if command else "\n  Why ") == 3
+    assert out.count("Cause: " if command else " Example") == 3
+    assert "One fault of 30 min" in out and "with the changes" not in out
     assert "Change" not in out
     assert "No change" not in out and "No fix" not in out
 
@@ -152,32 +150,33 @@ def test_the_first_screen_says_each_thing_once(
     command = ["shop.yaml", "--profile", "two-regions", "--no-fixes", "--workers", "1"]
     assert main(command) == 0
     out = capsys.readouterr().out
-    assert count_text_lines(out) <= 35
+    assert count_text_lines(out) <= 27
     screen = " ".join(out.split())
     assert main([*command, "--all"]) == 0
     details = " ".join(capsys.readouterr().out.split())
-    assert "site west is lost while b is master: down" in screen
+    assert "site west is lost down if b is master" in screen
     assert "of site west while b is master" in details
     for text in ("[majority-at-one-site]", "uncertain rates"):
         assert text in screen and text in details
-    for text in (
-        "Typical failover",
-        "Guessed rates cause",
-        "asking the Sentinels",
-    ):
+    for text in ("[majority-at-one-site]", "One fault of", "asking the Sentinels"):
         assert screen.count(text) == 1
-    for text in ("One fault of", "Where it comes from", "Example", "[cut-off-master-takes-writes]"):
+    for text in ("Guessed rates cause", "% available", "Where it comes from", "[cut-off-master"):
         assert text in details and text not in screen
     assert "zone-cut" in details and "zone-cut" not in screen
-    assert ", 1 warning, " in screen
+    assert "--all (1 warning)" in screen
 
 
-def test_a_warning_that_no_finding_explains_is_printed(capsys: pytest.CaptureFixture[str]) -> None:
-    """If this fails, the short screen hides a timer that is too short."""
+def test_a_warning_that_explains_no_row_is_only_counted(capsys: pytest.CaptureFixture[str]) -> None:
+    """If this fails, warnings fill the screen, or the user never learns of them."""
     Path("shop.yaml").write_text(
         SHOP.replace("{processes", "{down-after-milliseconds: 500ms, processes")
     )
-    assert main(["shop.yaml", "--profile", "no-faults", "--no-fixes", "--workers", "1"]) == 0
+    command = ["shop.yaml", "--profile", "no-faults", "--no-fixes", "--workers", "1"]
+    assert main(command) == 0
+    out = capsys.readouterr().out
+    assert "[down-after-too-short]" not in out and "--all (2 warnings)" in out
+
+    assert main([*command, "--all"]) == 0
     assert "[down-after-too-short]" in capsys.readouterr().out
 
 
@@ -268,11 +267,10 @@ def test_ctrl_c_keeps_the_findings(
     monkeypatch.setattr(remedies, "find_remedy", interrupt)
     assert main(["sentinel-2-hosts", "--profile", "no-faults", "--workers", "1"]) == 130
     out, err = capsys.readouterr()
-    assert "\nDoes not survive  " in out
-    assert [out.count(f"\nFinding {number}: ") for number in (1, 2, 3)] == [1, 1, 1]
-    assert out.count("\n  Why ") == 3
+    assert "\nOne fault of 30 min\n" in out and "with the changes" not in out
+    assert [out.count(f"\n{letter}  ") for letter in "ABC"] == [1, 1, 1]
     assert "Change" not in out
-    assert "the answer above is complete; Ctrl-C stops" in err
+    assert "Ctrl-C stops the search, and --no-fixes skips it" in err
     assert "Traceback" not in err
 
 

@@ -94,7 +94,7 @@ def test_the_page_is_short_and_the_appendix_is_collapsed(text: str) -> None:
     assert {"metrics", "comparison", "incidents", "rates"} <= {attrs["id"] for attrs in folded}
     assert not any("open" in attrs for attrs in folded)
     assert len(extract_main_text(text).split()) < 1000
-    assert text.count("One fault that lasts 30\N{NO-BREAK SPACE}min") == 2
+    assert text.count('<th scope="col">One fault of 30\N{NO-BREAK SPACE}min') == 1
 
 
 def test_tags_are_balanced_and_ids_are_unique(text: str) -> None:
@@ -151,7 +151,7 @@ def test_the_title_names_each_advantage(text: str) -> None:
     assert "deck-redis move-sentinels: yes deck-redis-never-moved move-sentinels: no" in front
     assert any(attrs.get("class") == "best" for _, attrs in read(text).elements)
     assert "Downtime in good and bad years" in front and "Where it comes from" in front
-    assert "Where the designs differ" in front and "What breaks in “deck-redis" in front
+    assert "Single faults One fault of 30" in front and "What breaks in “deck-redis" in front
 
 
 def test_every_source_is_quoted(text: str) -> None:
@@ -249,10 +249,9 @@ applications: {web: [a, b]}
     assert "Cost a year: 300 EUR for hosts." in front
     assert "(better)" in front and "--set " not in front
     assert "--set " in read(text).words("details") and "`" not in front
-    top = front.partition("An average year")[0]
-    assert "east and west partitioned" in top and "lasting" in top
-    assert "Survives the loss of any" in top and "Does not survive" in top
-    assert "With the changes Survives the loss of any" in front
+    top = front.partition("An average year under")[0]
+    assert "now with the changes downtime " in top and "east-west is cut two masters" in top
+    assert "any other host" in top
     # It is printed before the annual figures are estimated.
     assert "The design survives the loss of any host" in " ".join(capsys.readouterr().err.split())
 

@@ -200,7 +200,7 @@ def test_a_slow_failover_qualifies_the_survival(trial, ending):
     (survival,) = NOTHING_LEFT._replace(
         survival=Survival(TWO_SITES.spec, slowest=slowest)
     ).describe()
-    assert survival == f"Then it survives the loss of any host or {ending}"
+    assert survival == f"Then it recovers from the loss of any host or {ending}"
 
 
 @pytest.mark.parametrize(

@@ -5,9 +5,8 @@ import pytest
 
 import sengu
 from sengu.experiments.api.designs import Design, parse_design
-from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.faults.answer import analyse_design
-from sengu.experiments.commands.overview.brief_changes import format_advice
+from sengu.experiments.commands.overview.brief_remarks import describe_errors_left
 from sengu.experiments.fixes import required_steps, vetoes
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.confirmation import is_worth_making
@@ -162,8 +161,8 @@ def test_a_design_without_steps_learns_what_its_error_needs():
     """The screen would end with "no change", although `check` fails."""
     design = parse_design(TWO_SITES + "sentinel: {kv: [a, b, c]}")
     plan = Plan(errors=list_remaining_errors(FixEvaluator(design, map), ()))
-    text = render_text(format_advice(plan, DesignVerdict("", None, Survival(design.spec))))
-    assert text.endswith("Errors left       majority-at-one-site needs a third site")
+    (text,) = describe_errors_left(plan, DesignVerdict("", Survival(design.spec)))
+    assert text == "Errors left: majority-at-one-site needs a third site."
 
 
 @pytest.mark.slow

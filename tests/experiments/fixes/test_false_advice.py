@@ -22,9 +22,9 @@ from sengu.experiments.fmea.verdict import design_verdict
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import (
     HOST_CRASHES,
+    outcome_rows,
     rank_weaknesses,
     survey,
-    verdict_rows,
     year_with,
 )
 
@@ -175,7 +175,9 @@ def test_a_fatal_site_with_one_host_is_named():
     outcomes = survey(design, "down east", "down g1", "down g2")
     verdict = design_verdict(design.spec, outcomes, [])
     assert verdict.fatal.sites == ["east", "west"]
-    assert {"site east is lost", "host g2 (site west) dies"} <= {*verdict_rows(verdict)}
+    rows = outcome_rows(design, verdict)
+    assert rows["site east is lost"] == "down"
+    assert [text for label, text in rows.items() if "g2" in label] == ["down"]
 
 
 @pytest.mark.slow

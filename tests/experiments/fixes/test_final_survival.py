@@ -8,7 +8,8 @@ from sengu.experiments.fixes import final_survival
 from sengu.experiments.fixes.residual import find_residual
 from sengu.experiments.fixes.steps import PlanStep
 from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.failovers import Failover, measure_failovers
+from sengu.experiments.fmea.evidence import add_trials
+from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import HOST_CRASHES, survey
@@ -79,8 +80,8 @@ def test_a_fault_that_a_step_makes_fatal_is_new():
     residual = residual_after(evaluator, "mysql.db.read-only=yes", hooks)
 
     text = " ".join(residual.describe())
-    assert re.search(r"If mysql on a crashes: down in \d of 4 trials \(new\)", text)
-    assert "If all servers of db are shut down and started again: down (new)" in text
+    assert re.search(r"If mysql on a crashes: [^.]*(down in \d+ %|\d+ % down) \(new\)", text)
+    assert "If all servers of db restart: down (new)" in text
 
     hang = {"fault": "hang mysql@a", "masters": {}}
     assert hang in residual.to_json()["fatal_faults"]
@@ -98,13 +99,15 @@ def test_a_loss_stays_fatal_if_only_a_further_trial_shows_it(monkeypatch):
     (fatal,) = survey(design, "down a")
 
     def add_fatal_trial(*arguments):
-        (failover,) = measure_failovers(*arguments)
-        trials = (*failover.outcome.trials, fatal.trials[0])
-        return [Failover(replace(failover.outcome, trials=trials))]
+        tables = add_trials(*arguments)
+        (death,) = (outcome for outcome in tables[INITIAL] if outcome.mode == fatal.mode)
+        rarely_fatal = replace(death, trials=(*death.trials, fatal.trials[0]))
+        others = [outcome for outcome in tables[INITIAL] if outcome is not death]
+        return {**tables, INITIAL: [rarely_fatal, *others]}
 
     evaluator = evaluator_of(design)
     assert not residual_after(evaluator, "sentinel.kv.quorum=2").survival.losses
 
-    monkeypatch.setattr(final_survival, "measure_failovers", add_fatal_trial)
+    monkeypatch.setattr(final_survival, "add_trials", add_fatal_trial)
     (loss,) = residual_after(evaluator, "sentinel.kv.quorum=2").survival.losses
     assert loss.fault.target == "a" and not loss.is_new

@@ -101,9 +101,9 @@ def test_the_command_saves_a_draft_first(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "etc").mkdir()
     (tmp_path / "etc/sentinel.conf").write_text("sentinel monitor shop 192.0.2.11 6379 2\n")
-    assert format_command(plan_with("a=1"), Design.of("./etc"), ["./etc"]) == (
+    assert format_command(plan_with("title=new"), Design.of("./etc"), ["./etc"]) == (
         "sengu design ./etc > my-design.yaml && "
-        "sengu show my-design.yaml --short --set a=1 > improved.yaml"
+        "sengu show my-design.yaml --short --set title=new > improved.yaml"
     )
 
 

@@ -30,7 +30,7 @@ from sengu.experiments.fmea.weaknesses import list_weaknesses
 from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.study.annual_study import estimate_year
 from tests.support.claim_audit import replay_command
-from tests.support.single_faults import HOST_CRASHES, analyse_under, survey, verdict_rows
+from tests.support.single_faults import HOST_CRASHES, analyse_under, outcome_rows, survey
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -87,8 +87,7 @@ def test_faults_with_one_cause_are_one_finding_with_a_share_for_each():
     ]
     assert [group.source.cause for group in finding.groups] == ["crash", "power"]
     screen = " ".join(format_brief_findings([finding], LONE.spec))
-    assert "host w dies (crash, once a year)\n         or host w dies (power)" in screen
-    assert "Share  together, 100 % of the downtime" in screen
+    assert "100 % of the downtime. Example, once a year: w dies (crash)." in screen
 
 
 def test_findings_are_ranked_by_the_share_of_all_their_faults():
@@ -125,10 +124,10 @@ def test_the_verdict_has_the_outage_of_each_store():
         SHOP, ["hosts.d={site: east}", "redis.lone=[d]", "applications.web.stores=[shop, lone]"]
     )
     outcomes = survey(design, "down a", "down b", "down d")
-    rows = verdict_rows(design_verdict(design.spec, outcomes, []))
-    assert [*rows] == ["host d (lone) dies", "host a (shop) dies"]
-    assert rows["host d (lone) dies"][0] == "until repaired"
-    assert re.fullmatch(r"3\d s", rows["host a (shop) dies"][0])
+    rows = outcome_rows(design, design_verdict(design.spec, outcomes, []))
+    assert [*rows] == ["d dies", "a dies", "any other host dies"]
+    assert rows["d dies"] == "down"
+    assert re.fullmatch(r"3\d s", rows["a dies"])
 
 
 def test_a_harm_that_needs_a_long_fault_does_not_get_the_rate_of_short_ones():
@@ -143,7 +142,7 @@ def test_a_harm_that_needs_a_long_fault_does_not_get_the_rate_of_short_ones():
     assert (split.per_year, split.frequency) == (None, "")
     assert wait.when == "When east and west are partitioned for 10 s"
     assert wait.per_year == pytest.approx(12.2, rel=0.01)
-    assert verdict_rows(analysis.verdict)["east and west partitioned"][1] == "lasting"
+    assert outcome_rows(SHOP, analysis.verdict)["east-west is cut"].startswith("two masters")
 
 
 def test_a_site_that_is_fatal_only_after_a_failover_leads(tmp_path: Path):
@@ -182,7 +181,8 @@ def test_a_stalled_disk_has_a_row_and_a_finding():
     assert first.cause.startswith("commits wait for the stalled disk of g")
     assert first.per_year == pytest.approx(3, rel=0.01)
     assert first.is_flaw and first.annual.targets == ["g1", "g2", "g3"]
-    assert not analysis.verdict.is_sound and "stalls" in analysis.verdict.table.rows[-1].label
+    assert not analysis.verdict.is_sound and "stalled disk" in analysis.verdict.text
+    assert any("stalls" in label for label in outcome_rows(GALERA, analysis.verdict))
     assert "100 % of the downtime" in " ".join(" ".join(format_findings([first])).split())
 
 

@@ -5,13 +5,13 @@ import re
 import pytest
 
 from sengu.experiments.api.designs import parse_design
-from sengu.experiments.commands.review.fault_table import build_verdict_rows
+from sengu.experiments.commands.review.outage_cell import format_outage
 from sengu.experiments.fmea.analysis import analyse
 from sengu.experiments.fmea.evaluator import TRIALS, FixEvaluator
 from sengu.experiments.simulation.trials.slow_failovers import find_slow_case
 from sengu.experiments.simulation.trials.trial import no_faults
 from sengu.experiments.simulation.trials.waits import measure_wait_s
-from tests.support.single_faults import survey
+from tests.support.single_faults import outcome_rows, survey
 
 SLOW_RETRY = parse_design("""
 hosts: {a: east, b: west, c: west}
@@ -39,23 +39,22 @@ def judge(design, fault, trials):
 def test_the_screen_the_page_and_a_sweep_agree():
     """A second outage when the old master returns would be counted as part of the failover."""
     verdict = judge(SLOW_RETRY, "down a", trials=1)
-    ((_, outage, *_),) = build_verdict_rows(verdict.table)
+    (failover,) = verdict.survival.failovers
 
-    assert verdict.failover == "A failover typically takes 11 s."
-    assert outage.text == "11 s; up to 10 s after the repair"
+    assert outcome_rows(SLOW_RETRY, verdict)["a dies"] == "11 s"
+    assert format_outage(failover.outcome) == "11 s; up to 10 s after the repair"
     assert round(measure_wait_s(SLOW_RETRY.spec, no_faults(), 0, 0)) == 11
 
 
 def test_slow_trials_are_counted():
     """A typical 90 s would hide that many failovers take a quarter of an hour."""
     verdict = judge(MYSQL_PAIR, "down db1", trials=TRIALS)
-    ((label, outage, *_),) = build_verdict_rows(verdict.table)
+    cell = outcome_rows(MYSQL_PAIR, verdict)["db1 dies"]
+    (failover,) = verdict.survival.failovers
 
-    remark = " of 30 trials take over 5 min: waiting for a TCP timeout"
-    assert re.match(r"A failover typically takes 1\.\d min \(", verdict.failover)
-    assert remark in verdict.failover
-    assert remark in label.note
-    assert outage.colour == "down"
+    assert re.match(r"(1\.\d min|\d\d s)", cell)
+    assert failover.remark.endswith(" of 100 trials take over 5 min: waiting for a TCP timeout")
+    assert f"{failover.slow_trials} % over 5 min" in cell
 
 
 @pytest.mark.parametrize(

@@ -23,9 +23,9 @@ from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import (
     HOST_CRASHES,
     analyse_under,
+    outcome_rows,
     rank_weaknesses,
     survey,
-    verdict_rows,
 )
 from tests.support.site_designs import TWO_ROOMS
 
@@ -235,9 +235,9 @@ def test_normal_failovers_and_hung_instances_are_not_findings():
         verdict.text == "The design survives the loss of any host or site. "
         "It does not survive a hang of patroni on db1."
     )
-    death, hang = verdict.table.rows
-    assert death.label.startswith("host db1 (primary") and death.cells[0].startswith("3")
-    assert (hang.label, hang.cells[1]) == ("patroni on db1 hangs", "lasting")
+    rows = outcome_rows(design, verdict)
+    assert rows["db1 dies"].startswith("3")
+    assert rows["patroni on db1 hangs"].startswith("two masters")
 
 
 def test_the_only_application_instance_is_a_weakness():
@@ -267,9 +267,7 @@ def test_findings_cover_the_master_after_a_failover():
         "The design survives the loss of any host, but not of site west while b is master. "
         "Nor does it survive a partition."
     )
-    rows = verdict_rows(verdict)
-    assert [*rows][1:] == ["site west is lost", "  with b as master"]
-    assert rows["  with b as master"][0] == "until repaired" != rows["site west is lost"][0]
+    assert outcome_rows(REDIS, verdict)["site west is lost"] == "down if b is master"
 
 
 @pytest.mark.parametrize("name", ["own-rooms", "evidence-2026"])
@@ -303,8 +301,8 @@ def test_the_verdict_names_a_split_brain_of_an_assumed_host(monkeypatch):
     )
     findings = ranked(design, outcomes)
     assert [finding.assumed for finding in findings if finding.harm == "split brain"] == [True]
-    _, also = design_verdict(design.spec, outcomes, findings).table.rows
-    assert also.cells[1] == "lasting"
+    rows = outcome_rows(design, design_verdict(design.spec, outcomes, findings))
+    assert rows["a is isolated"].startswith("two masters")
 
 
 def test_the_costliest_outage_is_printed():
@@ -326,9 +324,8 @@ def test_the_verdict_says_if_a_loss_ends_in_a_split_brain():
     design = Design.of(ORCHESTRATED, ["mysql.db.read-only=replicas"])
     outcomes = survey(design, "down a", "down b")
     verdict = design_verdict(design.spec, outcomes, ranked(design, outcomes))
-    (row,) = verdict.table.rows
     assert verdict.fatal.hosts == ["a"]
-    assert row.cells[1] == "lasting" and "until" not in row.cells[0]
+    assert outcome_rows(design, verdict)["a dies"].endswith(" s, then two masters")
 
 
 def test_the_worst_case_is_the_largest_loss_whatever_its_rate():
@@ -338,7 +335,7 @@ def test_the_worst_case_is_the_largest_loss_whatever_its_rate():
     (trial,) = finding.outcome.trials
     mild = replace(finding.outcome, trials=(replace(trial, writes_lost=5000.0),))
     verdict = design_verdict(REDIS.spec, outcomes, [finding._replace(outcome=mild)])
-    assert [*verdict_rows(verdict)] == ["host a is isolated"]
+    assert verdict.worst_flaw.fault.name == "isolate a"
 
 
 def test_a_partial_fix_is_completed_by_a_second_change():
@@ -425,7 +422,7 @@ applications: {web: {instances: [app1], stores: [db]}}
     assert proxy.advice.startswith("Run HAProxy on each host of the application.")
     verdict = design_verdict(design.spec, outcomes, [proxy])
     assert verdict.text.endswith("not survive the loss of lb1. All hosts are at one site.")
-    assert [*verdict_rows(verdict)] == ["host lb1 dies"]
+    assert outcome_rows(design, verdict)["lb1 dies"] == "down"
 
 
 @pytest.mark.parametrize(
@@ -459,9 +456,8 @@ def test_the_loss_of_all_data_is_the_worst_case():
     outcomes = survey(VOLATILE, "kill redis@a", "cut east-west")
     verdict = design_verdict(VOLATILE.spec, outcomes, ranked(VOLATILE, outcomes))
     assert verdict.text.endswith("It can lose all data when redis on a crashes.")
-    crash, cut = verdict.table.rows
-    assert (crash.label, crash.cells[2]) == ("redis on a crashes", "all data")
-    assert (cut.label, cut.cells[1]) == ("east and west partitioned", "lasting")
+    rows = outcome_rows(VOLATILE, verdict)
+    assert rows == {"east-west is cut": "two masters", "redis on a crashes": "all data lost"}
 
 
 def test_the_worst_case_is_among_the_printed_findings():
@@ -482,9 +478,8 @@ def test_a_planned_stop_is_not_the_worst_case():
         "hang haproxy@lb1",
         "stop-all orders",
     ]
-    assert "haproxy on lb1 hangs" in verdict_rows(
-        design_verdict(PROXY_PAIR.spec, outcomes, findings)
-    )
+    verdict = design_verdict(PROXY_PAIR.spec, outcomes, findings)
+    assert verdict.worst_flaw.fault.name == "hang haproxy@lb1"
 
 
 def test_one_obstacle_is_one_finding():

@@ -8,9 +8,10 @@ import sengu
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.overview.brief_findings import format_brief_findings
-from sengu.experiments.commands.review.fault_table import build_verdict_rows
+from sengu.experiments.commands.review.outcomes import build_outcome_rows
 from sengu.experiments.figures.timeline import MAX_ROWS
 from sengu.experiments.figures.timeline_layout import select_lanes
+from sengu.experiments.fixes.before_after import BeforeAfter
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.annual_share import AnnualShare
 from sengu.experiments.fmea.evaluator import FixEvaluator
@@ -21,13 +22,12 @@ from sengu.experiments.fmea.placements import Placement
 from sengu.experiments.fmea.ranking import rank_findings
 from sengu.experiments.fmea.source_table import list_share_rows
 from sengu.experiments.fmea.verdict import design_verdict
-from sengu.experiments.fmea.verdict_lines import list_loss_lines
 from sengu.experiments.fmea.weaknesses import list_weaknesses
 from sengu.experiments.fmea.worst_loss import find_worst_loss
 from sengu.experiments.simulation.timeline.timeline import record_timeline
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.sim.clock import from_seconds
-from tests.support.single_faults import HOST_CRASHES, survey, year_with
+from tests.support.single_faults import HOST_CRASHES, outcome_rows, survey, year_with
 
 TICKETS = parse_design("""
 hosts: {az-a: [db-a, cache-a, app-a, ops], az-b: [db-b, cache-b, app-b], az-c: [db-c, app-c]}
@@ -85,25 +85,10 @@ def show(findings):
 def test_a_cause_says_that_its_trial_has_moved_a_master():
     """The promotion of the design's own master would seem to be an error."""
     finding = rate("isolate cache-a", "split brain", 900)
-    assert "as master" not in show([finding])
+    assert " is master" not in show([finding])
 
     moved = finding._replace(placement=Placement("orders", "db-b"))
-    assert "Why with db-b as master, Sentinel promotes" in show([moved])
-
-
-@pytest.mark.parametrize(("target", "is_listed"), [("b", False), ("c", True)])
-def test_a_finding_does_not_repeat_a_target_of_its_fault(target, is_listed):
-    """The screen would say "host a or b hangs, or host b hangs"."""
-
-    def share_of(cause, *hosts):
-        group = HarmGroup(IncidentSource(cause, hosts[0], 1.0), "outage", True, 50, (), hosts)
-        return AnnualShare(group, {"outage": 100}, event=f"{' or '.join(hosts)} hangs", kind="hang")
-
-    finding = rate("hang cache-a", "outage", 100)
-    finding = finding._replace(
-        annual=share_of("pause", "a", "b"), repeats=(share_of("live-migration", target),)
-    )
-    assert (f") or {target} hangs" in show([finding])) is is_listed
+    assert show([moved]).endswith(" while db-b is master.")
 
 
 def test_a_fatal_loss_says_its_outcome_beside_its_share():
@@ -111,8 +96,8 @@ def test_a_fatal_loss_says_its_outcome_beside_its_share():
     weaknesses = list_weaknesses(TICKETS.spec, HOST_CRASHES, survey(TICKETS, "down az-a"))
     loss = find_worst_loss(TICKETS.spec, HOST_CRASHES, weaknesses, []).finding
     screen = show(rank_findings(weaknesses, [rate("down az-a", "outage", 100)], loss)[:1])
-    assert screen.startswith("Finding 1: nobody can write until the repair")
-    assert screen.endswith("Share 100 % of the downtime")
+    assert screen.startswith("A Users are down: for orders, ")
+    assert "100 % of the downtime. Example" in screen
 
 
 def test_a_fatal_loss_joins_the_finding_that_has_its_cause():
@@ -122,8 +107,7 @@ def test_a_fatal_loss_joins_the_finding_that_has_its_cause():
     ranked = rank_findings(weaknesses, [rate("kill mysql@db-a", "split brain", 900)], loss)
     assert [finding.harm for finding in ranked].count("split brain") == 1
     verdict = design_verdict(TICKETS.spec, [loss.outcome], weaknesses)
-    lines = list_loss_lines(verdict.survival, verdict.survival.losses)
-    assert lines == ["host db-a dies: two masters of orders after repair"]
+    assert outcome_rows(TICKETS, verdict)["db-a dies"].endswith(", then two masters")
     assert ranked[0].details[-1][0] == "Not survived"
 
 
@@ -146,20 +130,15 @@ def test_a_loss_that_leaves_users_down_is_an_outage():
 def test_only_a_slow_failover_has_its_cause_and_a_colour():
     """The most alarming number of the screen would be unexplained, and look normal on the page."""
     design = Design.of(TICKETS, ["mysqlfailover.monitor.host=db-c"])
-    verdict = design_verdict(design.spec, survey(design, "down db-a", "down cache-a"), [])
-    assert re.fullmatch(
-        r"A failover typically takes \d+ min from db-a \(waiting for a TCP timeout\) "
-        r"and \d+ s from cache-a\.",
-        verdict.failover,
-    )
-    cells = {
-        label.text: (outage.colour, label.note)
-        for label, outage, *_ in build_verdict_rows(verdict.table)
-    }
-    assert cells == {
-        "host db-a (orders) dies": ("down", "slow: waiting for a TCP timeout"),
-        "host cache-a (sessions) dies": ("", ""),
-    }
+    outcomes = survey(design, "down db-a", "down cache-a")
+    verdict = design_verdict(design.spec, outcomes, [])
+    slow, quick = verdict.survival.failovers
+    assert (slow.remark, quick.remark) == ("waiting for a TCP timeout", "")
+
+    table = BeforeAfter(FixEvaluator(design, map, outcomes), verdict, []).tabulate()
+    cells = {label.text: cell for label, cell in build_outcome_rows(table)}
+    assert re.match(r"\d+ min", cells["db-a dies"].text) and cells["db-a dies"].colour
+    assert re.match(r"\d+ s", cells["cache-a dies"].text) and not cells["cache-a dies"].colour
 
 
 @pytest.mark.parametrize(("writes", "place"), [(22, -1), (2200, 0)])
@@ -176,9 +155,8 @@ def test_the_verdict_has_a_partition_after_a_failover():
     outcomes = survey(SHOP, "down a", "cut east-west")
     evaluator = FixEvaluator(SHOP, map, outcomes, profile=HOST_CRASHES)
     verdict, _ = analyse(evaluator, outcomes, find_weaknesses(evaluator, outcomes), None)
-    *_, initial, moved = verdict.table.rows
-    assert (initial.label, moved.label) == ("east and west partitioned", "  with b as master")
-    assert moved.cells[0] == "until repaired (half)"
+    cell = outcome_rows(SHOP, verdict)["east-west is cut"]
+    assert cell == "two masters; partly down if b is master"
 
 
 @pytest.mark.parametrize(

@@ -8,8 +8,9 @@ from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.fmea.clauses import describe_effect
 from sengu.experiments.fmea.consequences import Consequences
 from sengu.experiments.fmea.finding_builder import build_finding
-from sengu.experiments.fmea.harm_cells import list_lost_writes
 from sengu.experiments.fmea.harm_rules import weaknesses_of
+from sengu.experiments.fmea.outcome_cell import describe_trials
+from sengu.experiments.fmea.trial_summary import TrialSummary
 from tests.support.single_faults import make_outcome, survey
 from tests.support.store_causes import list_false_causes
 
@@ -38,8 +39,8 @@ SPLIT = Consequences(
 def test_a_total_loss_does_not_hide_behind_another_store(design, fault):
     """All data of one store would print as the few writes of a short trial, without a cause."""
     (outcome,) = survey(design, fault, trials=2)
-    carts, orders = list_lost_writes(outcome)
-    assert carts == "carts: all data" and orders.removeprefix("orders: ")[0].isdigit()
+    assert "all data of carts lost" in describe_trials(TrialSummary(outcome))
+    assert outcome.writes_lost_of["orders"] >= 1
     assert "lost writes" in weaknesses_of(outcome)
     finding = build_finding(outcome, design.spec, "lost writes")
     assert finding.loses_all_data and finding.effect.startswith("all data of carts is lost")
@@ -50,7 +51,8 @@ def test_a_total_loss_does_not_hide_behind_another_store(design, fault):
 def test_two_stores_can_lose_all_data():
     """Only the busier one would be reported as empty."""
     (outcome,) = survey(Design.of(TWO_REDIS, ["redis.orders.save=''"]), "down east")
-    assert list_lost_writes(outcome) == ["carts: all data", "orders: all data"]
+    assert sorted(outcome.erased) == ["carts", "orders"]
+    assert describe_trials(TrialSummary(outcome)).endswith("all data lost")
 
 
 def test_the_example_of_a_split_brain_loses_the_writes_that_it_mentions():

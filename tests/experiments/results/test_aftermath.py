@@ -155,9 +155,9 @@ def test_the_findings_include_a_late_split_brain(
     """If this fails, the findings would omit 96 days of split brain a year."""
     assert main([*map(str, files), "--no-fixes", "--workers", "1"]) == 0
 
-    findings = " ".join(capsys.readouterr().out.split()).partition("Finding 1")[2]
+    findings = " ".join(capsys.readouterr().out.split()).partition(" A ")[2]
 
-    assert "100 % of the split brain and 100 % of the lost writes" in findings
+    assert findings.startswith("Two masters: ") and "100 % of the lost writes" in findings
     assert "nothing fences the old master" in findings
 
 

@@ -12,6 +12,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import product
 from pathlib import Path
+from string import ascii_uppercase
 from typing import Final
 
 import sengu
@@ -19,9 +20,12 @@ from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.faults.answer import Faults
 from sengu.experiments.commands.overview.brief_changes import format_advice
+from sengu.experiments.commands.overview.brief_remarks import describe_errors_left
+from sengu.experiments.fixes.before_after import BeforeAfter
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
+from sengu.experiments.fmea.outcome_table import OutcomeTable
 from sengu.experiments.fmea.violations import list_violations
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.base.changes import is_voter, merge_settings
@@ -30,9 +34,6 @@ from tests.support import claim_audit
 from tests.validation.campaign.cases import Disagreement
 
 _OTHER_SEED: Final = 77
-
-_LASTING_S: Final = 1500.0
-"""Faults last 30 minutes, so a harm that waits for the repair is at least this long."""
 
 _SLOW_S: Final = 360.0
 """A failover of over five minutes must be mentioned. This leaves a margin for chance."""
@@ -45,14 +46,18 @@ def check_denials(faults: Faults, path: Path) -> int:
     """Check the advice as the first screen prints it; return the number of denials."""
     plan = faults._plan
     unsearched = [each._replace(remedy=None, is_searched=False) for each in plan.findings]
-    verdict = faults._analysis.verdict
-    advice = format_advice(replace(plan, findings=unsearched), verdict)
-    screen = render_text(advice)
-    text = " ".join(screen.split())
+    verdict, findings = faults._analysis
+    parts = [
+        *format_advice(replace(plan, findings=unsearched), verdict),
+        *describe_errors_left(plan, verdict),
+        *(plan.residual.describe(with_verdict=False) if plan.residual else ()),
+    ]
+    text = " ".join(render_text(parts).split())
+    table = BeforeAfter(faults._evaluator, verdict, findings).tabulate(plan)
 
     denials = [
         *_check_unreduced(text, faults, path),
-        *_check_survival(text, path, plan),
+        *_check_other_losses(table, path, plan),
         *_check_rates(text, faults, path),
         *_check_needs(text, path, plan.settings),
     ]
@@ -64,11 +69,11 @@ def check_denials(faults: Faults, path: Path) -> int:
 
 def _check_unreduced(text: str, faults: Faults, path: Path) -> Iterator[tuple[str, str]]:
     """Yield each finding that no step is said to reduce, and any evidence that the steps do."""
-    match = re.search(r"Not reduced findings? ([\d, ]+)", text)
-    for number in re.findall(r"\d+", match[1] if match else ""):
-        finding = faults._plan.findings[int(number) - 1]
+    match = re.search(r"No step reduces ([^.]+)", text)
+    for letter in re.findall(r"[A-Z]", match[1] if match else ""):
+        finding = faults._plan.findings[ascii_uppercase.index(letter)]
         refute = _find_annual_gain if finding.annual else _find_trial_gain
-        yield f"Not reduced: finding {number}", refute(finding, faults, path)
+        yield f"No step reduces {letter}", refute(finding, faults, path)
 
 
 def _find_annual_gain(finding: Finding, faults: Faults, path: Path) -> str:
@@ -108,35 +113,18 @@ def _find_trial_gain(finding: Finding, faults: Faults, path: Path) -> str:
     return f"its trials fall from {before} to {after}" if is_halved else ""
 
 
-def _check_survival(text: str, path: Path, plan: Plan) -> Iterator[tuple[str, str]]:
-    """Yield each loss that the final design is said to survive, and any harm that it hides."""
-    pattern = r"With the changes .*?(Survives the loss of any (?:other )?host( or site)?)(.*)"
-    match = re.search(pattern, text)
-    if match is None:
-        return
+def _check_other_losses(table: OutcomeTable, path: Path, plan: Plan) -> Iterator[tuple[str, str]]:
+    """Yield each loss that the row "any other host" covers, and any harm that it hides."""
+    for line in table.lines:
+        if not line.label.startswith("any other"):
+            continue
 
-    settings = plan.settings
-    design = sengu.Design.of(path, settings).spec
-    targets = {program.host for program in design.programs() if program.text}
-    if match[2]:
-        targets.update(design.sites)
-    mentions_wait = "trials take over" in match[3]
-
-    # The other lines name the exceptions; these trials have no master moved.
-    assert plan.residual is not None
-    survival = plan.residual.survival
-    named = [loss.fault for loss in survival.losses if not loss.placement.moves]
-    named += [loss.fault for loss in survival.slow_losses if not loss.placement.moves]
-    hosts, sites = survival.list_targets(named)
-    targets -= {*hosts, *sites}
-
-    for target in sorted(targets):
-        # A sentence that rests on a few trials can miss a rare outcome, but not a usual one.
-        trials = _inject(path, settings, [f"down {target} at 60s for 30min"], range(3))
-        down_s = min(harms["outage"] for harms in trials)
-        split_s = min(harms["split brain"] for harms in trials)
-        is_hidden = down_s >= (_LASTING_S if mentions_wait else _SLOW_S) or split_s >= _LASTING_S
-        yield match[1], f"the loss of {target} gives {trials[0]}" if is_hidden else ""
+        for fault in filter(None, (row.faults[-1] for row in line.rows)):
+            # A row that rests on a few trials can miss a rare outcome, but not a usual one.
+            order = f"{fault.name} at 60s for 30min"
+            trials = _inject(path, plan.settings, [order], range(_OTHER_SEED, _OTHER_SEED + 3))
+            least_s = min(max(harms["outage"], harms["split brain"]) for harms in trials)
+            yield line.label, f"{fault.name} gives {trials[0]}" if least_s >= _SLOW_S else ""
 
 
 def _check_rates(text: str, faults: Faults, path: Path) -> Iterator[tuple[str, str]]:

@@ -19,6 +19,7 @@ from sengu.experiments.fmea.findings import SHOWN
 from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM, SEVERE, HarmGroup
 from sengu.experiments.fmea.source_table import OTHERS, list_share_rows, split_by_source
 from sengu.experiments.fmea.table import finding_command
+from sengu.experiments.fmea.trial_summary import FATAL, TrialSummary
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.study.annual_study import estimate_year
@@ -83,7 +84,9 @@ def check_findings(case: Case) -> Figures:
 def check_screen(analysis: Analysis, year: YearlyTotal) -> None:
     """Check that the verdict, the table of sources and the printed findings agree."""
     shown = analysis.findings[:SHOWN]
-    fatal = [row.label for row in analysis.verdict.table.rows if _is_fatal_loss(row.outcome)]
+    fatal = [
+        loss.outcome.fault for loss in analysis.verdict.survival.losses if _is_usual(loss.outcome)
+    ]
     if fatal and not any(map(_states_fatal_loss, shown)):
         raise Disagreement("no fatal loss is a finding", str(fatal))
     labels, amounts = split_by_source([year], findings=shown)
@@ -99,6 +102,11 @@ def check_screen(analysis: Analysis, year: YearlyTotal) -> None:
 def _states_fatal_loss(finding: Finding) -> bool:
     loss = finding.fatal_loss or finding
     return bool(loss.reason) and _is_fatal_loss(loss.outcome)
+
+
+def _is_usual(outcome: FaultOutcome) -> bool:
+    """Return whether a loss is fatal so often that the trials behind the findings must show it."""
+    return any(map(TrialSummary(outcome).is_usual, FATAL)) and _is_fatal_loss(outcome)
 
 
 def _is_fatal_loss(outcome: FaultOutcome) -> bool:

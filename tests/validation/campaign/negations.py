@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 import sengu
 from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.fmea.findings import SHOWN
+from sengu.experiments.fmea.trial_summary import Harm, TrialSummary
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.sim.clock import NS_PER_S, parse_duration
@@ -78,10 +79,10 @@ def _check_losses_after_failover(analysis: Analysis, design: DesignSpec) -> Iter
 
     The verdict's row must hold once the operator's steps are done, unless it says otherwise.
     """
-    for row in analysis.verdict.table.rows:
-        fault = row.outcome.mode.fault
-        is_lasting = row.cells[0].startswith("until") and not row.remark.startswith("only until")
-        if not (fault.is_loss and is_lasting and len(row.placement.moves) == 1):
+    for row in analysis.verdict.survival.losses:
+        fault = row.fault
+        is_lasting = TrialSummary(row.outcome).is_usual(Harm.DOWN)
+        if not is_lasting or row.placement.is_temporary or len(row.placement.moves) != 1:
             continue
 
         store, host = row.placement.store, row.placement.host
@@ -99,8 +100,8 @@ def _check_losses_after_failover(analysis: Analysis, design: DesignSpec) -> Iter
         ]
         trials = (_run(design, [failover, loss], _SETTLED_S + _LOSS_S - 1, seed) for seed in seeds)
         if len(seeds) > 1 and not any(map(_is_down, trials)):
-            raise Disagreement("a loss is survived", f"{fault.target} {row.label.strip()}")
-        yield row.label
+            raise Disagreement("a loss is survived", fault.target + row.placement.condition)
+        yield fault.name + row.placement.condition
 
 
 def _check_finding(finding: Finding, design: sengu.Design) -> Iterator[str]:

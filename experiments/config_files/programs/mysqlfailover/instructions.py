@@ -21,6 +21,7 @@ from sengu.experiments.config_files.base.instructions import (
     Step,
     require,
     warn,
+    warn_of_side_effect,
 )
 from sengu.models.base.fencing.names import POWER_OFF
 
@@ -60,7 +61,7 @@ class _MysqlFailoverRenderer(Renderer):
             )
             text = f"in /etc/sysctl.conf {change.where}; applies at the next boot"
             yield Step(text, tuple(lines), file="sysctl.conf")
-            yield warn("a sysctl affects all connections of its host")
+            yield warn_of_side_effect("a sysctl affects all connections of its host")
 
         _, options = others.split("fencing", "exec-fail-check", *_HOOKS)
         values = dict(options.values)
@@ -108,7 +109,7 @@ def _describe_scripts(change: BlockChange) -> Iterator[Step]:
         yield warn(
             "until the first failover, the tool passes UNKNOWN as the master, and a check that "
             "trusts that fails a healthy master over",
-            summary="the script must handle the master UNKNOWN, or it starts a failover",
+            precaution="the script must handle the master UNKNOWN, or it starts a failover",
         )
         yield require(
             "--exec-fail-check names a script that finds the master, sends it one query, and exits "

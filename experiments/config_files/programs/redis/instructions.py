@@ -75,9 +75,7 @@ class RedisRenderer(Renderer):
         "starts empty. Before you edit the file, run CONFIG SET and wait until INFO persistence "
         "shows no rewrite running, scheduled or failed"
     }
-    brief_warnings: ClassVar = {
-        "appendonly": "run CONFIG SET and let the rewrite finish first, or data can be lost"
-    }
+    brief_warnings: ClassVar = {"appendonly": "use CONFIG SET first, or data can be lost"}
     risks: ClassVar = {
         "repl-timeout": "a full sync that stalls for {value}, as a large one may, starts over",
         "min-replicas-max-lag": "a replica that is busy for {value} no longer counts for writes",
@@ -107,9 +105,12 @@ class RedisRenderer(Renderer):
             return
 
         refusal = f"the master refuses writes while its connected replicas are fewer than {count}"
-        yield Step(refusal, summary="the master refuses writes while too few replicas are up")
+        yield Step(refusal, is_limit=True)
         if change.added:
-            yield warn("the new replica must be in sync first, or the master can refuse writes")
+            yield warn(
+                "the new replica must be in sync first, or the master can refuse writes",
+                precaution="let the replica sync first",
+            )
 
     def _update_running_servers(self, change: BlockChange) -> Iterator[Step]:
         """Yield ``CONFIG SET`` for each server whose file shows how to send it."""

@@ -12,7 +12,7 @@ import sengu
 from sengu.experiments.cli import main
 from sengu.experiments.fmea.changes import LOST, OUTAGE, TWO_MASTERS, Change, find_changes
 from sengu.experiments.fmea.consequences import Consequences, Return
-from sengu.experiments.fmea.contrast import contrast_designs, label_fault
+from sengu.experiments.fmea.contrast import contrast_designs
 from sengu.experiments.fmea.failure_modes import (
     REPAIRED_NS,
     possible_faults,
@@ -316,19 +316,3 @@ def test_a_random_leader_does_not_distinguish_designs() -> None:
     )
     named = {"three": design.format("c1, c2, c3"), "four": design.format("c1, c2, c3, c4")}
     assert not [sentence for sentence in contrast(**named) if "users wait" in sentence]
-
-
-@pytest.mark.parametrize(
-    ("fault", "clause", "label"),
-    [
-        ("down redis", "redis dies", "host redis dies"),
-        ("kill redis@a", "redis on a crashes", "redis on a crashes"),
-        ("kill-backend pg@b", "a backend of pg on b crashes", "a backend of pg on b crashes"),
-    ],
-)
-def test_only_a_host_is_labelled_as_one(fault: str, clause: str, label: str) -> None:
-    """A row would say "host a backend of ..." in a design with a host named a."""
-    design = sengu.parse_design(
-        "hosts: [a, b, redis]\nredis: [a, b]\napplications: {web: [a]}"
-    ).spec
-    assert label_fault(clause, [outcome_with(fault)], {"design": design}) == label

@@ -8,12 +8,14 @@ from pathlib import Path
 import pytest
 
 import sengu
+from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.edited_file import save_design
 from sengu.experiments.cli import main
 from sengu.experiments.commands.overview import simulation
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.proposals import choose_file
+from sengu.experiments.fixes.proposals import choose_file, list_saved_settings
+from sengu.experiments.fixes.steps import PlanStep
 from sengu.experiments.fmea.evaluator import Scenario
 from tests.support.few_trials import one_trial_each
 
@@ -60,15 +62,18 @@ def test_the_printed_command_saves_the_estimated_design(inputs, source, capsys, 
     assert re.search(r"all data of \w+, once in 2 years", first)
     assert "billion" not in first and "INFO persistence" not in first
 
-    (command,) = re.findall(r"(?m)^Save +sengu (.+)", first)
-    assert command == f"{typed} --save improved.yaml"
-    assert main(shlex.split(command)) == 0
-    assert "INFO persistence" in " ".join(capsys.readouterr().out.split())
+    (option,) = re.findall(r"(?m)^More: .*(--save .+)", first)
+    assert option == "--save improved.yaml"
+    assert main(shlex.split(f"{typed} {option}")) == 0
+    assert "read the warnings at its end" in capsys.readouterr().out
+
+    design, _, comments = Path("improved.yaml").read_text().partition("\n# Step 1: ")
+    assert "INFO persistence" in " ".join(comments.replace("#", "").split())
 
     settings, estimated = results[0]
     assert sengu.design("improved.yaml").spec == estimated
     assert main(["show", source, "--short", *(f"--set={each}" for each in settings)]) == 0
-    assert Path("improved.yaml").read_text() == capsys.readouterr().out
+    assert design == capsys.readouterr().out
 
 
 @pytest.mark.parametrize(
@@ -116,6 +121,32 @@ def test_a_copy_in_another_directory_keeps_its_traces_and_bytes():
     saved = Path("new/shop.yaml").read_bytes()
     assert saved.startswith(codecs.BOM_UTF8 + b"# Our shop\r\n")
     assert b"# the carts\r\n" in saved
+
+
+def test_warnings_are_comments_with_the_line_breaks_of_the_file():
+    """A name with a line break would end the comment, and become part of the design."""
+    Path("shop.yaml").write_bytes(DESIGN.replace("\n", "\r\n").rstrip().encode())
+    save_design(sengu.design("shop.yaml"), [], Path("new.yaml"), ["Step 1", "a\nhosts: []"])
+
+    *_, blank, first, second, end = Path("new.yaml").read_bytes().split(b"\r\n")
+    assert (blank, first, end) == (b"", b"# Step 1", b"")
+    assert second.startswith(b"# a") and b"\n" not in second
+
+
+@pytest.mark.parametrize(("replicas", "kind"), [("[b, w]", "regions"), ("[b]", None)])
+def test_the_saved_design_keeps_its_default_profile(replicas, kind):
+    """A replica at a witness site would give the saved design that site's rates for all links."""
+    design = sengu.parse_design("""
+        hosts: {a: east, b: west, w: office}
+        redis: {db: [a, b]}
+        applications: {web: [a]}
+    """)
+    settings = (f"redis.db.replicas={replicas}",)
+    plan = Plan(steps=(PlanStep(remedy=None, settings=settings, example=None),))
+
+    saved = sengu.Design.of(design, list_saved_settings(plan, design))
+    assert saved.spec.network.sites == kind
+    assert choose_profile(saved, None).name == choose_profile(design, None).name
 
 
 def test_saving_reports_only_a_replacement_of_other_text():

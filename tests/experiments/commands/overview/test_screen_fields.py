@@ -9,42 +9,46 @@ from sengu.experiments.api.display import Verbatim, render_text
 from sengu.experiments.api.fields import Field, format_fields
 from sengu.experiments.cli.output import show
 from sengu.experiments.commands.overview.brief_changes import format_advice
-from sengu.experiments.commands.overview.brief_year import compare_years
+from sengu.experiments.commands.overview.brief_remarks import (
+    describe_decisive_assumptions,
+    describe_errors_left,
+    describe_lasting_loss,
+)
+from sengu.experiments.commands.overview.saving import list_warning_comments
 from sengu.experiments.config_files.assembly.instructions import list_steps
-from sengu.experiments.config_files.base.instructions import caution, warn
+from sengu.experiments.config_files.base.instructions import caution, warn, warn_of_side_effect
+from sengu.experiments.fixes.alternative import Alternative
+from sengu.experiments.fixes.before_after import LastingLoss
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.residual import Residual
 from sengu.experiments.fixes.steps import PlanStep
-from sengu.experiments.fixes.unlisted import UnlistedTargets
-from sengu.experiments.fmea.annual_effect import AnnualEffect
+from sengu.experiments.fmea.annual_rows import write_downtime
 from sengu.experiments.fmea.clauses import describe_any
+from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.survey import FaultOutcome
-from sengu.experiments.fmea.survival import FatalFault, Survival
-from sengu.experiments.fmea.verdict import DesignVerdict
+from sengu.experiments.fmea.survival import Survival
+from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
 from sengu.experiments.spec.blocking_errors import BlockingError
 from sengu.experiments.spec.fault_names import is_named_by_user
 from sengu.experiments.spec.shipped import shipped
+from sengu.models.assembly.design.provenance import DECISIVE
 from sengu.models.base.system import ProposedChange
-from tests.support.single_faults import make_trial, modes_of, year_with
+from tests.support.single_faults import make_trial, modes_of, outcome_rows, year_with
 
 DESIGN = sengu.parse_design("{hosts: [a, w], redis: {db: [a]}, applications: {web: [w]}}")
-VERDICT = DesignVerdict("", None, None)
+VERDICT = DesignVerdict("", Survival(DESIGN.spec))
 
 
-def print_advice(verdict=VERDICT, risks=(), **options):
-    """Return the advice of nine steps, after which a hang is still fatal."""
+def make_plan(risks=()):
+    """Return a plan of nine steps, the first of which needs the second."""
     remedy = Remedy(ProposedChange("Do it", ("a=1",)), "", steps=risks, added_hosts=1)
     step = PlanStep(remedy=remedy, settings=("a=1",), example=None)
-    lasting = make_trial(unserved_s=1800, serving="after repair")
-    hang = FatalFault(FaultOutcome(*modes_of(DESIGN, "hang redis@a"), "1h", 0, (lasting,)))
-    plan = Plan(
-        steps=(step._replace(completed_by=2), *[step] * 8),
-        effect=AnnualEffect(year_with(down_s=600), year_with(down_s=60)),
-        residual=Residual((), Survival(DESIGN.spec, other_faults=(hang,)), (), UnlistedTargets()),
-    )
-    return render_text(format_advice(plan, verdict, **options))
+    return Plan(steps=(step._replace(completed_by=2), *[step] * 8))
+
+
+def print_advice(risks=()):
+    return render_text(format_advice(make_plan(risks), VERDICT))
 
 
 def test_values_share_a_column_and_a_command_stays_whole(monkeypatch, capsys):
@@ -60,51 +64,73 @@ def test_values_share_a_column_and_a_command_stays_whole(monkeypatch, capsys):
     ]
 
 
-def test_the_result_and_its_condition_come_last():
-    """After many steps, a user would see "Survives" without the error that prevents it."""
+def test_a_blocking_error_is_repeated_below_the_table():
+    """After many steps, a user would read the table without the error that it omits."""
     error = BlockingError("rule", "Sentinel cannot authenticate", "", "", "")
-    ending = " ".join(print_advice(VERDICT._replace(errors=(error,))).splitlines()[-20:])
-
-    parts = [error.title, "Once this is fixed", "10 min", "Survives", "redis on a hangs: down"]
-    assert sorted(parts, key=ending.index) == parts
+    (line,) = describe_errors_left(Plan(), VERDICT._replace(errors=(error,)))
+    assert line == "All this holds only once you fix: Sentinel cannot authenticate."
 
 
-def test_a_decisive_guess_outlasts_the_changes():
-    """The closing verdict would state as a fact what the opening one withholds."""
-    advice = print_advice(VERDICT._replace(decisive_guesses=("the quorum",)))
+def test_a_decisive_guess_is_stated_and_no_host_is_called_harmless():
+    """The table would state as a fact what the draft has only guessed."""
+    design = DESIGN.set("provenance", {"uncertain": [f"the quorum{DECISIVE}"]})
+    outcomes = [FaultOutcome(*modes_of(design, "down w"), "1h", 0, (make_trial(),))]
+    verdict = design_verdict(design.spec, outcomes, [])
 
-    assert "sengu guessed the quorum" in advice
-    assert "Survives" not in advice
+    (line,) = describe_decisive_assumptions(FixEvaluator(design, map), verdict)
+    assert line == "The loss of a host is inconclusive: sengu guessed the quorum."
+    assert "any other host dies" not in outcome_rows(design, verdict)
+
+
+def test_a_step_keeps_its_purchase_and_its_precaution():
+    """A step that can stop writes would look harmless, or minor risks would fill the screen."""
+    risks = (caution("minor"), warn("in full", "take care"), warn_of_side_effect("aside"))
+
+    advice = print_advice(risks)
+    assert "1  Do it (1 more host; only with step 2)\n   Take care.\n2  " in advice
+    assert "minor" not in advice and "aside" not in advice
+
+    comments = list(list_warning_comments(make_plan(risks)))
+    assert comments[:4] == [
+        "Step 1: Do it",
+        "   - not simulated: minor",
+        "   - in full",
+        "   - aside",
+    ]
 
 
 @pytest.mark.parametrize(
-    ("risks", "care"),
-    [((caution("minor"), warn("in full", "in short")), "in short"), ((caution("minor"),), "minor")],
+    ("step", "sites", "lines"),
+    [
+        (2, ("east",), ["Step 2 makes the loss of west fatal (once in 340 years)."]),
+        (
+            0,
+            ("west",),
+            [
+                "The loss of west stays fatal (once in 340 years).",
+                "Surviving it takes 1 more site, with 19 min of downtime a year (--all).",
+            ],
+        ),
+    ],
 )
-def test_a_risky_step_keeps_a_line(risks, care):
-    """A step that can stop writes would look harmless."""
-    advice = print_advice(risks=risks)
-    assert f"2  Do it\n   Care  {care}\n3  " in advice
-    assert "1  Do it\n   Care  harmful alone; apply it with step 2\n" in advice
-    assert "9 more hosts" in advice
-
-    in_full = print_advice(risks=risks, full_warnings=True)
-    assert all(risk.text.removeprefix("warning: ") in in_full for risk in risks)
-    assert "warning:" not in in_full
+def test_a_fatal_loss_has_its_frequency_its_step_and_its_price(step, sites, lines):
+    """The advice would give up a site without offering the choice."""
+    alternative = Alternative(sites, (), (), year_with(down_s=1140), added_hosts=0, added_sites=1)
+    loss = LastingLoss(Fault("down", "site", ("west",)), per_year=1 / 340, step=step)
+    assert list(describe_lasting_loss(loss, Plan(alternative=alternative))) == lines
 
 
 @pytest.mark.parametrize(
     ("down_s", "cells"),
     [
-        (89, r"89 s +8\d to 9\d s"),
-        (5280, r"88 min +8\d to \d\d min"),
-        (36_000, r"10 h +9\.\d to 10 h"),
+        (89, r"89 s \(8\d to 9\d\)"),
+        (5280, r"88 min \(8\d to \d\d\)"),
+        (36_000, r"10 h \(9\.\d to 10\)"),
     ],
 )
 def test_an_interval_has_the_unit_of_its_estimate(down_s, cells):
     """A reader would have to compare seconds with minutes."""
-    table = compare_years(year_with(down_s=1), year_with(down_s=down_s))
-    assert re.search(f"{cells}\n", render_text([table]))
+    assert re.fullmatch(cells, write_downtime(year_with(down_s=down_s)).join())
 
 
 def test_a_process_is_named_without_fault_syntax():
@@ -125,5 +151,8 @@ def test_a_step_that_can_stop_writes_needs_care():
     """min-replicas-to-write would be advised without a word on its refusals."""
     before = DESIGN.set("redis.db.replicas", ["w"])
     after = before.set("redis.db.min-replicas-to-write", 1)
-    screen = print_advice(risks=tuple(list_steps(before.spec, after.spec)))
-    assert "the master refuses writes while too few replicas are up" in str(screen)
+    comments = " ".join(list_warning_comments(make_plan(list_steps(before.spec, after.spec))))
+    assert "the master refuses writes while its connected replicas are fewer than 1" in comments
+
+    with_replica = list_steps(DESIGN.spec, after.spec)
+    assert "Let the replica sync first." in print_advice(with_replica)

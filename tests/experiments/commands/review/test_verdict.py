@@ -13,7 +13,7 @@ import sengu
 from sengu.experiments.annual.estimate import REPLICATES, YearlyFault, YearlyTotal
 from sengu.experiments.annual.harm import coefficients_of
 from sengu.experiments.annual.sources import IncidentSource
-from sengu.experiments.commands.review import contrast_table
+from sengu.experiments.commands.review import avoided_findings
 from sengu.experiments.commands.review.annual_figures import list_annual_rows
 from sengu.experiments.commands.review.design_table import build_rows, is_best
 from sengu.experiments.commands.review.review import DesignReview
@@ -43,7 +43,7 @@ def make_review() -> Any:
     years = {"fast": make_year(100, 500), "safe": make_year(300, 50)}
     spec, verdict = (
         sengu.design("deck-redis").spec,
-        DesignVerdict("It survives.", None, None),
+        DesignVerdict("It survives.", None),
     )
     return SimpleNamespace(
         subject="fast",
@@ -189,12 +189,12 @@ def test_a_rival_must_avoid_a_harm_after_a_failover_too(
         for name, finding in (("own", own), ("other", others))
     }
     monkeypatch.setattr(
-        contrast_table, "match_faults", lambda _: [MatchedFault("cut", (loss, none))]
+        avoided_findings, "match_faults", lambda _: [MatchedFault("cut", (loss, none))]
     )
-    monkeypatch.setattr(contrast_table, "fault_row", lambda outcome: NO_HARM)
+    monkeypatch.setattr(avoided_findings, "fault_row", lambda outcome: NO_HARM)
     # The harm counts even if the page has no room for its finding.
     review = SimpleNamespace(subject="own", findings=[], designs=designs)
-    assert [each.rivals for each in contrast_table.list_avoided_findings(review)] == rivals
+    assert [each.rivals for each in avoided_findings.list_avoided_findings(review)] == rivals
 
 
 @pytest.mark.usefixtures("few_trials")

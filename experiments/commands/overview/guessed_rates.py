@@ -1,0 +1,41 @@
+"""The share of each annual harm that rests on guessed failure rates."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from sengu.experiments.decisions.materiality import ANNUAL_SHARE, NOTEWORTHY
+from sengu.experiments.phrases import join_words
+from sengu.experiments.results.metrics import DOWNTIME, HARM
+from sengu.experiments.spec.provenance import ProfileEntry, find_provenance
+
+if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.spec.profile import ProfileSpec
+
+
+def describe_guessed_rates(year: YearlyTotal, profile: ProfileSpec) -> Iterator[str]:
+    """Yield a sentence with the notable shares, if there are any."""
+    if shares := _list_guessed_shares(year, profile):
+        yield f"Guessed rates cause {join_words(shares)}."
+
+
+def _list_guessed_shares(year: YearlyTotal, profile: ProfileSpec) -> list[str]:
+    """Return the share of each harm that is due to faults with guessed rates, as phrases."""
+    entries: dict[str, ProfileEntry] = {**profile.faults, **profile.planned}
+    guessed_causes = {
+        name for name, entry in entries.items() if find_provenance(name, entry).is_guess
+    }
+    guessed_faults = [fault for fault in year.faults if fault.source.cause in guessed_causes]
+    guessed_part = year.restrict_to(guessed_faults)
+
+    phrases = []
+    for harm in HARM:
+        total = year.mean_of(harm)
+        share = min(1.0, guessed_part.mean_of(harm) / (total or 1.0))
+        percent = round(100 * share)
+        is_notable = harm == DOWNTIME or (share >= ANNUAL_SHARE and total >= NOTEWORTHY[harm])
+        if is_notable and percent != 0:
+            phrases.append(f"{percent} % of the {harm.name}")
+    return phrases

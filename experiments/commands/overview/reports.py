@@ -1,0 +1,232 @@
+"""The two layouts of ``sengu FILE``: the first screen, and the full report of ``--all``."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from sengu.experiments.api.annual_table import remark_on_year, yearly_table
+from sengu.experiments.api.display import Verbatim, format_notes
+from sengu.experiments.api.evidence import describe_unmeasured
+from sengu.experiments.api.fields import Field, format_fields
+from sengu.experiments.api.latent_faults import describe_latent_faults
+from sengu.experiments.api.planning import StudyRequest, build_study, describe_unmodelled
+from sengu.experiments.api.year_table import read_year, year_table
+from sengu.experiments.commands.overview import brief_remarks
+from sengu.experiments.commands.overview.brief_changes import format_advice
+from sengu.experiments.commands.overview.brief_findings import format_brief_findings, format_chain
+from sengu.experiments.commands.overview.guessed_rates import describe_guessed_rates
+from sengu.experiments.commands.overview.violations import format_headlines, select_warnings
+from sengu.experiments.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.fixes.proposals import format_command
+from sengu.experiments.fixes.report import format_changes
+from sengu.experiments.fmea.annual_rows import list_annual_rows
+from sengu.experiments.fmea.findings import SHOWN
+from sengu.experiments.fmea.safeguards import describe_safeguards
+from sengu.experiments.fmea.source_table import format_sources
+from sengu.experiments.fmea.table import format_findings
+from sengu.experiments.results.formatting import format_percent
+from sengu.experiments.study.analysis.assumed_rates import (
+    describe_mistakes,
+    describe_profile_guess,
+    describe_profile_mismatch,
+)
+
+if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.api.designs import Design, Profile
+    from sengu.experiments.api.progress import Part
+    from sengu.experiments.commands.faults.answer import Faults
+    from sengu.experiments.commands.faults.search.preview import Preview
+    from sengu.experiments.config_files.base.findings import Finding as Violation
+    from sengu.experiments.fixes.before_after import LastingLoss
+    from sengu.experiments.fixes.plan import Plan
+    from sengu.experiments.fmea.evaluator import FixEvaluator
+    from sengu.experiments.fmea.findings import Finding
+    from sengu.experiments.fmea.outcome_table import OutcomeTable
+    from sengu.experiments.fmea.verdict import DesignVerdict
+
+CAPACITY: Final = "Not simulated: whether the remaining hosts can carry the load."
+
+
+class Assessment(NamedTuple):
+    """The results of the single faults and of the annual model for one design."""
+
+    verdict: DesignVerdict
+    findings: list[Finding]
+    year: YearlyTotal
+
+
+class Advice(NamedTuple):
+    """The recommended changes, the table that judges them, and the loss that they leave fatal."""
+
+    plan: Plan
+    table: OutcomeTable
+    loss: LastingLoss | None = None
+
+
+@dataclass
+class Report(ABC):
+    """A layout, whose methods are called in this order as the results become known.
+
+    Attributes:
+        arguments: those that select the design in suggested commands.
+        violations: the design's warnings and notices, which are not printed yet.
+    """
+
+    design: Design
+    profile: Profile
+    is_profile_guessed: bool
+    arguments: Sequence[str]
+    violations: Sequence[Violation]
+    faults: Faults
+
+    @abstractmethod
+    def format_unrated(self, verdict: DesignVerdict, findings: Sequence[Finding]) -> Iterator[Part]:
+        """Yield what the single faults show, if the annual estimate is interrupted or refused."""
+
+    @abstractmethod
+    def format_answer(self, assessment: Assessment, evaluator: FixEvaluator) -> Iterator[Part]:
+        """Yield the annual figures and their causes."""
+
+    @abstractmethod
+    def format_chain(self, chains: Preview) -> Iterator[Part]:
+        """Yield the result of the short search for chains of faults."""
+
+    @abstractmethod
+    def format_advice(self, assessment: Assessment, advice: Advice) -> Iterator[Part]:
+        """Yield the changes and the table. It simulates nothing, since it may follow Ctrl-C."""
+
+    def _list_notes(self) -> list[str]:
+        """Return the warnings about this design under this profile."""
+        notes: list[str] = []
+        build_study(self.design, self.profile, StudyRequest(years=1), notes.append)
+        return notes
+
+    def _list_caveats(self, year: YearlyTotal) -> Iterator[str]:
+        """Yield what else would make the figures misleading."""
+        design = self.design.spec
+        profile = self.profile
+        if not self.is_profile_guessed:
+            yield from describe_profile_mismatch(design, profile.name, profile.spec)
+
+        assumed_share = year.assumed_share(design)
+        if assumed_share >= ANNUAL_SHARE:
+            yield f"{format_percent(assumed_share)} of the downtime comes from assumed parts."
+
+        arguments = [*self.arguments, "--profile", profile.word]
+        yield from describe_latent_faults(design, profile.spec, arguments)
+        yield from describe_unmeasured(design)
+
+
+class FirstScreen(Report):
+    """The answer, three findings, the changes, and one table."""
+
+    _remarks: Sequence[str] = ()
+
+    def format_unrated(self, verdict: DesignVerdict, findings: Sequence[Finding]) -> Iterator[Part]:
+        yield verdict.simulated
+        yield ""
+        yield from format_brief_findings(findings[:SHOWN], self.design.spec)
+        yield from format_headlines(self.violations)
+
+    def format_answer(self, assessment: Assessment, evaluator: FixEvaluator) -> Iterator[Part]:
+        verdict, findings, year = assessment
+        unmodelled = describe_unmodelled(self.design.name, self.design.spec, self.profile.spec)
+        self._remarks = [
+            *brief_remarks.describe_decisive_assumptions(evaluator, verdict),
+            *remark_on_year(year, brief=True),
+            *format_notes([note for note in self._list_notes() if note != unmodelled]),
+            *self._list_caveats(year),
+            *brief_remarks.describe_rate_range(year),
+        ]
+
+        profile = self.profile.name + (" (guessed)" if self.is_profile_guessed else "")
+        yield f"Under {profile}, an average year has {brief_remarks.summarise_year(year)}."
+        yield from brief_remarks.describe_soundness(verdict)
+        if findings:
+            yield ""
+            yield from format_brief_findings(findings[:SHOWN], self.design.spec)
+
+    def format_chain(self, chains: Preview) -> Iterator[Part]:
+        return format_chain(chains, self.design.spec)
+
+    def format_advice(self, assessment: Assessment, advice: Advice) -> Iterator[Part]:
+        verdict, findings, year = assessment
+        plan = advice.plan
+        yield from format_advice(plan, verdict)
+
+        years = [year]
+        if plan.effect and len(advice.table.names) > 1:
+            years.append(plan.effect.after)
+        elif plan.steps:
+            yield from self._format_interrupted(plan)
+
+        yield ""
+        yield advice.table.format(list_annual_rows(years))
+        yield ""
+
+        if advice.loss:
+            yield from brief_remarks.describe_lasting_loss(advice.loss, plan)
+        if plan.residual and plan.residual.unlisted.targets:
+            yield plan.residual.unlisted.text
+        yield from brief_remarks.describe_errors_left(plan, verdict)
+        yield from format_headlines(
+            select_warnings(self.violations, findings[:SHOWN], advice.table)
+        )
+        yield from self._remarks
+
+    def _format_interrupted(self, plan: Plan) -> Iterator[str]:
+        """Yield what is known of the steps so far, and the only command that gives these steps."""
+        if plan.effect:
+            yield f"With them, a year has {brief_remarks.summarise_year(plan.effect.after)}."
+        else:
+            yield "No annual estimate has confirmed these changes."
+
+        command = format_command(plan, self.design, self.arguments)
+        yield from format_fields([Field("Save", [Verbatim(command)])])
+
+
+class FullReport(Report):
+    """Every finding, fault and source, and the lines that apply each change."""
+
+    def format_unrated(self, verdict: DesignVerdict, findings: Sequence[Finding]) -> Iterator[Part]:
+        yield verdict.simulated
+        yield from format_findings(findings, is_rated=False, everything=True)
+
+    def format_answer(self, assessment: Assessment, evaluator: FixEvaluator) -> Iterator[Part]:
+        verdict, findings, year = assessment
+        profile = self.profile
+        yield verdict.simulated
+        yield from describe_safeguards(evaluator)
+        yield ""
+
+        yield yearly_table(year, "Annual cost of each fault")
+        yield year_table(profile.name, {self.design.name: read_year(year)})
+        yield from describe_guessed_rates(year, profile.spec)
+        yield from describe_mistakes([profile.spec])
+        if self.is_profile_guessed:
+            yield from describe_profile_guess([self.design.spec])
+        yield from remark_on_year(year)
+        yield from format_notes(self._list_notes())
+        yield from self._list_caveats(year)
+
+        yield ""
+        yield from format_sources(year, profile.spec, findings)
+        yield from format_findings(findings, self.arguments, everything=True)
+        yield from self.faults.table_parts()
+        yield CAPACITY
+
+    def format_chain(self, chains: Preview) -> Iterator[Part]:
+        yield chains.text
+        if chains.replay:
+            yield Verbatim(f"  {chains.replay}")
+
+    def format_advice(self, assessment: Assessment, advice: Advice) -> Iterator[Part]:
+        command = format_command(advice.plan, self.design, self.arguments)
+        yield from format_changes(advice.plan, command, everything=True)
+        yield ""
+        yield advice.table.format()
+        yield ""

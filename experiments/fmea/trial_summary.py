@@ -1,0 +1,152 @@
+"""The trials of one fault, summarised by a few fixed harms: their usual outcome, and worse ones."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from enum import Enum
+from statistics import median
+from typing import TYPE_CHECKING, Final
+
+from sengu.experiments.decisions.materiality import LARGE_S, SERIOUS_WRITES, judge_trials
+from sengu.experiments.fmea.consequences import LASTING_RETURNS
+from sengu.experiments.fmea.wording import ALL_USERS
+from sengu.experiments.results.statistics.rates import proportion
+from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
+
+if TYPE_CHECKING:
+    from sengu.experiments.fmea.consequences import Consequences
+    from sengu.experiments.fmea.survey import FaultOutcome
+
+NEW_SHARE: Final = 0.05
+"""Heuristic: a harm that was never seen before is new if this share of the trials has it."""
+
+
+class Harm(Enum):
+    """The ways in which a trial is not survived, the most severe first."""
+
+    DATA_LOST = "all data lost"
+    DOWN = "down"
+    TWO_MASTERS = "two masters"
+    SLOW = "slow"
+
+
+FATAL: Final = (Harm.DATA_LOST, Harm.DOWN, Harm.TWO_MASTERS)
+"""The harms that do not end by themselves."""
+
+
+class TrialSummary:
+    """The trials of one fault in one placement of the masters, by their harms.
+
+    Attributes:
+        wait_s: the median outage of the trials that recover; 0 if none does.
+        longest_wait_s: the longest of those outages.
+    """
+
+    def __init__(self, outcome: FaultOutcome) -> None:
+        self.outcome = outcome
+        self._is_loss = outcome.mode.is_loss
+
+        self._trials_by_harm = defaultdict[Harm, list["Consequences"]](list)
+        for trial in outcome.trials:
+            for harm in self._list_harms(trial):
+                self._trials_by_harm[harm].append(trial)
+
+        recovering = [trial for trial in outcome.trials if trial.serving not in LASTING_RETURNS]
+        waits_s = [self._measure_wait_s(trial) for trial in recovering] or [0.0]
+        self.wait_s = median(waits_s)
+        self.longest_wait_s = max(waits_s)
+
+    def _measure_wait_s(self, trial: Consequences) -> float:
+        """Return the outage of a trial, without a brief second one when a lost host returns."""
+        is_failover = self._is_loss and trial.late_outage_s <= SLOW_S
+        return trial.before_repair_s if is_failover else trial.unserved_s
+
+    def _list_harms(self, trial: Consequences) -> list[Harm]:
+        harms = []
+        if trial.erased:
+            harms.append(Harm.DATA_LOST)
+        if trial.one_master in LASTING_RETURNS:
+            harms.append(Harm.TWO_MASTERS)
+        if trial.serving in LASTING_RETURNS:
+            harms.append(Harm.DOWN)
+        elif self._measure_wait_s(trial) > SLOW_S:
+            harms.append(Harm.SLOW)
+        return harms
+
+    @property
+    def harms(self) -> list[Harm]:
+        """The harms of any trial, the most severe first. None means that the fault is survived."""
+        return [harm for harm in Harm if harm in self._trials_by_harm]
+
+    def select(self, harm: Harm) -> list[Consequences]:
+        """Return the trials that have a harm."""
+        return self._trials_by_harm.get(harm, [])
+
+    def share_of(self, harm: Harm) -> float:
+        """Return the share of the trials that have a harm."""
+        return len(self.select(harm)) / len(self.outcome.trials)
+
+    def is_usual(self, harm: Harm) -> bool:
+        """Return whether at least half of the trials have a harm."""
+        return self.share_of(harm) >= 0.5
+
+    @property
+    def is_fatal(self) -> bool:
+        """Whether any trial has a harm that does not end by itself."""
+        return any(harm in FATAL for harm in self.harms)
+
+    @property
+    def varies(self) -> bool:
+        """Whether a harm occurs in only some trials, so that few trials say little."""
+        return any(self.share_of(harm) < 1 for harm in self.harms)
+
+    @property
+    def writes_lost(self) -> float:
+        """The median number of lost writes."""
+        return median(trial.writes_lost for trial in self.outcome.trials)
+
+    @property
+    def severity(self) -> tuple[float, ...]:
+        """A sort key that is greater for worse trials."""
+        return *map(self.share_of, Harm), self.wait_s
+
+    def has_more_harm(self, other: TrialSummary) -> bool:
+        """Return whether a harm is clearly more frequent than in other trials, or has spread."""
+        if self._stops_all_users and not other._stops_all_users:
+            return True
+
+        # A slow recovery in place of a lasting outage is a gain.
+        groups = [*((harm,) for harm in FATAL), (Harm.SLOW, Harm.DOWN)]
+        return any(self._is_more_frequent(harms, other) for harms in groups)
+
+    def is_worse(self, other: TrialSummary) -> bool:
+        """Return whether it `has_more_harm`, or else a much longer wait or a much larger loss."""
+        if self.has_more_harm(other):
+            return True
+        if any(map(other.is_usual, FATAL)):
+            return False
+
+        wait = judge_trials(other.wait_s, self.wait_s, LARGE_S)
+        loss = judge_trials(other.writes_lost, self.writes_lost, SERIOUS_WRITES)
+        return "worse" in (wait, loss)
+
+    @property
+    def affects_all_users(self) -> bool:
+        """Whether most of its lasting outages stop all users."""
+        shares = [trial.unserved.share for trial in self.select(Harm.DOWN)]
+        return bool(shares) and median(shares) >= ALL_USERS
+
+    @property
+    def _stops_all_users(self) -> bool:
+        return self.is_usual(Harm.DOWN) and self.affects_all_users
+
+    def _is_more_frequent(self, harms: tuple[Harm, ...], other: TrialSummary) -> bool:
+        count = sum(len(self.select(harm)) for harm in harms)
+        other_count = sum(len(other.select(harm)) for harm in harms)
+        trials = len(self.outcome.trials)
+        if not other_count:
+            return count / trials >= NEW_SHARE
+
+        lowest = proportion(count, trials).low or 0.0
+        other_highest = proportion(other_count, len(other.outcome.trials)).high or 1.0
+        return lowest > other_highest

@@ -1,0 +1,260 @@
+"""What the outcome table and the verdict say of made-up trials."""
+
+import pickle
+
+import pytest
+
+import sengu
+from sengu.experiments.api.display import render_text
+from sengu.experiments.commands.compare.survival import Resilience
+from sengu.experiments.fmea.consequences import UnservedUsers
+from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.outcome_rows import DesignTrials
+from sengu.experiments.fmea.outcome_table import MAX_ROWS, tabulate_outcomes
+from sengu.experiments.fmea.placements import INITIAL, Placement
+from sengu.experiments.fmea.survey import FaultOutcome
+from sengu.experiments.fmea.verdict import design_verdict
+from sengu.models.base.stores.cause import Cause
+from tests.support.single_faults import HOST_CRASHES, make_trial, modes_of
+
+TWO = sengu.parse_design("""
+hosts: {a: east, b: west, c: west, d: east}
+redis: {shop: {master: a, replicas: [b]}}
+sentinel: {shop: [a, b, c]}
+applications: {web: {instances: [a, b, d], stores: [shop]}}
+""")
+ONE = sengu.Design.of(TWO, ["hosts.b=east", "hosts.c=east"])
+THREE = sengu.Design.of(TWO, ["hosts.c=north"])
+MOVED = Placement("shop", "b")
+
+
+def outage(seconds, ends="by itself", **fields):
+    reasons = {"outage": Cause("a timeout", key="timeout")}
+    return make_trial(unserved_s=seconds, serving=ends, reasons=reasons, **fields)
+
+
+NONE = make_trial()
+QUICK = outage(20)
+SLOW = outage(960)
+DOWN = outage(1800, "after repair")
+HALF_DOWN = outage(1800, "after repair", unserved=UnservedUsers(0.5))
+SPLIT = outage(20, split_brain_s=600, one_master="by a person")
+
+
+def outcomes_of(design, trials):
+    return [
+        FaultOutcome(*modes_of(design, fault), "1h", 0, tuple(trials[fault])) for fault in trials
+    ]
+
+
+def judge(trials, moved=None, design=TWO):
+    tables = {INITIAL: outcomes_of(design, trials), MOVED: outcomes_of(design, moved or {})}
+    return design_verdict(design.spec, tables[INITIAL], [], evidence=tables)
+
+
+def tabulate(*verdicts, design=TWO, profile=HOST_CRASHES, **options):
+    """Return the table of some verdicts; it simulates no further trial."""
+    evaluator = FixEvaluator(design, map, profile=profile, has_fixed_trials=True)
+    evaluator.seeds = range(1)
+    columns = {
+        f"design {number}": DesignTrials(evaluator, verdict.survival)
+        for number, verdict in enumerate(verdicts, 1)
+    }
+    return tabulate_outcomes(columns, **options)
+
+
+def read(*verdicts, **options):
+    return {line.label: line.texts for line in tabulate(*verdicts, **options).lines}
+
+
+@pytest.mark.parametrize(
+    ("trials", "text"),
+    [
+        ([QUICK], "20 s"),
+        ([NONE], "no outage"),
+        ([SLOW, SLOW, QUICK], "16 min"),
+        ([DOWN, DOWN], "down"),
+        ([DOWN, DOWN, DOWN, QUICK], "down in 75 %"),
+        ([QUICK] * 97 + [DOWN] * 3, "20 s; 3 % down"),
+        ([QUICK] * 90 + [SLOW] * 7 + [DOWN] * 3, "20 s; 7 % over 5 min, 3 % down"),
+        ([HALF_DOWN], "partly down"),
+        ([outage(620, "by a person", first_outage_s=20)], "down after the repair"),
+        ([outage(620, "by a person", mended=True)], "down until an operator acts"),
+        ([SPLIT], "20 s, then two masters"),
+        ([outage(1800, "after repair", one_master="by a person")], "down, then two masters"),
+        ([QUICK, QUICK, QUICK, SPLIT], "20 s; 25 % two masters"),
+        ([outage(30, late_outage_s=10)], "20 s"),
+        ([outage(20, lost=4000)], "20 s, 4,000 writes lost"),
+        ([outage(20, lost=9, erased=("shop",))], "20 s, then all data lost"),
+        ([outage(20, split_brain_s=120, one_master="by itself")], "20 s, two masters for 2 min"),
+    ],
+)
+def test_a_cell_has_the_usual_outcome_and_the_share_of_worse_ones(trials, text):
+    """A split brain would read as an outage, or a rare outcome as a certain or impossible one."""
+    assert read(judge({"down a": trials}))["a dies"] == (text,)
+
+
+@pytest.mark.parametrize(
+    ("fault", "initial", "moved", "label", "text"),
+    [
+        ("down west", NONE, DOWN, "site west is lost", "down if b is master"),
+        ("down b", NONE, SPLIT, "b dies", "20 s, then two masters if it is master"),
+        ("down west", SLOW, DOWN, "site west is lost", "16 min; down if b is master"),
+        ("down west", DOWN, DOWN, "site west is lost", "down"),
+        ("cut east-west", SPLIT, DOWN, "east-west is cut", "two masters; down if b is master"),
+    ],
+)
+def test_a_cell_adds_a_worse_placement(fault, initial, moved, label, text):
+    """A fault that is fatal after a failover would seem harmless."""
+    verdict = judge({fault: [initial]}, {fault: [moved]})
+
+    assert read(verdict)[label] == (text,)
+    assert not verdict.is_sound or fault.startswith("cut")
+    assert pickle.loads(pickle.dumps(verdict.survival)).losses == verdict.survival.losses
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "is_worse"),
+    [
+        ([QUICK], [DOWN], True),
+        ([QUICK], [SLOW], True),
+        ([QUICK], [outage(90)], True),
+        ([HALF_DOWN], [DOWN], True),
+        ([SPLIT], [DOWN], True),
+        ([QUICK] * 100, [QUICK] * 95 + [DOWN] * 5, True),
+        ([QUICK] * 100, [QUICK] * 99 + [DOWN], False),
+        ([QUICK] * 97 + [DOWN] * 3, [QUICK] * 93 + [DOWN] * 7, False),
+        ([QUICK] * 97 + [DOWN] * 3, [QUICK] * 60 + [DOWN] * 40, True),
+        ([QUICK], [outage(25)], False),
+        ([DOWN], [SLOW], False),
+        ([DOWN], [DOWN], False),
+    ],
+)
+def test_only_a_clear_loss_is_marked_as_worse(before, after, is_worse):
+    """Advice that adds a fatal fault would pass unnoticed, or chance would raise an alarm."""
+    first, second = read(judge({"down a": before}), judge({"down a": after}))["a dies"]
+
+    assert second.endswith(" (worse)") is is_worse
+    assert "worse" not in first
+
+
+def test_a_fault_that_no_longer_needs_a_failover_to_be_fatal_is_worse():
+    """The advice would give up a site without a word."""
+    before = judge({"down west": [NONE]}, {"down west": [DOWN]})
+    after = judge({"down west": [DOWN]}, {"down west": [DOWN]})
+    assert read(before, after)["site west is lost"] == ("down if b is master", "down (worse)")
+
+
+@pytest.mark.parametrize(
+    ("others", "label", "bound"),
+    [
+        ({"down c": [NONE], "down d": [QUICK]}, "any other host dies", "under 1 min"),
+        ({"down c": [NONE], "down d": [outage(58)]}, "any other host dies", "under 5 min"),
+        ({"down c": [NONE], "down east": [NONE]}, "any other host or site is lost", "no outage"),
+    ],
+)
+def test_the_other_hosts_have_a_bound_that_all_their_trials_keep(others, label, bound):
+    """The bound would be false for a trial with another seed."""
+    assert read(judge({"down a": [QUICK], **others})) == {"a dies": ("20 s",), label: (bound,)}
+
+
+def test_a_rare_slow_trial_gets_a_row_of_its_own():
+    """ "Any other host" would hide a host whose loss is sometimes slow."""
+    rows = read(judge({"down c": [NONE], "down d": [QUICK] * 99 + [SLOW]}))
+    assert rows == {"d dies": ("20 s; 1 % over 5 min",), "any other host dies": ("no outage",)}
+
+
+def test_a_replica_that_was_never_tried_as_master_prevents_any_other_host():
+    """The second master would seem to survive the fault that the first does not."""
+    failover = outage(20, one_master="by a person", new_masters={"shop": "b"})
+    assert "any other host dies" not in read(judge({"down a": [failover], "down b": [NONE]}))
+
+
+def test_rows_are_merged_and_the_rest_is_counted():
+    """A large design would fill the screen, or a fault that gets worse would vanish."""
+    design = sengu.parse_design(
+        "{hosts: [a, b, 'w[1-9]'], redis: [a, b], applications: {web: [a]}}"
+    )
+    fatal = ["hang", "isolate", "disk-stall", "slow"]
+    before = {f"{kind} w{number}": [NONE] for kind in fatal for number in range(1, 10)}
+    after = {fault: [DOWN] * 9 + [QUICK] for fault in before}
+    deaths = {f"down w{number}": [DOWN] for number in range(1, 10)}
+
+    verdicts = [judge(trials | deaths, design=design) for trials in (before, after)]
+    *shown, count = tabulate(*verdicts, design=design).lines
+
+    assert len(shown) == MAX_ROWS
+    assert (shown[0].label, shown[0].texts) == ("w[1-9] dies", ("down", "down"))
+    assert (count.label, count.texts) == ("other fatal faults", ("0", "27 (27 worse)"))
+
+
+def test_other_fatal_faults_are_shown_by_frequency():
+    """A crash every three years would hide in a count."""
+    faults = {
+        "crash": {"fault": "kill", "on": "redis", "every": "3y"},
+        "isolation": {"fault": "isolate", "on": "hosts", "every": "40y", "lasts": "1h"},
+    }
+    profile = sengu.profile({"faults": faults}).spec
+    verdict = judge({"hang c": [DOWN], "isolate d": [SPLIT], "kill redis@a": [DOWN]})
+
+    assert read(verdict, profile=profile, filled_rows=2) == {
+        "redis on a crashes": ("down",),
+        "d is isolated": ("two masters",),
+        "other fatal faults": ("1",),
+    }
+
+
+def test_the_annual_rows_share_the_columns():
+    """A reader would have to match two tables."""
+    table = tabulate(judge({"down a": [DOWN]}), judge({"down a": [QUICK]}))
+    assert render_text([table.format([["downtime", "9 min", "1 min"]])]).splitlines() == [
+        "An average year (95 % CI)   design 1   design 2",
+        "  downtime                  9 min      1 min",
+        "One fault of 30 min",
+        "  a dies                    down       20 s",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("design", "lost", "fatal", "label"),
+    [
+        (ONE, "east", "east", "only site (east) is lost"),
+        (ONE, "a b", "a b east", "a or b dies"),
+        (TWO, "a", "a", "a dies"),
+        (TWO, "east west", "east west", "site east or west is lost"),
+        (THREE, "b", "b west", "b dies"),
+    ],
+)
+def test_the_table_and_a_comparison_name_the_same_losses(design, lost, fatal, label):
+    """A design would be said to survive the loss of a site that stops it."""
+    verdict = judge({f"down {target}": [DOWN] for target in lost.split()}, design=design)
+
+    assert read(verdict, design=design) == {label: ("down",)}
+    assert verdict.fatal.hosts + verdict.fatal.sites == fatal.split()
+    assert Resilience.of(verdict.survival).fatal == fatal.split()
+
+
+@pytest.mark.parametrize(
+    ("trials", "predicate"),
+    [
+        ([outage(300)], "is sound: it survives the loss of any host or site."),
+        (
+            [QUICK] * 99 + [SLOW],
+            "recovers from the loss of any host or site, but users wait 20 s without a "
+            "(over 5 min in 1 of 100 trials: a timeout).",
+        ),
+        (
+            [SLOW],
+            "recovers from the loss of any host or site, but users wait 16 min without a "
+            "(a timeout).",
+        ),
+        ([QUICK] * 97 + [DOWN] * 3, "does not survive the loss of a (in 3 of 100 trials)."),
+    ],
+)
+def test_survives_means_that_no_trial_was_slow_or_fatal(trials, predicate):
+    """Users would wait 16 minutes for a host whose loss the design "survives"."""
+    guarded = THREE.set({"redis.shop.replicas": ["b", "c"], "redis.shop.min-replicas-to-write": 1})
+    verdict = judge({"down a": trials}, design=guarded)
+
+    assert verdict.text == f"The design {predicate}"
+    assert ("a" in Resilience.of(verdict.survival).survived) is verdict.is_sound
