@@ -10,6 +10,8 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
+from sengu.experiments.commands.faults import answer
+from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fmea.changes import LOST, OUTAGE, TWO_MASTERS, Change, find_changes
 from sengu.experiments.fmea.consequences import Consequences, Return
 from sengu.experiments.fmea.contrast import contrast_designs
@@ -316,3 +318,33 @@ def test_a_random_leader_does_not_distinguish_designs() -> None:
     )
     named = {"three": design.format("c1, c2, c3"), "four": design.format("c1, c2, c3, c4")}
     assert not [sentence for sentence in contrast(**named) if "users wait" in sentence]
+
+
+def test_a_row_s_command_replays_the_changed_design(tmp_path, monkeypatch) -> None:
+    """If this fails, the command of a row would replay the file without its changes."""
+    monkeypatch.chdir(tmp_path)
+    text = "{hosts: [a, w], redis: {db: [a]}, applications: {web: [w]}}"
+    (tmp_path / "shop.yaml").write_text(text)
+    changed = sengu.design("shop.yaml").set("redis.db.restart", "9s")
+
+    with_file = sengu.faults(changed, trials=1, workers=1)
+    assert with_file.rows[0]["command"].startswith(
+        "sengu inject shop.yaml --set redis.db.restart=9s "
+    )
+
+    without_file = sengu.faults(sengu.parse_design(text), trials=1, workers=1)
+    assert {row["command"] for row in without_file.rows} == {""}
+    assert without_file.commands == []
+
+
+@pytest.mark.usefixtures("few_trials")
+def test_a_display_in_python_starts_no_search(monkeypatch) -> None:
+    """If this fails, the last line of a notebook's cell would take minutes."""
+    searches = []
+    monkeypatch.setattr(answer, "plan_changes", lambda *_: searches.append(1) or Plan())
+    design = sengu.parse_design("{hosts: [a, w], redis: {db: [a]}, applications: {web: [w]}}")
+    result = sengu.faults(design, workers=1)
+
+    assert ".findings to search for changes" in str(result) and not searches
+    assert result.findings and searches
+    assert ".findings" not in str(result)
