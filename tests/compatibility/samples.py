@@ -63,6 +63,7 @@ def samples(releases: Path) -> dict[str, Any]:
         **_edits_and_rates(releases / "0.12.0"),
         **_roles_and_causes(releases / "0.13.0", releases / "0.10.0/studies/sweep/results"),
         **_compared_orders(releases / "0.14.0"),
+        "with_write_outage": sengu.open_study(releases / "0.15.0/studies/continued/results").frame,
     }
 
 
