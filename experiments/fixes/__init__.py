@@ -1,10 +1,11 @@
 """The search for changes that improve a design.
 
 advice.py            the whole advice: the steps, separate fixes, and what remains
-plan.py              the search for steps, in passes; start here
+plan.py              the search for steps, stage by stage; start here
 cached_plan.py       its result with its credits and residual risk, kept in the cache
-search.py            adds the winners of races; pruning.py: drops steps, or gives them better hosts
-required_steps.py    adds the steps against errors and slow failovers
+recipe.py            the textbook design; recipe_pruning.py: keeps what pays and is safe
+search.py            adds the winners of races; pruning.py: drops steps; ordering.py: sorts them
+required_steps.py    adds the steps against errors, slow failovers and defects
 confirmation.py      the annual estimate that judges a pass; only its figures are printed
 joined_fixes.py      the steps of a design whose harm no sample can rank
 incident_sample.py   a sample of a year's incidents, and its replay in a changed design

@@ -72,6 +72,9 @@ def recall_plan(
 ) -> Plan:
     """Return the plan without its findings. It is searched for only if the cache lacks it."""
     plan = _make_plan(evaluator.fork(), findings, year, on_plan)
+    if plan.alternative:
+        year = estimate_effect(evaluator, plan.alternative.settings).after
+        plan = replace(plan, alternative=plan.alternative._replace(year=year))
     if plan.residual is None:
         return plan
 
@@ -116,9 +119,13 @@ def _make_plan(
     with show_phase("sample of incidents"):
         sample = IncidentSample(evaluator, year)
     plan = search_plan(evaluator, findings, sample, on_plan)
+    on_plan(plan)
+
+    alternative = None
+    if plan.alternative:
+        alternative = plan.alternative._replace(year=cast("YearlyTotal", None))
     if not plan.steps:
-        on_plan(plan)
-        return replace(plan, errors=list_remaining_errors(evaluator, ()))
+        return replace(plan, errors=list_remaining_errors(evaluator, ()), alternative=alternative)
 
     with show_phase("remaining faults"):
         credits = credit_findings(evaluator, plan, findings[:SHOWN], sample)
@@ -127,7 +134,13 @@ def _make_plan(
 
     bare_steps = tuple(_replace_lines(step, ()) for step in steps)
     bare_residual = _replace_design(residual, cast("DesignSpec", None))
-    return Plan(bare_steps, credits=credits, residual=bare_residual, vetoes=plan.vetoes)
+    return Plan(
+        bare_steps,
+        credits=credits,
+        residual=bare_residual,
+        vetoes=plan.vetoes,
+        alternative=alternative,
+    )
 
 
 def credit_findings(

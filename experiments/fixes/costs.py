@@ -12,7 +12,8 @@ from typing import Final
 from sengu.experiments.fixes.steps import PlanStep
 from sengu.experiments.fmea.changes import is_reduced, worsened_harm
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
-from sengu.experiments.fmea.regressions import Regression
+from sengu.experiments.fmea.rates import FaultRates
+from sengu.experiments.fmea.regressions import Regression, find_regression
 from sengu.experiments.fmea.survey import BATCH_SEEDS, FaultOutcome
 from sengu.experiments.fmea.wording import fault_row
 
@@ -44,6 +45,25 @@ def replay_cost(
         all_trials = outcome.trials + batch.trials
         outcome = replace(batch, first_seed=outcome.first_seed, trials=all_trials)
     return outcome
+
+
+def replay_costs(
+    evaluator: FixEvaluator, step: PlanStep, settings: Settings, rates: FaultRates
+) -> Iterator[Regression]:
+    """Yield the costs of a step that the design with ``settings`` still has."""
+    for cost in step.remedy.regressions:
+        scenario = Scenario(settings, cost.placement)
+        if cost in step.remedy.main_costs:
+            after = replay_cost(evaluator, settings, cost)
+        else:
+            after = evaluator.replay_one(scenario, cost.mode)
+        if after is None:
+            continue
+
+        design = evaluator.require(scenario)
+        remaining = find_regression(cost.before, after, cost.placement, design, rates)
+        if remaining:
+            yield remaining
 
 
 def _find_completion(evaluator: FixEvaluator, steps: Sequence[PlanStep], number: int) -> int:

@@ -61,3 +61,22 @@ def export_steps(evaluator: FixEvaluator, plan: Plan, faults: Sequence[str]) -> 
             fault = faults[0]
         steps[fault].append(entry)
     return steps
+
+
+def export_alternative(
+    evaluator: FixEvaluator, plan: Plan, faults: Sequence[str]
+) -> dict[str, object]:
+    """Return the alternative under the loss of each site that it survives, or the first fault."""
+    alternative = plan.alternative
+    if alternative is None:
+        return {}
+
+    entry = {
+        "survives": [*alternative.sites],
+        "changes": [change.text for change in alternative.steps],
+        "needs": {"hosts": alternative.added_hosts, "sites": alternative.added_sites},
+        "set": [*alternative.settings],
+        "annual": estimate_effect(evaluator, alternative.settings).to_json(),
+    }
+    losses = [fault for fault in faults if fault.removeprefix("down ") in alternative.sites]
+    return dict.fromkeys(losses or faults[:1], entry)

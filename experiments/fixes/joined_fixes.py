@@ -10,10 +10,10 @@ from collections.abc import Iterator, Sequence
 
 from sengu.experiments.api.progress import show_phase
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
-from sengu.experiments.fixes.remedies import add_fixes
-from sengu.experiments.fixes.search import search_finding
+from sengu.experiments.fixes.remedies import RemedySearch, add_fixes
 from sengu.experiments.fixes.steps import PlanSteps, check_step, get_settings
 from sengu.experiments.fixes.tiebreakers import find_witness_move
+from sengu.experiments.fmea.changes import is_reduced
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.models.base.system import ProposedChange
@@ -63,8 +63,22 @@ def _add_fix(
     # The fix was found without that site, whose hosts it can now use.
     has_new_site = len(changed.design.spec.sites) > len(evaluator.design.spec.sites)
     if has_new_site and change.adds_site and change.new_hosts:
-        fixes = search_finding(finding, changed)
+        fixes = _search_finding(finding, changed)
         compatible = [fix for fix in fixes if not changed.is_undone_by(fix)]
         new_steps = [check_step(changed, fix, [finding]) for fix in compatible]
         return (*steps, *new_steps)
     return (*steps, check_step(changed, change, [finding]))
+
+
+def _search_finding(finding: Finding, evaluator: ChangedEvaluator) -> Iterator[ProposedChange]:
+    """Yield the first fix of a finding, unless the steps so far have reduced it."""
+    outcome = evaluator.replay_one(Scenario((), finding.placement), finding.outcome.mode)
+    if outcome is None or not outcome.reason_of(finding.harm):
+        return
+    if is_reduced(finding.outcome, outcome, finding.harm):
+        return
+
+    search = RemedySearch(finding._replace(outcome=outcome), evaluator)
+    remedy = next(iter(search), None)
+    if remedy and not remedy.objection:
+        yield remedy.change

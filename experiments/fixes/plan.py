@@ -1,7 +1,8 @@
-"""The search for steps: a floating forward selection, confirmed by annual estimates.
+"""The search for steps: prune the textbook design, and then improve it by forward passes.
 
-Method: Pudil, Ferri, Novovičová and Kittler, "Floating search methods for feature selection with
-nonmonotonic criterion functions", 1994. One *pass* adds and drops steps on one sample of incidents.
+A *pass* adds and drops steps on one sample of incidents. Method: Pudil, Ferri, Novovičová and
+Kittler, "Floating search methods for feature selection with nonmonotonic criterion functions",
+1994. Only an annual estimate confirms steps.
 """
 
 from __future__ import annotations
@@ -9,18 +10,20 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import reduce
-from typing import Final
 
 from sengu.experiments.api.progress import show_phase
-from sengu.experiments.fixes.alternative import Alternative
+from sengu.experiments.fixes.alternative import Alternative, find_alternative
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.confirmation import confirm_first, estimate_effect
 from sengu.experiments.fixes.credit import Credit
 from sengu.experiments.fixes.errors import RemainingError
 from sengu.experiments.fixes.incident_sample import IncidentSample
 from sengu.experiments.fixes.joined_fixes import list_joined_fixes
-from sengu.experiments.fixes.pruning import drop_step, reassign_host
+from sengu.experiments.fixes.ordering import order_steps
+from sengu.experiments.fixes.pruning import drop_step
 from sengu.experiments.fixes.ranking import MIN_GAIN_S
+from sengu.experiments.fixes.recipe import NEW_SITE, Recipe, build_recipe, name_change, omit_parts
+from sengu.experiments.fixes.recipe_pruning import check_recipe, prune_options, prune_recipe
 from sengu.experiments.fixes.required_steps import add_required_steps
 from sengu.experiments.fixes.residual import Residual
 from sengu.experiments.fixes.search import SearchHistory, StepSearch
@@ -28,13 +31,12 @@ from sengu.experiments.fixes.steps import PlanSteps, get_settings, list_new_step
 from sengu.experiments.fixes.vetoes import Veto, select_vetoes
 from sengu.experiments.fmea.analysis import explain_year
 from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
-from sengu.experiments.fmea.evaluator import FixEvaluator, Settings
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.findings import Finding
+from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
+from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.base.changes import combine
 from sengu.models.base.system import ProposedChange
-
-_MAX_SURPRISE: Final = 1.25
-"""Fitted on nine designs: a year with up to this multiple of the sample's harm agrees with it."""
 
 
 @dataclass(frozen=True)
@@ -96,30 +98,92 @@ def search_plan(
     sample: IncidentSample,
     on_plan: Callable[[Plan], object],
 ) -> Plan:
-    """Return confirmed steps to which none can be added, and from which none can be dropped.
+    """Return the confirmed steps.
 
     ``findings`` and ``sample`` are those of the unchanged design. ``on_plan`` gets each confirmed
-    plan, and before the first of them, each step.
+    plan, and before the first of them, the steps so far.
     """
-    plan = Plan()
     history = SearchHistory(original_s=weigh_year(sample.year))
-    search = StepSearch(evaluator, sample, findings, history, lambda steps: on_plan(Plan(steps)))
+    first = StepSearch(evaluator, sample, findings, history, lambda steps: on_plan(Plan(steps)))
 
-    while steps := confirm_first(search, plan.steps, _list_attempts(search, plan.steps)):
-        effect = estimate_effect(evaluator, get_settings(steps))
-        plan = Plan(steps, effect)
-        on_plan(plan)
+    # Build the recipe, prune it, and check what is left against the single faults.
+    with show_phase("textbook design"):
+        recipe = build_recipe(evaluator)
+    spread_recipe = prune_options(first, _sample_recipe(first, recipe))
+    steps = confirm_first(first, (), _list_recipe_attempts(first, spread_recipe))
+    if not steps:
+        history.samples[:] = [sample]
 
-        if is_as_predicted(effect, search.measure_left_s(steps)):
+    # Run forward passes until one changes nothing. The recipe's new site is already judged.
+    plan = Plan()
+    search = first
+    while True:
+        if steps:
+            plan = Plan(steps, estimate_effect(evaluator, get_settings(steps)))
+            on_plan(plan)
+            search = _start_pass(evaluator, plan.settings, history)
+
+        attempts = _list_attempts(search, plan.steps, with_sites=not recipe.adds_site)
+        steps = confirm_first(search, plan.steps, attempts)
+        if not steps:
             break
-        search = _start_pass(evaluator, plan.settings, history)
 
-    return replace(plan, vetoes=select_vetoes(history.vetoes, plan.steps))
+    with show_phase("order of the steps"):
+        ordered = order_steps(first, plan.steps)
+    return replace(
+        plan,
+        steps=ordered,
+        vetoes=select_vetoes(history.vetoes, plan.steps),
+        alternative=find_alternative(evaluator, spread_recipe.changes, recipe.options, ordered),
+    )
 
 
-def is_as_predicted(effect: AnnualEffect, predicted_s: float) -> bool:
-    """Return whether a changed design's year has no notable harm that the sample has missed."""
-    return weigh_year(effect.after) <= max(_MAX_SURPRISE * predicted_s, MIN_GAIN_S)
+def _sample_recipe(search: StepSearch, recipe: Recipe) -> Recipe:
+    """Add a sample of the recipe's year, which has the harm that it adds, and return the recipe.
+
+    That year is not worth estimating if the recipe gains nothing. It then loses all its options.
+    """
+    evaluator = search.evaluator
+    first = search.sample
+    gains_s = (first.measure(()) - first.measure(recipe.settings)).clip(min=0)
+    design = evaluator.require(Scenario(recipe.settings))
+    if gains_s.sum() < MIN_GAIN_S or splits_without_faults(design):
+        while recipe.options:
+            recipe = omit_parts(evaluator, recipe, *map(name_change, recipe.options))
+        return recipe
+
+    # No figure of that year is printed, so a rough estimate will do.
+    with show_phase("sample of the textbook design") as set_share:
+        year = estimate_year(
+            design,
+            evaluator.profile,
+            evaluator.seeds.start,
+            rough=True,
+            relative_to=first.year,
+            on_progress=set_share,
+            map_over=evaluator.map_over,
+        )
+        sample = IncidentSample(evaluator, year, recipe.settings)
+    if sample.cases:
+        search.history.samples.append(sample)
+    return recipe
+
+
+def _list_recipe_attempts(search: StepSearch, recipe: Recipe) -> Iterator[PlanSteps]:
+    """Yield the steps of the pruned and checked recipe; if it adds a site, then those without."""
+    while True:
+        recipe, steps = check_recipe(search, prune_recipe(search, recipe))
+        if not steps:
+            return
+
+        steps = add_required_steps(search, steps)
+        search.on_step(steps)
+        yield steps
+
+        # Only the annual estimate counts the new site's own faults against it.
+        if not recipe.adds_site:
+            return
+        recipe = omit_parts(search.evaluator, recipe, NEW_SITE)
 
 
 def _start_pass(evaluator: FixEvaluator, settings: Settings, history: SearchHistory) -> StepSearch:
@@ -132,7 +196,7 @@ def _start_pass(evaluator: FixEvaluator, settings: Settings, history: SearchHist
 
 
 def _improve(search: StepSearch, steps: PlanSteps, *, with_sites: bool) -> PlanSteps:
-    """Add steps while one qualifies, and revise those that they overtake, until neither happens."""
+    """Add steps while one qualifies, and drop those that they overtake, until neither happens."""
     while True:
         steps = search.add_steps(steps, with_sites=with_sites)
 
@@ -140,18 +204,18 @@ def _improve(search: StepSearch, steps: PlanSteps, *, with_sites: bool) -> PlanS
             steps = add_required_steps(search, steps)
             set_share(1 / 2)
             revised = drop_step(search, steps)
-            if revised is None:
-                revised = reassign_host(search, steps)
 
         if revised is None:
             return steps
         steps = revised
 
 
-def _list_attempts(search: StepSearch, start: PlanSteps) -> Iterator[PlanSteps]:
+def _list_attempts(
+    search: StepSearch, start: PlanSteps, *, with_sites: bool
+) -> Iterator[PlanSteps]:
     """Yield the result of a pass, and then more modest ones, in case the estimate rejects it."""
     if search.sample.cases:
-        steps = _improve(search, start, with_sites=True)
+        steps = _improve(search, start, with_sites=with_sites)
 
         # The sample lacks the faults of a new site, so that is the most doubtful step.
         if any(step.remedy.added_sites for step in list_new_steps(steps, start)):

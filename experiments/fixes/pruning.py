@@ -1,8 +1,7 @@
-"""The backward half of the search: revise a step that the later steps have overtaken."""
+"""The backward half of the search: drop a step that the later steps have overtaken."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from functools import reduce
 from itertools import pairwise
 
@@ -11,10 +10,10 @@ from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fixes.candidates import measure_change, proposed_changes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.incident_sample import IncidentSample
-from sengu.experiments.fixes.ranking import MIN_GAIN_S
+from sengu.experiments.fixes.ranking import MIN_GAIN_S, select_avoidable
 from sengu.experiments.fixes.required_steps import is_needed
 from sengu.experiments.fixes.search import StepSearch
-from sengu.experiments.fixes.steps import PlanStep, PlanSteps, check_step, get_settings
+from sengu.experiments.fixes.steps import PlanStep, PlanSteps, get_settings
 from sengu.experiments.fixes.vetoes import find_veto
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.placements import INITIAL
@@ -38,45 +37,7 @@ def drop_step(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
         later_changes, without = remainder
         if _can_drop(search, step, settings, without):
             search.history.dropped.add(step.remedy.change.settings)
-            return _check_again(search, steps[:index], steps[index + 1 :], later_changes)
-    return None
-
-
-def reassign_host(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
-    """Return the steps with one moved to a host that a later step buys; None if none gains."""
-    evaluator = search.evaluator
-    bought_at = max((index for index, step in enumerate(steps) if step.purchases), default=0)
-    until_purchase = steps[: bought_at + 1]
-    after_purchase = steps[bought_at + 1 :]
-
-    for index, step in enumerate(steps[:bought_at]):
-        remainder = _omit_step(evaluator, until_purchase, index)
-        if remainder is None:
-            continue
-
-        passed_changes, without = remainder
-        old_design = evaluator.require(Scenario(get_settings(steps[:index])))
-        new_design = evaluator.require(Scenario(without))
-        change = choose_hosts_again(step.remedy.change, old_design, new_design)
-        if change == step.remedy.change:
-            continue
-
-        settings = without
-        last_changes = [change, *(later.remedy.change for later in after_purchase)]
-        for last_change in last_changes:
-            settings = ChangedEvaluator(evaluator, settings).add(last_change.settings)
-        if evaluator.build(Scenario(settings)) is None:
-            continue
-
-        left_s = float(search.sample.measure(settings, search.sample.settings).sum())
-        if search.measure_left_s(steps) - left_s < MIN_GAIN_S:
-            continue
-
-        order = (*until_purchase[index + 1 :], step, *after_purchase)
-        revised = _check_again(search, steps[:index], order, [*passed_changes, *last_changes])
-        gain_s = search.measure_left_s(revised[:bought_at]) - left_s
-        if not find_veto(evaluator, revised[bought_at], gain_s):
-            return revised
+            return search.check_again(steps[:index], steps[index + 1 :], later_changes)
     return None
 
 
@@ -93,28 +54,48 @@ def measure_marginal_gain_s(search: StepSearch, steps: PlanSteps, index: int) ->
     return float(_measure_gains_s(search.sample, get_settings(steps), without).sum())
 
 
-def _can_drop(search: StepSearch, step: PlanStep, settings: Settings, without: Settings) -> bool:
-    """Return whether a step gains too little, and the design ``without`` it has no new weakness."""
-    if not all(sample.cases for sample in search.history.samples):
-        return False  # It may remove a harm that no sample has.
+def find_shortfall_s(
+    search: StepSearch, settings: Settings, without: Settings, purchases: int
+) -> float | None:
+    """Return what a design gains over a smaller one, if that is too little; None if it pays.
+
+    ``purchases`` are its further hosts and sites; negative if the other design needs more.
+    """
+    samples = search.history.samples
+    newest = samples[-1]
+    harms_s = newest.measure(settings, newest.settings)
+    left_s = float(harms_s.sum())
 
     # Staying takes less than entering, so that sampling error does not drop a step at once.
-    left_s = float(search.sample.measure(settings, search.sample.settings).sum())
-    price_s = step.purchases * search.history.host_price_s
-    required_s = max(MIN_GAIN_S, ANNUAL_SHARE * left_s, price_s)
+    design = search.evaluator.require(Scenario(without))
+    avoidable_s = float(select_avoidable(newest, design, harms_s).sum())
+    required_s = purchases * search.history.host_price_s
+    if purchases >= 0:
+        required_s = max(required_s, MIN_GAIN_S, ANNUAL_SHARE * avoidable_s)
 
     # The harm that a step removes is only in the samples from before it, and the harm that it adds
     # only in later ones. So its benefit is the largest in any sample, and its cost the newest.
     benefit_s = cost_s = 0.0
-    for sample in search.history.samples:
+    for sample in samples:
         gains_s = _measure_gains_s(sample, settings, without)
         benefit_s = max(benefit_s, float(gains_s.clip(min=0).sum()))
         cost_s = -float(gains_s.clip(max=0).sum())
         if benefit_s - left_s >= required_s:
-            return False  # No cost can exceed the harm that is left.
+            return None  # No cost can exceed the harm that is left.
 
     worth_s = benefit_s - cost_s
-    if worth_s >= required_s:
+    return worth_s if worth_s < required_s else None
+
+
+def _can_drop(search: StepSearch, step: PlanStep, settings: Settings, without: Settings) -> bool:
+    """Return whether a step gains too little, and the design ``without`` it has no new weakness."""
+    if not all(sample.cases for sample in search.history.samples):
+        return False  # It may remove a harm that no sample has.
+    if step.remedy.change.fixes_defect:
+        return False  # Its few slow trials are in no sample either.
+
+    worth_s = find_shortfall_s(search, settings, without, step.purchases)
+    if worth_s is None:
         return False
 
     evaluator = search.evaluator
@@ -193,14 +174,3 @@ def _can_replace(new: ProposedChange, old: ProposedChange) -> bool:
 
 def _list_options(action: ProposedChange) -> set[str]:
     return {override.path for override in action.overrides if override.keys[0] != "hosts"}
-
-
-def _check_again(
-    search: StepSearch, steps: PlanSteps, later_steps: PlanSteps, changes: Sequence[ProposedChange]
-) -> PlanSteps:
-    """Append the later steps with their new ``changes``; their costs and examples may differ."""
-    for old, change in zip(later_steps, changes, strict=True):
-        step = check_step(search.apply(steps), change, search.findings)
-        step = step._replace(fixed_rules=old.fixed_rules, shortens_failover=old.shortens_failover)
-        steps = (*steps, step)
-    return steps

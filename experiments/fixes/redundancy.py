@@ -52,25 +52,26 @@ def list_redundant_variants(
     evaluator: FixEvaluator,
     change: ProposedChange,
     helps: Callable[[ProposedChange], bool] = lambda change: True,
+    sites: Sequence[str] = (),
 ) -> Iterator[ProposedChange]:
-    """Yield the change if no host becomes a single point of failure; else its safe extensions."""
+    """Yield the change if it makes no host and none of ``sites`` fatal; else its safe variants."""
     changed_design = evaluator.build(Scenario(change.settings))
     if changed_design is None:
         return
 
     programs = evaluator.design.spec.programs()
     hosts = {program.host for program in programs if program.place[0] != "applications"}
-    fatal_losses = find_new_fatal_losses(evaluator, change, hosts)
+    fatal_losses = find_new_fatal_losses(evaluator, change, {*hosts, *sites})
     if not fatal_losses:
         yield change
         return
 
-    critical_hosts = [loss.target for loss in fatal_losses]
+    critical_targets = [loss.target for loss in fatal_losses]
     for restorer in islice(_propose_restorers(changed_design, fatal_losses), MAX_RESTORERS):
         extended = combine(change, restorer)
         if not helps(extended) or not evaluator.build(Scenario(extended.settings)):
             continue
-        if not find_new_fatal_losses(evaluator, extended, critical_hosts):
+        if not find_new_fatal_losses(evaluator, extended, critical_targets):
             yield extended
 
 

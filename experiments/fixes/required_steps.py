@@ -1,4 +1,4 @@
-"""Steps that need no annual gain: against an error of `sengu check`, or a slow failover.
+"""Steps that need no annual gain: against an error of `sengu check`, a slow failover, or a defect.
 
 Such a step buys no host or site, raises no harm in the sample, and passes the single faults.
 """
@@ -13,8 +13,14 @@ from typing import Final
 
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE, WEIGHTS_S, Margin
-from sengu.experiments.fixes.candidates import add_joint_changes, candidate_fixes, select_involved
+from sengu.experiments.fixes.candidates import (
+    add_joint_changes,
+    candidate_fixes,
+    proposed_changes,
+    select_involved,
+)
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.costs import CLEAN_TRIALS
 from sengu.experiments.fixes.errors import CheckError, adds_error, count_errors, list_error_fixes
 from sengu.experiments.fixes.ranking import NEARLY
 from sengu.experiments.fixes.search import MAX_CHECKS, StepSearch
@@ -23,21 +29,29 @@ from sengu.experiments.fixes.vetoes import find_veto
 from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.failovers import Failover, list_failovers
-from sengu.experiments.fmea.fault import lose_host
+from sengu.experiments.fmea.failure_modes import FailureMode
+from sengu.experiments.fmea.fault import lose_host, lose_site
 from sengu.experiments.results.metrics import Metric
+from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 from sengu.models.base.system import ProposedChange
 
 MAX_FAILOVER_S: Final = 60.0
 """Heuristic: a longer median failover gets a step, if a setting halves it."""
 
+_RARER: Final = 4
+"""Heuristic: an upgrade gets a step if it makes the slow trials of a loss this many times rarer."""
+
 
 def add_required_steps(search: StepSearch, steps: PlanSteps) -> PlanSteps:
-    """Add a step for each error and each slow failover that a harmless change removes."""
+    """Add a step for each error, slow failover and defect that a harmless change removes."""
     failures = Counter[CheckError]()
     while step := _find_error_step(search, steps, failures):
         steps = (*steps, step)
 
     while step := _find_failover_step(search, steps):
+        steps = (*steps, step)
+
+    while step := _find_upgrade_step(search, steps):
         steps = (*steps, step)
     return steps
 
@@ -77,6 +91,42 @@ def _find_failover_step(search: StepSearch, steps: PlanSteps) -> PlanStep | None
             if step:
                 return step._replace(shortens_failover=True)
     return None
+
+
+def _find_upgrade_step(search: StepSearch, steps: PlanSteps) -> PlanStep | None:
+    evaluator = search.apply(steps)
+    for change in proposed_changes(evaluator.design.spec, only_for_errors=True):
+        if change.fixes_defect and _removes_slow_trials(evaluator, change):
+            step = _check_harmless(search, evaluator, change)
+            if step:
+                return step._replace(fixed_rules=(change.fixes_defect,))
+    return None
+
+
+def _removes_slow_trials(evaluator: ChangedEvaluator, upgrade: ProposedChange) -> bool:
+    """Return whether an upgrade cures the loss of a host that it is meant for, or of its site."""
+    hosts = evaluator.design.spec.hosts
+    losses = [lose_host(host) for host in upgrade.struck]
+    losses += [lose_site(hosts[host].site) for host in upgrade.struck]
+
+    modes = evaluator.faults(Scenario())
+    for mode in filter(None, map(modes.get, losses)):
+        slow_trials = _count_slow_trials(evaluator, (), mode)
+        if (
+            slow_trials
+            and _RARER * _count_slow_trials(evaluator, upgrade.settings, mode) < slow_trials
+        ):
+            return True
+    return False
+
+
+def _count_slow_trials(evaluator: FixEvaluator, settings: Settings, loss: FailureMode) -> int:
+    """Count the slow or fatal trials of a loss, among enough to show a rare defect."""
+    seeds = range(evaluator.seeds.start, evaluator.seeds.start + CLEAN_TRIALS)
+    outcome = evaluator.replay_one(Scenario(settings), loss, seeds)
+    if outcome is None:
+        return CLEAN_TRIALS
+    return sum(trial.before_repair_s > SLOW_S for trial in outcome.trials)
 
 
 def _list_slow_failovers(evaluator: FixEvaluator, settings: Settings) -> list[Failover]:

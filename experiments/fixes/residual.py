@@ -9,17 +9,17 @@ from collections.abc import Iterator, Sequence
 from math import inf
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fixes.costs import replay_cost
+from sengu.experiments.fixes.costs import replay_costs
 from sengu.experiments.fixes.error_line import describe_errors
 from sengu.experiments.fixes.errors import RemainingError, list_remaining_errors
 from sengu.experiments.fixes.final_survival import find_final_survival
 from sengu.experiments.fixes.rises import AnnualRise, find_rises
 from sengu.experiments.fixes.unlisted import UnlistedTargets, find_unlisted
-from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.failure_modes import QUICK_RESTART
 from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.rates import FaultRates
-from sengu.experiments.fmea.regressions import Regression, find_regression
+from sengu.experiments.fmea.regressions import Regression
 from sengu.experiments.fmea.survival_wording import describe_fatal_faults, describe_survival
 from sengu.experiments.fmea.wording import PERSON, fault_row
 from sengu.experiments.phrases import pluralise
@@ -257,7 +257,7 @@ def _find_costs(evaluator: FixEvaluator, steps: Sequence[PlanStep]) -> tuple[Rem
     rates = FaultRates(design, evaluator.profile)
     costs: dict[FailureMode, RemainingCost] = {}
     for number, step in reversed([*enumerate(steps, 1)]):
-        for cost in _replay_costs(evaluator, step, settings, rates):
+        for cost in replay_costs(evaluator, step, settings, rates):
             fault = _find_rated_fault(cost.mode.fault, design)
             remaining = RemainingCost(
                 step=number,
@@ -283,22 +283,3 @@ def _find_rated_fault(fault: Fault, design: DesignSpec) -> Fault:
     restart_delay = getattr(server_block, "restart", None)
     is_quick = getattr(restart_delay, "mean_s", inf) <= _QUICK_RESTART_S
     return fault._replace(kind="kill") if is_quick else fault
-
-
-def _replay_costs(
-    evaluator: FixEvaluator, step: PlanStep, settings: Settings, rates: FaultRates
-) -> Iterator[Regression]:
-    """Yield the costs of a step that the design with ``settings`` still has."""
-    for cost in step.remedy.regressions:
-        scenario = Scenario(settings, cost.placement)
-        if cost in step.remedy.main_costs:
-            after = replay_cost(evaluator, settings, cost)
-        else:
-            after = evaluator.replay_one(scenario, cost.mode)
-        if after is None:
-            continue
-
-        design = evaluator.require(scenario)
-        remaining = find_regression(cost.before, after, cost.placement, design, rates)
-        if remaining:
-            yield remaining

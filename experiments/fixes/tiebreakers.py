@@ -8,7 +8,7 @@ there ends a majority at one site. A *witness* is an existing host that can move
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fixes.candidates import join_compatible, proposed_changes
@@ -38,33 +38,12 @@ class _Monitor(NamedTuple):
     setting: str
 
 
-def give_votes(evaluator: FixEvaluator, changes: Sequence[ProposedChange]) -> list[ProposedChange]:
-    """Return the candidates for a step, in which a new site gets a vote if one can move there.
-
-    A site without a vote can gain more as a first step, but the design ends worse. A replica
-    follows the voter only if a later safeguard needs it; see ``redundancy.py``.
-    """
-    joint_moves = []
-    for site in evaluator.design.spec.sites:
-        joint_move = plan_third_site(evaluator, site)
-        if joint_move and joint_move not in joint_moves:
-            joint_moves.append(joint_move)
-
-    candidates = joint_moves or changes
-    with_vote = [change for change in candidates if _gains_vote(evaluator, change)]
-    if not with_vote:
-        return [*changes, *joint_moves]
-
-    on_existing_sites = [change for change in changes if not change.adds_site]
-    return [*on_existing_sites, *with_vote]
-
-
 def lacks_vote(evaluator: FixEvaluator, change: ProposedChange) -> bool:
     """Return whether a valid change buys a third site, and yet leaves a majority at one site."""
     if not change.adds_site:
         return False
     changed = evaluator.require(Scenario(change.settings))
-    return len(changed.sites) > 2 and _count_majorities(changed) > 0
+    return len(changed.sites) > 2 and count_majorities(changed) > 0
 
 
 def find_witness_move(evaluator: FixEvaluator, change: ProposedChange) -> ProposedChange | None:
@@ -76,7 +55,7 @@ def find_witness_move(evaluator: FixEvaluator, change: ProposedChange) -> Propos
     if not buys_host_without_vote or _gains_vote(evaluator, change):
         return None
 
-    for move in give_votes(evaluator, proposed_changes(evaluator.design.spec)):
+    for move in proposed_changes(evaluator.design.spec):
         if not move.new_hosts and _gains_vote(evaluator, move):
             return move
     return None
@@ -94,15 +73,13 @@ def plan_third_site(evaluator: FixEvaluator, site: str) -> ProposedChange | None
     return _join_moves(evaluator, site)
 
 
-def omit_monitors(evaluator: FixEvaluator, change: ProposedChange) -> ProposedChange | None:
-    """Return the part of a change that only moves votes; None if it has no such smaller part."""
-    votes_only = _join_moves(evaluator, site=None)
-    if votes_only and set(votes_only.settings) < set(change.settings):
-        return votes_only
-    return None
+def list_monitor_moves(design: DesignSpec) -> list[ProposedChange]:
+    """Return a move for each monitor that shares a site with only some of its servers."""
+    monitors = [monitor for site in design.sites for monitor in _list_monitors(design, site)]
+    return [_move_monitor(design, monitor) for monitor in monitors]
 
 
-def _join_moves(evaluator: FixEvaluator, site: str | None) -> ProposedChange | None:
+def _join_moves(evaluator: FixEvaluator, site: str) -> ProposedChange | None:
     """Join the moves that end a majority at one site, or that take a monitor from ``site``."""
     design = evaluator.design.spec
     moves: list[ProposedChange] = []
@@ -125,19 +102,20 @@ def _gains_vote(evaluator: FixEvaluator, change: ProposedChange) -> bool:
     changed = evaluator.build(Scenario(change.settings))
     if changed is None:
         return False
-    return _count_majorities(changed) < _count_majorities(evaluator.design.spec)
+    return count_majorities(changed) < count_majorities(evaluator.design.spec)
 
 
-def _count_majorities(design: DesignSpec) -> int:
+def count_majorities(design: DesignSpec) -> int:
+    """Count the majorities that the loss of one site takes away."""
     return count_violations(design)[_MAJORITY_RULE]
 
 
-def _count_obstacles(design: DesignSpec, site: str | None) -> int:
+def _count_obstacles(design: DesignSpec, site: str) -> int:
     """Count what can block a failover: majorities at one site, and the monitors at ``site``."""
-    return _count_majorities(design) + len(_list_monitors(design, site))
+    return count_majorities(design) + len(_list_monitors(design, site))
 
 
-def _list_monitors(design: DesignSpec, site: str | None) -> list[_Monitor]:
+def _list_monitors(design: DesignSpec, site: str) -> list[_Monitor]:
     """Return the failover managers that are lost with a site, while a server of theirs is not."""
     monitors = []
     for name, manager in design.mysqlfailover.items():
@@ -165,7 +143,7 @@ def _list_sites(design: DesignSpec, store: str) -> set[str]:
     return {design.hosts[host].site for host in design.mysql[store].hosts}
 
 
-def _list_moves(design: DesignSpec, site: str | None) -> Iterator[ProposedChange]:
+def _list_moves(design: DesignSpec, site: str) -> Iterator[ProposedChange]:
     """Yield the moves of the monitors, and then all other changes to the topology."""
     for monitor in _list_monitors(design, site):
         yield _move_monitor(design, monitor)
@@ -178,6 +156,7 @@ def _move_monitor(design: DesignSpec, monitor: _Monitor) -> ProposedChange:
     other_sites = [site for site in design.sites if site not in server_sites]
     site = other_sites[0] if other_sites else unused_site_name(design)
     location = describe_location(design, site)
+    labels = (f"a moved {monitor.title}",)
 
     only_decides_failovers = all(
         not program.system.stores_data and (program.watches or is_voter(program.system))
@@ -188,6 +167,7 @@ def _move_monitor(design: DesignSpec, monitor: _Monitor) -> ProposedChange:
         return ProposedChange(
             text=f"Put {monitor.host} {location}",
             settings=(move_host(monitor.host, site),),
+            labels=labels,
             changes_topology=True,
             adds_site=site not in design.sites,
         )
@@ -196,6 +176,7 @@ def _move_monitor(design: DesignSpec, monitor: _Monitor) -> ProposedChange:
     return ProposedChange(
         text=f"Put the {monitor.title} of {monitor.host} on a new host {location}",
         settings=(host_setting, monitor.setting.format(host)),
+        labels=labels,
         changes_topology=True,
         new_hosts=(host,),
         adds_site=site not in design.sites,

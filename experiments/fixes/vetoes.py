@@ -1,15 +1,18 @@
-"""Vetoes: why the winner of a race does not become a step."""
+"""Vetoes: why a change that pays does not become a step."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
+from sengu.experiments.fixes.costs import replay_costs
 from sengu.experiments.fixes.remedies import list_new_losses
 from sengu.experiments.fixes.steps import PlanStep
 from sengu.experiments.fmea.annual_effect import HOST_GAIN_S, Objection
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.regressions import Regression
+from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.models.base.system import ProposedChange
 
@@ -46,6 +49,23 @@ def find_veto(evaluator: FixEvaluator, step: PlanStep, gain_s: float) -> Veto | 
     if splits_without_faults(evaluator.require(Scenario(step.settings))):
         return Veto(remedy.change)
     return None
+
+
+def keep_remaining_costs(evaluator: FixEvaluator, step: PlanStep, settings: Settings) -> PlanStep:
+    """Return a step with the serious costs that a later design, with ``settings``, still has.
+
+    A fault that was fatal before the step is left to the annual estimate, if it has a rate.
+    """
+    rates = FaultRates(evaluator.require(Scenario(settings)), evaluator.profile)
+    serious = []
+    for cost in step.remedy.regressions:
+        was_fatal = fault_row(cost.before).is_lasting
+        if cost.is_serious and not (was_fatal and rates.covers(cost.mode.fault)):
+            serious.append(cost)
+
+    step = step._replace(remedy=step.remedy._replace(regressions=tuple(serious)))
+    costs = tuple(replay_costs(evaluator, step, settings, rates))
+    return step._replace(remedy=step.remedy._replace(regressions=costs), settings=settings)
 
 
 def select_vetoes(vetoes: Iterable[Veto], steps: Sequence[PlanStep]) -> tuple[Veto, ...]:

@@ -116,6 +116,7 @@ class ProposedChange(NamedTuple):
         is_only_for_errors: it is tried only against an error of `sengu check` that the other steps
             leave. Earlier, it could displace a step that makes the design sound.
         brief: a shorter ``text`` for the first screen. It must name what the change ``requires``.
+        fixes_defect: for an upgrade, the rule of `sengu check` that names the defect which it ends.
         parts: the single changes that it combines; empty if it is one itself.
     """
 
@@ -136,6 +137,7 @@ class ProposedChange(NamedTuple):
     parts: tuple[ProposedChange, ...] = ()
     precaution: str = ""
     brief: str = ""
+    fixes_defect: str = ""
 
     @property
     def actions(self) -> tuple[ProposedChange, ...]:

@@ -16,10 +16,14 @@ from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.override import quote_name
 from sengu.models.base.system import Fields, ProposedChange, System, label_by_name
+from sengu.models.redis.versions import PINGS_BESIDE_INFO
 from sengu.models.sentinel.log_lines import SENTINEL_LOG
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
+
+_PINGING_RELEASE: Final = "4.0.10"
+"""The first release to which `PINGS_BESIDE_INFO` applies."""
 
 
 def _label_master_event(event: str, fields: Fields) -> str:
@@ -87,6 +91,32 @@ def propose_third_sentinel(design: DesignSpec, system: System) -> Iterator[Propo
             yield change
 
 
+def propose_upgrade(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose the first release whose Sentinels never stop pinging a silent master.
+
+    Older servers are upgraded too, since one release has both programs.
+    """
+    for name, group in design.sentinel.items():
+        if PINGS_BESIDE_INFO.applies_to(group.version):
+            continue
+
+        servers = design.redis[name]
+        subject = "the Sentinels"
+        settings = [f"sentinel.{name}.version={_PINGING_RELEASE}"]
+        if not PINGS_BESIDE_INFO.applies_to(servers.version):
+            subject = "Redis and the Sentinels"
+            settings.append(f"redis.{name}.version={_PINGING_RELEASE}")
+
+        yield ProposedChange(
+            f"Upgrade {subject} of {name} to {_PINGING_RELEASE} or later",
+            tuple(settings),
+            struck=(servers.master,),
+            labels=("a Sentinel upgrade",),
+            is_only_for_errors=True,
+            fixes_defect="sentinel-forgets-to-ping",
+        )
+
+
 SENTINEL: Final = System(
     singular="Sentinel",
     plural="Sentinels",
@@ -141,5 +171,6 @@ SENTINEL: Final = System(
         propose_voter_move,
         propose_third_sentinel,
         propose_supervisor,
+        propose_upgrade,
     ),
 )

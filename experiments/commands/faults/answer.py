@@ -27,7 +27,7 @@ from sengu.experiments.api.progress import (
 from sengu.experiments.fixes.advice import attach_fixes, fix_fatal_faults, plan_changes
 from sengu.experiments.fixes.before_after import BeforeAfter
 from sengu.experiments.fixes.causes import find_causes
-from sengu.experiments.fixes.export import export_fixes, export_steps
+from sengu.experiments.fixes.export import export_alternative, export_fixes, export_steps
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.proposals import format_command
 from sengu.experiments.fixes.report import format_changes
@@ -414,7 +414,7 @@ class Faults(Rows):
         )
 
     def json(self) -> object:
-        """Return the rows, each with its ``fixes`` and ``steps``.
+        """Return the rows, each with its ``fixes``, ``steps`` and ``alternative``.
 
         ``fixes`` are those of the findings that include the fault. Each recommended change is
         among the ``steps`` of its example's row, or else of the first row.
@@ -423,10 +423,14 @@ class Faults(Rows):
         faults = [row["fault"] for row in self.rows]
         with self._evaluator.use_workers(self._options.workers):
             steps = export_steps(self._evaluator, self._plan, faults)
+            alternatives = export_alternative(self._evaluator, self._plan, faults)
 
-        return [
-            row | {"fixes": fixes[row["fault"]], "steps": steps[row["fault"]]} for row in self.rows
-        ]
+        rows = []
+        for row in self.rows:
+            fault = row["fault"]
+            advice = {"fixes": fixes[fault], "steps": steps[fault]}
+            rows.append(row | advice | {"alternative": alternatives.get(fault)})
+        return rows
 
     @property
     def harmful(self) -> list[FaultOutcome]:

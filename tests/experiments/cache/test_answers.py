@@ -41,7 +41,7 @@ def test_one_search_serves_all_later_commands(tmp_path, monkeypatch, capsys):
         raise KeyboardInterrupt
 
     with monkeypatch.context() as patch:
-        patch.setattr(plan, "is_as_predicted", interrupt)
+        patch.setattr(plan, "_start_pass", interrupt)
         partial = run(LOOK, code=130)
     assert "With them, a year has" in partial and "with the changes" not in partial
 

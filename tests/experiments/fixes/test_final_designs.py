@@ -8,8 +8,7 @@ import sengu
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.fixes.advice import plan_changes
-from sengu.experiments.fixes.candidates import proposed_changes
-from sengu.experiments.fixes.tiebreakers import give_votes, omit_monitors, plan_third_site
+from sengu.experiments.fixes.recipe import build_recipe, name_change, omit_parts
 from sengu.experiments.fmea.annual_effect import weigh_year
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.violations import count_violations
@@ -70,8 +69,7 @@ def test_a_new_site_gets_a_vote_on_an_existing_host(programs):
         "hosts: {a: east, b: west, c: west}\napplications: {web: [a, b]}\n" + programs
     )
     evaluator = FixEvaluator(design, map)
-    changes = give_votes(evaluator, proposed_changes(design.spec))
-    (change,) = {change for change in changes if change.adds_site}
+    (change,) = build_recipe(evaluator).spread
     assert change.settings == ("hosts.c.site=third-site",)
     assert "majority-at-one-site" not in count_violations(
         evaluator.build(Scenario(change.settings))
@@ -87,11 +85,11 @@ def test_votes_can_move_without_the_monitor(more):
         "mysql: {db: [a, b]}\nmysqlfailover: {monitor: {of: db, host: b}}\n" + more
     )
     evaluator = FixEvaluator(design, map)
-    joint = plan_third_site(evaluator, "west")
-    assert "mysqlfailover.monitor.host=new-third-site" in joint.settings
-    votes = omit_monitors(evaluator, joint)
+    recipe = build_recipe(evaluator)
+    votes, monitor = recipe.spread
     assert votes.settings == ("hosts.c.site=third-site",)
-    assert omit_monitors(evaluator, votes) is None
+    assert "mysqlfailover.monitor.host=new-third-site" in monitor.settings
+    assert omit_parts(evaluator, recipe, name_change(monitor)).spread == (votes,)
 
 
 @pytest.mark.slow

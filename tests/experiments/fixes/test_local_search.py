@@ -8,7 +8,7 @@ import pytest
 
 from sengu.experiments.annual.sampling import Injection
 from sengu.experiments.api.designs import Design
-from sengu.experiments.fixes import plan, pruning
+from sengu.experiments.fixes import pruning
 from sengu.experiments.fixes.candidates import proposed_changes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.confirmation import is_worth_making
@@ -69,7 +69,7 @@ def no_costs(monkeypatch):
     def check_step(evaluator, change, findings):
         return PlanStep(Remedy(change, ""), evaluator.add(change.settings), None)
 
-    monkeypatch.setattr(pruning, "check_step", check_step)
+    monkeypatch.setattr("sengu.experiments.fixes.search.check_step", check_step)
     monkeypatch.setattr(FixEvaluator, "list_worse_faults", lambda *_: [])
 
 
@@ -102,7 +102,7 @@ def test_an_ineffective_change_is_retried_on_another_target(source, is_retried):
 
     race = Race(make_sample(lambda made: 10 if made else 100, [source]), evaluator, ineffective, 60)
     race.enter([change])
-    assert bool(race.find_winner(with_sites=False)) == is_retried
+    assert bool(race.find_winner()) == is_retried
 
 
 @pytest.mark.usefixtures("no_costs")
@@ -163,15 +163,6 @@ def test_a_slow_failover_gets_a_step(timeout, added_s, expected):
     steps = add_required_steps(search, ())
     assert get_settings(steps) == expected
     assert all(step.shortens_failover for step in steps)
-
-
-@pytest.mark.parametrize(
-    ("year_s", "predicted_s", "stops"), [(124, 100, True), (126, 100, False), (5, 0, True)]
-)
-def test_a_surprising_year_gets_another_pass(year_s, predicted_s, stops):
-    """A harm that the steps add would get no fix, or every design would pay for two passes."""
-    effect = AnnualEffect(year_with(down_s=1000), year_with(down_s=year_s))
-    assert plan.is_as_predicted(effect, predicted_s) == stops
 
 
 @pytest.mark.parametrize("purchase", ["added_hosts", "added_sites"])

@@ -44,7 +44,8 @@ def make_sample(downtimes_s):
         return np.array([[row[len(settings)], 0.0, 0.0] for row in downtimes_s.values()])
 
     cases = [Case(INITIAL, Injection(source, None, (), 0)) for source in downtimes_s]
-    return SimpleNamespace(settings=(), cases=cases, measure=measure)
+    exposures_s = [900] * len(cases)
+    return SimpleNamespace(settings=(), cases=cases, measure=measure, exposures_s=exposures_s)
 
 
 @pytest.mark.slow

@@ -7,7 +7,14 @@ from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, ClassVar, Final
 
 from sengu.experiments.config_files.base.hosts import host_aliases
-from sengu.experiments.config_files.base.instructions import BlockChange, Path, Renderer, Step, warn
+from sengu.experiments.config_files.base.instructions import (
+    BlockChange,
+    Path,
+    Renderer,
+    Step,
+    require,
+    warn,
+)
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.places import Place, find_places
 from sengu.models.redis.versions import option_for_version
@@ -83,6 +90,12 @@ class RedisRenderer(Renderer):
 
     def name(self, path: Path, version: str = "") -> str:
         return option_for_version(path[-1], version)
+
+    def change_members(self, change: BlockChange) -> Iterator[Step]:
+        yield from super().change_members(change)
+        if ("version",) in change.values and not change.is_new:
+            yield warn("upgrade all replicas before the master")
+            yield require(f"every server runs Redis {change.version} or later")
 
     def list_sections(
         self, change: BlockChange, deployment: Deployment, path: Path

@@ -108,6 +108,8 @@ class _SentinelRenderer(Renderer):
     def steps(self, change: BlockChange) -> Iterator[Step]:
         if not change.is_new:
             yield from super().steps(change)
+            if ("version",) in change.values:
+                yield require(f"every Sentinel runs Redis {change.version} or later")
             return
 
         servers = change.design.redis[change.name].hosts

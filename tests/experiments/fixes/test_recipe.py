@@ -1,0 +1,181 @@
+"""The textbook design, its pruning, the order of its steps, upgrades, and the alternative."""
+
+from pathlib import Path
+from types import SimpleNamespace
+
+import numpy as np
+import pytest
+
+import sengu
+from sengu.experiments.annual.sampling import Injection
+from sengu.experiments.api.designs import Design, parse_design
+from sengu.experiments.commands.faults.answer import analyse_design
+from sengu.experiments.fixes import plan
+from sengu.experiments.fixes.advice import plan_changes
+from sengu.experiments.fixes.alternative import find_alternative
+from sengu.experiments.fixes.candidates import candidate_fixes, proposed_changes
+from sengu.experiments.fixes.costs import mark_dependencies
+from sengu.experiments.fixes.incident_sample import Case
+from sengu.experiments.fixes.ordering import order_steps
+from sengu.experiments.fixes.recipe import NEW_SITE, Recipe, build_recipe, omit_parts
+from sengu.experiments.fixes.recipe_pruning import check_recipe, prune_recipe
+from sengu.experiments.fixes.required_steps import add_required_steps
+from sengu.experiments.fixes.search import SearchHistory, StepSearch
+from sengu.experiments.fixes.steps import check_step
+from sengu.experiments.fmea.annual_effect import weigh_year
+from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.placements import INITIAL
+from sengu.experiments.fmea.violations import count_violations
+from sengu.models.base.system import ProposedChange
+from tests.support.paths import ROOT
+
+YARDSTICK = ROOT / "tests/benchmarks/advice/designs"
+SHOP = Design.of(Path(__file__).parent / "designs/my-design.yaml")
+ONE_SITE = Design.of(SHOP, ["hosts=[a, b, c]"])
+QUEUE = Design.of(YARDSTICK / "queue.yaml")
+
+MOVE = "hosts.c.site=third-site"
+GUARD = "redis.shop.min-replicas-to-write=1"
+REPLICA = "redis.shop.replicas=[b, c]"
+PERSIST = "redis.shop.appendonly=yes"
+
+
+def make_search(design, downtime_s=lambda settings: 100, trials=1):
+    """Return a search whose only incident has the downtime that a function of the settings has."""
+
+    def measure(settings, base=(), numbers=None):
+        return np.array([[downtime_s(settings), 0.0, 0.0]])
+
+    cases = [Case(INITIAL, Injection("crash a", None, (), 0))]
+    sample = SimpleNamespace(settings=(), cases=cases, measure=measure)
+    evaluator = FixEvaluator(design, map)
+    evaluator.seeds = range(trials)
+    return StepSearch(evaluator, sample, [], SearchHistory(original_s=1000))
+
+
+def make_changes(*settings):
+    return tuple(ProposedChange(setting, (setting,)) for setting in settings)
+
+
+def test_the_recipe_spreads_before_it_sets_options():
+    """The only application host would move, and a safeguard would buy a host for its replica."""
+    recipe = build_recipe(make_search(QUEUE).evaluator)
+    assert [change.text for change in recipe.spread] == [
+        "Put judge at a third site",
+        "Add an instance of worker on a new host at south",
+    ]
+    final = Design.of(QUEUE, recipe.settings).spec
+    assert final.redis["queue"].replicas == ("q2", "judge")
+    assert final.applications["worker"].readiness_check
+
+
+def test_the_recipe_buys_no_second_site():
+    """A design on one site would be pruned from a topology that nobody has asked for."""
+    recipe = build_recipe(make_search(ONE_SITE).evaluator)
+    assert GUARD in recipe.settings
+    assert not recipe.adds_site
+
+
+def test_a_recipe_without_its_site_keeps_its_options():
+    """The rejection of a site would take the safeguards along."""
+    evaluator = make_search(SHOP).evaluator
+    smaller = omit_parts(evaluator, build_recipe(evaluator), NEW_SITE)
+    assert Design.of(SHOP, smaller.settings).spec.sites == SHOP.spec.sites
+    assert GUARD in smaller.settings
+
+
+@pytest.mark.parametrize(("gain_s", "is_kept"), [(61, True), (59, False)])
+def test_changes_that_help_only_together_stay_if_they_pay(gain_s, is_kept):
+    """Pruning would lose such a pair, keep a useless option, or buy a site below its price."""
+    search = make_search(SHOP, lambda made: 100 - gain_s * ({MOVE, PERSIST} <= set(made)))
+    pruned = prune_recipe(search, build_recipe(search.evaluator))
+    assert pruned.settings == ((MOVE, PERSIST) if is_kept else ())
+
+
+def test_a_recipe_without_a_gain_gets_no_annual_estimate(monkeypatch):
+    """A sound design would take twice as long to get no step."""
+    monkeypatch.setattr(plan, "estimate_year", lambda *_, **__: pytest.fail("estimated"))
+    search = make_search(ONE_SITE)
+    assert not plan._sample_recipe(search, build_recipe(search.evaluator)).options
+
+
+@pytest.mark.parametrize(("partner", "is_vetoed"), [((), True), ((REPLICA,), False)])
+def test_a_kept_change_is_checked_on_the_final_design(partner, is_vetoed):
+    """The recipe would add a fatal fault for a small gain, or lose a change for a cured cost."""
+    search = make_search(ONE_SITE, lambda made: 100 - 20 * (GUARD in made))
+    _, steps = check_recipe(search, Recipe(options=make_changes(GUARD, *partner)))
+    assert [veto.change.text for veto in search.history.vetoes] == ([GUARD] if is_vetoed else [])
+    assert len(steps) == (0 if is_vetoed else 2)
+
+
+def test_a_harmful_step_stands_beside_its_partner():
+    """A user who follows the order would run for days with a fatal loss of the only replica."""
+    search = make_search(ONE_SITE)
+    steps = ()
+    for change in make_changes(GUARD, PERSIST, REPLICA):
+        steps = (*steps, check_step(search.apply(steps), change, []))
+
+    ordered = list(mark_dependencies(search.evaluator, order_steps(search, steps)))
+    assert [step.remedy.change.text for step in ordered] == [PERSIST, GUARD, REPLICA]
+    assert [step.completed_by for step in ordered] == [0, 3, 0]
+
+
+def make_old_design(sentinels):
+    return parse_design(f"""
+        hosts: [a, b, c, d]
+        redis: {{kv: {{version: "2015", master: a, replicas: [b], appendonly: yes}}}}
+        sentinel: {{kv: {{version: "2015", down-after-milliseconds: 5s, {sentinels}}}}}
+        applications: {{web: [c, d]}}
+    """)
+
+
+def test_an_upgrade_names_the_lowest_version_that_ends_the_warning():
+    """The step would cite a rule that it does not satisfy, or win a race by shifted timers."""
+    design = make_old_design("processes: [a, b, c]")
+    (upgrade,) = proposed_changes(design.spec, only_for_errors=True)
+    assert upgrade not in candidate_fixes(design.spec, ())
+
+    def has_defect(settings):
+        return upgrade.fixes_defect in count_violations(Design.of(design, settings).spec)
+
+    assert not has_defect(upgrade.settings)
+    assert has_defect([setting.replace("4.0.10", "4.0.9") for setting in upgrade.settings])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("sentinels", "is_advised"),
+    [("quorum: 2, processes: [a, b, c]", True), ("quorum: 1, processes: [b, c, d]", False)],
+    ids=["every survivor must notice", "one of three suffices"],
+)
+def test_an_upgrade_is_a_step_if_it_removes_slow_trials(sentinels, is_advised):
+    """One failover in ten would still take many minutes, or every old version would get a step."""
+    steps = add_required_steps(make_search(make_old_design(sentinels)), ())
+    assert any("sentinel-forgets-to-ping" in step.fixed_rules for step in steps) == is_advised
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("site", "survives"), [("third-site", True), ("east", False)])
+def test_an_alternative_must_survive_a_site(site, survives):
+    """The price of surviving a site would be that of a design that loses another one instead."""
+    profile = sengu.profile({"faults": {"crash": {"fault": "kill", "on": "stores", "mtbf": "1y"}}})
+    evaluator = FixEvaluator(SHOP, map, profile=profile.spec)
+    alternative = find_alternative(evaluator, make_changes(f"hosts.c.site={site}"), (), ())
+    assert (alternative is not None) == survives
+    if survives:
+        assert alternative.sites == ("west",)
+        assert (alternative.added_hosts, alternative.added_sites) == (0, 1)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["queue", "two-sites"])
+def test_one_host_and_one_site_give_the_textbook_result(name):
+    """The advice would buy a needless host, or leave minutes where its purchases leave 30 s."""
+    profile = sengu.profile("two-regions").spec
+    faults = analyse_design(Design.of(YARDSTICK / f"{name}.yaml"), workers=1, profile=profile)
+    findings = faults._analysis.findings
+    advice = plan_changes(faults._evaluator, findings, faults._year, with_others=False)
+    assert advice.purchases == (1, 1)
+    assert weigh_year(advice.effect.after) < 45
+    assert not advice.residual.survival.losses
+    assert advice.alternative is None
