@@ -143,7 +143,7 @@ def test_only_a_precise_reference_judges_an_estimate() -> None:
     results = [{"downtime": list(each)} for each in (close, far, noisy, unseen)]
 
     cells = [line.split(" | ")[1] for line in format_errors(results)]
-    assert cells[2:] == ["4", "2", "1", "1", "1", "17 %", "30 %"]
+    assert cells[2:] == ["4", "2", "1", "1", "+17.0 ± 13.0 %", "1.96", "17 %", "30 %"]
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,8 @@ far more partitions than a real system, so that a few hundred years have enough 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from statistics import median
+from math import sqrt
+from statistics import fmean, median, stdev
 
 import sengu
 from tests.support.generated_designs import Block, generate_document
@@ -51,10 +52,26 @@ def _summarise_errors(contrasts: Sequence[Contrast]) -> dict[str, int | str]:
         "designs with that harm": len(seen),
         "judged: the reference is precise": len(judged),
         "the estimate is within 15 %": sum(each.is_close for each in judged),
-        "its 95 % interval contains the reference": sum(each.covers() for each in judged),
-        "the same, widened by the reference's error": sum(
+        "its 95 % interval, widened by the reference's error, contains the reference": sum(
             each.covers(each.error) for each in judged
         ),
+        "bias, with its standard error": _format_bias(judged),
+        "deviation of the standardised errors": _format_spread(judged),
         "median difference": f"{100 * median(errors):.0f} %" if errors else "",
         "largest difference": f"{100 * max(errors):.0f} %" if errors else "",
     }
+
+
+def _format_bias(judged: Sequence[Contrast]) -> str:
+    """Format the mean relative difference from the references."""
+    if len(judged) < 2:
+        return ""
+    differences = [100 * (each.model / each.reference - 1) for each in judged]
+    return f"{fmean(differences):+.1f} ± {stdev(differences) / sqrt(len(judged)):.1f} %"
+
+
+def _format_spread(judged: Sequence[Contrast]) -> str:
+    """Format the deviation of the differences in their standard errors; 1 if those are right."""
+    if len(judged) < 2:
+        return ""
+    return f"{stdev(each.standardised_error for each in judged):.2f}"

@@ -106,8 +106,18 @@ class Contrast(NamedTuple):
 
     def covers(self, error: float = 0.0) -> bool:
         """Return whether the interval contains the reference, if widened by a standard error."""
-        reach = self.high - self.model if self.reference > self.model else self.model - self.low
-        return abs(self.reference - self.model) <= hypot(reach, 1.96 * error)
+        return abs(self.reference - self.model) <= hypot(self._reach, 1.96 * error)
+
+    @property
+    def standardised_error(self) -> float:
+        """The model minus the reference, in standard errors of that difference."""
+        error = hypot(self._reach / 1.96, self.error)
+        return (self.model - self.reference) / error if error else 0.0
+
+    @property
+    def _reach(self) -> float:
+        """The width of the interval on the side of the reference."""
+        return self.high - self.model if self.reference > self.model else self.model - self.low
 
 
 def _count_events(mean: float, error: float) -> float:
