@@ -233,6 +233,11 @@ CASES = {
         f"shop: {A} has replicaof {B} 6379 (redis:2)",
         files(sentinel=SENTINEL_MONITOR, redis=f"bind {B}\nreplicaof {A} 6379"),
     ),
+    "wrong-announced-address": Case(
+        files(sentinel=SENTINEL_MONITOR, redis=f"replicaof {A} 6379\nreplica-announce-ip {A}"),
+        f"Redis with redis announces {A} with port 6379, the address of its master",
+        files(sentinel=SENTINEL_MONITOR, redis=f"replicaof {A} 6379\nreplica-announce-ip {B}"),
+    ),
     "hostname-not-resolved": Case(
         files(sentinel="sentinel monitor shop db1 6379 2\nsentinel resolve-hostnames no"),
         "monitor db1, and no resolve-hostnames yes",

@@ -88,6 +88,8 @@ class Config:
             not assigned to a host.
         scripts: the given files that have the name of a script that it runs.
         role_reset: for a Redis server or its unit, why each start restores its initial role.
+        hides_announced: whether its announced address is no alias of its host, because another
+            host has or announces it too.
     """
 
     program: ConfiguredProgram
@@ -100,6 +102,7 @@ class Config:
     instance: Instance | None = None
     scripts: tuple[str, ...] = ()
     role_reset: RoleReset | None = None
+    hides_announced: bool = False
 
     @cached_property
     def is_complete(self) -> bool:

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from copy import copy
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field, fields, replace
 from fnmatch import fnmatchcase
 from functools import cached_property
 from pathlib import PurePath
@@ -39,6 +38,9 @@ from sengu.experiments.config_files.programs.application.reader import Connectio
 from sengu.experiments.config_files.programs.haproxy.defaults import sort_parts
 from sengu.experiments.config_files.programs.names.lookups import Lookups
 from sengu.experiments.config_files.programs.names.name_servers import NameServers
+from sengu.experiments.config_files.programs.sentinel.announcements import (
+    hide_foreign_announcements,
+)
 from sengu.experiments.config_files.programs.sentinel.membership import Membership
 
 _SKIPPED_FILE: Final = re.compile(
@@ -146,10 +148,20 @@ class Deployment:
             configs = apply_role_resets(configs)
         object.__setattr__(self, "configs", configs)
 
+        configs = list(hide_foreign_announcements(self))
+        object.__setattr__(self, "configs", configs)
+
         if sum(config.program.store == "redis" for config in configs) > 2 and not self.is_design:
-            # A copy answers, so that no cached property includes the files that are dropped.
-            unrelated = copy(self).redis_membership.unrelated
+            # A view answers, so that no cached property includes the files that are dropped.
+            unrelated = self.view(configs).redis_membership.unrelated
             object.__setattr__(self, "configs", drop_unrelated_redis(configs, unrelated))
+
+    def view(self, configs: Sequence[Config]) -> Deployment:
+        """Return a copy with exactly these configurations, and without any cached property."""
+        view = object.__new__(Deployment)
+        vars(view).update({each.name: getattr(self, each.name) for each in fields(self)})
+        vars(view).update(configs=configs)
+        return view
 
     @property
     def notes(self) -> list[str]:

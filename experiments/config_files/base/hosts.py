@@ -81,6 +81,8 @@ def own_aliases(config: Config) -> Iterator[HostAliases]:
 
     for section in program.machines(config.root):
         addresses: list[str] = []
+        if not config.hides_announced and (line := announced_line(config)):
+            addresses.append(line.value)
         for keys in program.addresses:
             addresses += _values_at(section, keys)
 
@@ -90,6 +92,12 @@ def own_aliases(config: Config) -> Iterator[HostAliases]:
         names += config.hosts
 
         yield host_aliases(addresses, names, file=config.name)
+
+
+def announced_line(config: Config) -> Directive | None:
+    """Return the line with the address that a process announces; None if there is none."""
+    lines = (config.root.last(*words) for words in config.program.announces)
+    return next((line for line in lines if line), None)
 
 
 def host_in_path(path: str) -> tuple[str, ...]:

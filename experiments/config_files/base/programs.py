@@ -79,6 +79,7 @@ class ConfiguredProgram:
         release: returns the directive that states the program's version, if the file has one.
         machines: yields the sections of a file that describe one machine each.
         addresses, names: the options in such a section that give the machine's address and name.
+        announces: the options that give an address at which others should reach it instead.
         lists: yields the aliases of each other machine that is mentioned in a file.
         block: its key in a design.
         locate: adds its instances to the inventory, if the deployment has its files.
@@ -118,6 +119,7 @@ class ConfiguredProgram:
     machines: Callable[[Directive], Iterable[Directive]] = lambda root: (root,)
     addresses: Paths = ()
     names: Paths = ()
+    announces: Paths = ()
     lists: Callable[[Directive], Iterator[HostAliases]] = lambda root: iter(())
     block: str = ""
     locate: Callable[[Inventory], None] = lambda inventory: None

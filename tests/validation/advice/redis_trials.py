@@ -212,6 +212,16 @@ TRIALS: Final[Mapping[str, Trial]] = {
         (Change("sentinel.conf", B, A, in_words=True),),
         tried=NO_PROGRAM,
     ),
+    "wrong-announced-address": Trial(
+        {"sentinel.conf": sentinel_file(), "redis.conf": f"{REPLICA}replica-announce-ip {A}\n"},
+        (Change("redis.conf", f"announce-ip {A}", f"announce-ip {B}", in_words=True),),
+        tried=NO_PROGRAM,
+    ),
+    "wrong-announced-address, not bound": Trial(
+        {"sentinel.conf": f"{sentinel_file()}bind {B}\nsentinel announce-ip 198.51.100.1\n"},
+        (Change("sentinel.conf", "198.51.100.1", B, in_words=True),),
+        tried=NO_PROGRAM,
+    ),
     "masters-share-sentinels": Trial(
         {"sentinel.conf": f"{sentinel_file()}sentinel monitor cart {B} 6379 2\n"},
         (Change("sentinel.conf", f"sentinel monitor cart {B} 6379 2\n", "", in_words=True),),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, Literal
@@ -16,7 +16,7 @@ from sengu.experiments.config_files.base.differences import Consequence, ServerS
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.formats.lines import read_lines
 from sengu.experiments.config_files.base.groups import Group
-from sengu.experiments.config_files.base.hosts import host_aliases, own_aliases
+from sengu.experiments.config_files.base.hosts import announced_line, host_aliases, own_aliases
 from sengu.experiments.config_files.base.known_options import KnownOptions
 from sengu.experiments.config_files.base.options import Options
 from sengu.experiments.config_files.base.programs import (
@@ -46,9 +46,6 @@ if TYPE_CHECKING:
 SERVER: Final = Options("redis.RedisSpec", synonyms={"replica": "slave"})
 
 _PORT: Final = ("replica-announce-port", "slave-announce-port", "port")
-
-ADDRESSES: Final = (("replica-announce-ip",), ("slave-announce-ip",), ("bind",))
-"""The options that give a server's address."""
 
 _MULTI_MASTER: Final = ("cluster-enabled", "active-replica", "multi-master")
 
@@ -116,9 +113,13 @@ def collect_servers(
     servers_with_files = [_read_server(config) for config in configs if config in placed]
     servers_with_files.sort(key=lambda server: server.first is False)
     roster = Roster(inventory, servers_with_files)
+    forwarded = _find_forwarded(placed)
+
+    def add(listed: Iterable[Server]) -> None:
+        roster.add(_resolve_forwarded(server, forwarded) for server in listed)
 
     for listed in sentinel_lists:
-        roster.add(listed)
+        add(listed)
 
     # After a failover, the Sentinels are the authority on the master.
     is_master = None if sentinel_lists else True
@@ -126,7 +127,7 @@ def collect_servers(
     for line in replicaof_lines:
         if len(line.words) > 2:
             host, port = line.words[1:3]
-            roster.add([Server(host_aliases((host,)), [line], port, first=is_master)])
+            add([Server(host_aliases((host,)), [line], port, first=is_master)])
 
     for listed in inventory.before("redis"):
         servers = list(listed)
@@ -135,10 +136,39 @@ def collect_servers(
             server for server in servers if server.port in ports or not server.port.isdecimal()
         )
         if is_only_master or roster.contains_any(at_port):
-            roster.add(servers)
+            add(servers)
 
     _report_chain(roster, set(replicaof_lines))
     return roster
+
+
+def _find_forwarded(configs: Sequence[Config]) -> dict[tuple[str, str], Config]:
+    """Return the servers that share an announced address, by that address and their own port."""
+    by_endpoint: dict[tuple[str, str], list[Config]] = {}
+    for config in configs:
+        line = announced_line(config)
+        hosts = {*next(own_aliases(config)).addresses, *config.hosts}
+        if line:
+            hosts.add(line.value)
+        for host in hosts:
+            by_endpoint.setdefault((host, announced_port(config.root)), []).append(config)
+
+    return {
+        endpoint: config
+        for endpoint, (config, *others) in by_endpoint.items()
+        if config.hides_announced and not others and not _follows(config, endpoint)
+    }
+
+
+def _follows(config: Config, endpoint: tuple[str, str]) -> bool:
+    line = master_line(config.root)
+    return line is not None and line.words[1:3] == endpoint
+
+
+def _resolve_forwarded(listed: Server, forwarded: Mapping[tuple[str, str], Config]) -> Server:
+    """Replace the address of a NAT gateway or a Docker host by that of the server behind it."""
+    config = forwarded.get(("".join(listed.addresses[:1]), listed.port))
+    return replace(listed, aliases=next(own_aliases(config))) if config else listed
 
 
 def _read_server(config: Config) -> Server:
@@ -146,7 +176,9 @@ def _read_server(config: Config) -> Server:
     replicaof = master_line(config.root)
     is_replica = replicaof is not None and len(replicaof.words) > 2
 
-    address_lines = [config.root.last(*key) for key in ADDRESSES]
+    address_lines = [config.root.last("bind")]
+    if not config.hides_announced:
+        address_lines.insert(0, announced_line(config))
     evidence = [line for line in address_lines if line]
     if not evidence and config.hosts:
         evidence = [config.root]
@@ -384,8 +416,8 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
 def _read_container(container: Container) -> Iterator[Directive]:
     """Yield the settings of Bitnami's ``redis``, ``valkey`` and ``redis-cluster`` images.
 
-    Source: their READMEs and ``redis-env.sh``. ``REDIS_RDB_POLICY`` and ``REDIS_DISABLE_COMMANDS``
-    are not read.
+    Source: their READMEs, ``redis-env.sh``, and ``redis_configure_replication`` in ``libredis.sh``.
+    ``REDIS_RDB_POLICY`` and ``REDIS_DISABLE_COMMANDS`` are not read.
     """
     variable = partial(find_bitnami_variable, container)
     mode = container.variables.get(variable("REDIS_REPLICATION_MODE"))
@@ -401,6 +433,11 @@ def _read_container(container: Container) -> Iterator[Directive]:
         for master in container.setting(variable("REDIS_MASTER_HOST")):
             port = container.setting(variable("REDIS_MASTER_PORT_NUMBER"), default="6379")[0]
             lines.append(Directive(("replicaof", *master.words, *port.words), master.mark))
+
+    if address := container.setting(variable("REDIS_REPLICA_IP"), "replica-announce-ip"):
+        ports = container.setting(variable("REDIS_REPLICA_PORT"), "replica-announce-port")
+        ports += container.setting(variable("REDIS_MASTER_PORT_NUMBER"), "replica-announce-port")
+        lines += address + ports[:1]
 
     for flags in container.setting(variable("REDIS_EXTRA_FLAGS")):
         spans = [Span(word, flags.mark) for word in flags.words[0].split()]
@@ -430,7 +467,8 @@ REDIS_FILES: Final = ConfiguredProgram(
     # redis.conf of 4.0 and 5.0
     new_words=VersionMarkers("redis", "5.0.0", re.compile(r"replicaof|(min-)?replicas?-.+")),
     versions=("redis", "valkey"),
-    addresses=ADDRESSES,
+    addresses=(("bind",),),
+    announces=(("replica-announce-ip",), ("slave-announce-ip",)),
     store="redis",
     listens=_listen_addresses,
     written=_to_configs,

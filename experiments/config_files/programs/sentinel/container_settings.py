@@ -17,6 +17,8 @@ _VARIABLES: Final = {
     "quorum": ("QUORUM", "2"),
     "resolve-hostnames": ("RESOLVE_HOSTNAMES", "yes"),
     "announce-hostnames": ("ANNOUNCE_HOSTNAMES", "no"),
+    "announce-ip": ("ANNOUNCE_IP", ""),
+    "announce-port": ("ANNOUNCE_PORT", ""),
     "down-after-milliseconds": ("DOWN_AFTER(?:_MILLISECONDS|_MS)?", "60000"),
     "failover-timeout": ("FAILOVER(?:_TIMEOUT)?", "180000"),
 }
@@ -44,7 +46,7 @@ def read_container_settings(container: Container) -> Iterator[Directive]:
     monitor = ("sentinel", "monitor", name.value, host.value, port.value, quorum_word)
     lines = [Directive(monitor, (quorum or host).mark)]
     for key, line in settings.items():
-        is_global = key.endswith("-hostnames")
+        is_global = key.startswith(("resolve-", "announce-"))
         arguments = (line.value,) if is_global else (name.value, line.value)
         lines.append(Directive(("sentinel", key, *arguments), line.mark))
 

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.config_files.base.addresses import Address, address_of
 from sengu.experiments.config_files.base.components import find_components
 from sengu.experiments.config_files.base.findings import OTHER_GROUP
-from sengu.experiments.config_files.base.hosts import is_address, own_aliases
+from sengu.experiments.config_files.base.hosts import announced_line, is_address, own_aliases
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.servers import ROLE
 from sengu.experiments.config_files.programs.redis.reader import (
@@ -39,10 +39,14 @@ _PER_SERVER: Final = ("bind", "port", "dir", "logfile", "pidfile", "replica-anno
 
 @dataclass(frozen=True, eq=False)
 class _Server:
-    """A server's file, its stated addresses, the names that its path suggests, and its master."""
+    """A server's file, its stated addresses, the names that its path suggests, and its master.
+
+    ``announced`` is its announced address, which may be that of a gateway or of another host.
+    """
 
     config: Config
     hosts: tuple[str, ...]
+    announced: tuple[str, ...]
     labels: tuple[str, ...]
     port: str
     upstream: Address | None
@@ -72,9 +76,11 @@ class Membership:
         path = PurePath(config.name)
         labels = (*self._deployment.host_in(config.name), path.parent.name, path.stem)
         line = master_line(config.root)
+        announced = announced_line(config)
         return _Server(
             config=config,
             hosts=tuple(host for host in hosts if not is_placeholder(host)),
+            announced=announced.words[1:] if announced else (),
             labels=() if config.hosts else labels,
             port=announced_port(config.root),
             upstream=address_of(":".join(line.words[1:3])) if line else None,
@@ -85,9 +91,15 @@ class Membership:
         if address not in self._owners:
             at_port = [server for server in self._servers if _may_equal(server.port, address.port)]
             stated = [server for server in at_port if True in self._compare(server.hosts, address)]
+            forwarded = [server for server in at_port if self._is_forwarded(server, address)]
             named = [server for server in at_port if True in self._compare(server.labels, address)]
-            self._owners[address] = stated or (named if len(named) == 1 else [])
+            self._owners[address] = stated or forwarded or (named if len(named) == 1 else [])
         return self._owners[address]
+
+    def _is_forwarded(self, server: _Server, address: Address) -> bool:
+        """Return whether a server announces an address, and it is not that of its own master."""
+        is_announced = True in self._compare(server.announced, address)
+        return is_announced and not self._follows(server, address)
 
     def _compare(self, hosts: Iterable[str], address: Address) -> set[bool | None]:
         machines = self._deployment.machines

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.hosts import is_address, own_aliases
+from sengu.experiments.config_files.base.hosts import announced_line, is_address, own_aliases
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.values import is_enabled
 from sengu.experiments.config_files.programs.redis.reader import REDIS_FILES, announced_port
@@ -83,7 +83,8 @@ def _list_replica_names(deployment: Deployment, sentinel: Config) -> Iterator[st
     for line in sentinel.root.each("sentinel", "known-replica"):
         yield from line.words[3:4]
     for server in deployment.of(REDIS_FILES):
-        yield server.root.text("replica-announce-ip") or server.root.text("slave-announce-ip")
+        if line := announced_line(server):
+            yield line.value
 
 
 def is_vanishing(inventory: Inventory, sentinel: Config, name: str) -> bool:

@@ -9,7 +9,12 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from sengu.experiments.config_files.base.hosts import host_aliases, is_generic_host, own_aliases
+from sengu.experiments.config_files.base.hosts import (
+    announced_line,
+    host_aliases,
+    is_generic_host,
+    own_aliases,
+)
 from sengu.experiments.config_files.base.values import is_enabled
 
 if TYPE_CHECKING:
@@ -20,11 +25,15 @@ if TYPE_CHECKING:
 
 @dataclass(eq=False)
 class _Sentinel:
-    """A Sentinel; its machine and ID are empty if they are unknown."""
+    """A Sentinel; its machine and ID are empty if they are unknown.
+
+    ``foreign`` is the address that it announces, if that is no alias of its machine.
+    """
 
     machine: str
     port: str
     myid: str
+    foreign: str = ""
 
 
 class SentinelRoster:
@@ -47,7 +56,9 @@ class SentinelRoster:
         # Containers may all announce the address of the Docker host.
         aliases = host_aliases(config.hosts[:1]) if config.instance else next(own_aliases(config))
         machine = self._inventory.machine(aliases)
-        entry = _Sentinel(machine=machine, port=_read_port(config.root), myid=myid)
+        entry = _Sentinel(machine=machine, port=read_sentinel_port(config.root), myid=myid)
+        if config.hides_announced and (line := announced_line(config)):
+            entry.foreign = self._inventory.machines.name(line.value)
 
         key = (config.name, *config.hosts)
         known = self._by_id.get(myid) or self._by_file.get(key)
@@ -67,7 +78,7 @@ class SentinelRoster:
 
             at_address = self._by_address.get((machine, port))
             if known := self._by_id.get(myid):
-                known.machine = machine
+                known.machine = known.machine if known.foreign else machine
                 taken.add(self._merge(peer, known))
             elif at_address and at_address not in taken:
                 taken.add(self._merge(peer, at_address))
@@ -85,7 +96,8 @@ class SentinelRoster:
         both_have_ids = bool(file.myid and peer.myid)
         if both_have_ids or file.port != peer.port:
             return False
-        return self._inventory.machines.same(file.machine, peer.machine) is not False
+        machine = file.foreign or file.machine
+        return self._inventory.machines.same(machine, peer.machine) is not False
 
     def _merge(self, entry: _Sentinel, known: _Sentinel | None) -> _Sentinel:
         """Record an entry as a known Sentinel, or else as a new one; return that Sentinel."""
@@ -93,7 +105,8 @@ class SentinelRoster:
             known = entry
             self._sentinels.append(entry)
 
-        known.machine = known.machine or entry.machine
+        if not known.foreign:
+            known.machine = known.machine or entry.machine
         known.myid = known.myid or entry.myid
         self._by_address[entry.machine, entry.port] = known
         if entry.myid:
@@ -101,7 +114,7 @@ class SentinelRoster:
         return known
 
 
-def _read_port(root: Directive) -> str:
+def read_sentinel_port(root: Directive) -> str:
     """Return the port under which a Sentinel's peers know it (``sentinelSendHello``)."""
     lines = [root.last("sentinel", "announce-port")]
     if is_enabled(root.last("tls-replication")):

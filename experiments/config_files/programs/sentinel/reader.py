@@ -24,7 +24,6 @@ from sengu.experiments.config_files.base.programs import ConfiguredProgram, Vers
 from sengu.experiments.config_files.base.servers import Server
 from sengu.experiments.config_files.programs.redis.forgetful_servers import draft_forgets_role
 from sengu.experiments.config_files.programs.redis.reader import (
-    ADDRESSES,
     REDIS_FILES,
     address_from_words,
     build_block,
@@ -38,6 +37,9 @@ from sengu.experiments.config_files.programs.redis.reader import (
 from sengu.experiments.config_files.programs.redis.start_command import (
     command_line_options,
     master_line,
+)
+from sengu.experiments.config_files.programs.sentinel.announcements import (
+    list_unbound_announcements,
 )
 from sengu.experiments.config_files.programs.sentinel.blockers import (
     Blocker,
@@ -321,6 +323,10 @@ def _add(draft: Draft) -> None:
     for config in (*draft.deployment.of(SENTINEL_FILES), *draft.deployment.of(REDIS_FILES)):
         draft.origin(*harmless_access_lines(draft.deployment, config))
 
+    if masters:
+        for line in list_unbound_announcements(draft.deployment):
+            draft.omitted.append(f"{draft.place(line)}: the announced address, which bind lacks")
+
     used_hosts: set[str] = set()
     for group in draft.groups_of("redis"):
         monitored = masters.get(group.name)
@@ -589,7 +595,8 @@ SENTINEL_FILES: Final = ConfiguredProgram(
     known_options=KnownOptions("programs/sentinel"),
     new_words=VersionMarkers("redis", "5.0.0", re.compile(r"known-replica|replica-.+")),
     versions=("redis", "valkey"),
-    addresses=(*ADDRESSES, ("sentinel announce-ip",)),
+    addresses=(("bind",),),
+    announces=(("sentinel", "announce-ip"),),
     block="sentinel",
     locate=_locate,
     add=_add,

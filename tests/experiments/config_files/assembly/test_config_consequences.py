@@ -257,6 +257,7 @@ NOT_SIMULATED = {
         *("single-name-server", "consul-among-other-resolvers"),
         *("local-overrides-forwarder", "template-lists-critical"),
     },
+    "each process is reached at its own address": {"wrong-announced-address"},
     "each master has Sentinels of its own": {"masters-share-sentinels"},
     "each name is a site of its own": {"site-spelled-twice"},
     "clients of Galera never change the same row": {"several-nodes-written"},

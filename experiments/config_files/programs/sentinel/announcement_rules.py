@@ -1,0 +1,89 @@
+"""The lint rule for ``sentinel announce-ip`` and ``replica-announce-ip``."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Final
+
+from sengu.experiments.config_files.base.findings import OTHER_VALUE, Breach, rule
+from sengu.experiments.config_files.programs.sentinel.announcements import (
+    Announcements,
+    Conflict,
+    Process,
+    has_announcements,
+)
+from sengu.experiments.config_files.programs.sentinel.reader import SENTINEL_FILES
+
+if TYPE_CHECKING:
+    from sengu.experiments.config_files.assembly.deployment import Deployment
+
+_INSTEAD: Final = "an address and a port at which the Sentinels reach this process and no other"
+
+
+@rule(
+    "error",
+    "A process announces an address that is not its own",
+    happens="Sentinels connect to the announced address. If another process or none answers there, "
+    "they miss a vote or a replica, which may prevent a failover. SENTINEL CKQUORUM may still say "
+    "OK. This is a notice if bind merely lacks the address, as behind NAT. It is not simulated.",
+    source="https://github.com/redis/redis/blob/7.0.15/src/sentinel.c",
+    effect="blocks failover",
+)
+def wrong_announced_address(deployment: Deployment) -> Iterator[Breach]:
+    """Find processes that announce another's address. Only Sentinels use that address."""
+    if not deployment.of(SENTINEL_FILES) or not has_announcements(deployment):
+        return
+
+    announcements = Announcements(deployment)
+    breaches = (_check(deployment, announcements, process) for process in announcements.processes)
+
+    # Containers may share a file, and one finding for each line is enough.
+    by_line = {breach.mark: breach for breach in reversed(list(breaches)) if breach}
+    yield from reversed(by_line.values())
+
+
+def _check(deployment: Deployment, announcements: Announcements, process: Process) -> Breach | None:
+    if process.line is None:
+        return None
+
+    subject = f"{process.label} announces {process.announced}"
+    if conflict := announcements.find_conflict(process):
+        values = subject + _describe_conflict(process, conflict)
+        doubt = conflict.unless or _find_doubt(deployment, process, conflict)
+        return Breach(process.line.mark, values, _INSTEAD, unless=doubt)
+
+    bind = announcements.find_other_bind(process)
+    if bind is None:
+        return None
+    return Breach(
+        mark=process.line.mark,
+        values=f"{subject}, but has {' '.join(bind.words)}",
+        instead="a bound address, unless NAT forwards the announced one to this process",
+        level="notice",
+        title="A process announces an address on which it does not listen",
+        effect="allows failover",
+    )
+
+
+def _describe_conflict(process: Process, conflict: Conflict) -> str:
+    if conflict.other is None:
+        return f" with port {process.port}, the address of its master"
+    if conflict.kind == "shared":
+        return f" with port {process.port}, and so does {conflict.other.label}"
+    return f", the address of {conflict.other.label}"
+
+
+def _find_doubt(deployment: Deployment, process: Process, conflict: Conflict) -> str:
+    """Return why a conflict is unproven: an uncertain value, or a server of another group."""
+    involved = [process]
+    if conflict.other and conflict.kind == "shared":
+        involved.append(conflict.other)
+
+    for each in involved:
+        config = each.config
+        doubt = config.find_doubt(each.line) or config.find_doubt(None)
+        if conflict.kind != "owned" and not all(map(config.is_certain, each.port_lines)):
+            doubt = OTHER_VALUE
+        if doubt := doubt or deployment.redis_membership.find_doubt(config):
+            return doubt
+    return ""
