@@ -17,7 +17,11 @@ from sengu.experiments.config_files.base.addresses import Address, address_of
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.hosts import dns_name, host_of
 from sengu.experiments.config_files.base.placeholders import is_placeholder
-from sengu.experiments.config_files.programs.haproxy.defaults import is_fragment, pair_with_defaults
+from sengu.experiments.config_files.programs.haproxy.defaults import (
+    is_fragment,
+    merge_sections,
+    pair_with_defaults,
+)
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
@@ -280,11 +284,14 @@ class Backend:
 
     def _parse_http_check(self, option: Directive) -> Check:
         """Parse ``option httpchk``, or the URI of ``http-check send``."""
-        line, path = self._find_http_path(option)
+        merged = merge_sections(self.defaults, self.section)
+        line, path = _find_http_path(merged, option)
         if is_placeholder(path):
             return Check(line, "httpchk", request="", passes="unknown")
 
-        expectations = [entry.words[2:] for entry in self._find_lines("http-check", "expect")]
+        nearest = self.section if self.section.last("http-check", "expect") else merged
+        expects = nearest.each("http-check", "expect")
+        expectations = [entry.words[2:] for entry in expects if entry.words[2:]]
         for words in expectations:
             # A custom script, or the role that Patroni reports at `/patroni`.
             requires_string = "string" in words and "!" not in words
@@ -298,20 +305,6 @@ class Backend:
         expects_error = any(_expects_error_status(words) for words in expectations)
         passes = _passing_roles(path, expects_error=expects_error)
         return Check(line, "httpchk", request=path, passes=passes)
-
-    def _find_http_path(self, option: Directive) -> tuple[Directive, str]:
-        """Return the line that sets the path of an HTTP check, and the path."""
-        sent = self.setting("http-check", "send")
-        if sent is not None and "uri" in sent.words[:-1]:
-            return sent, _word_after("uri", sent)
-
-        # `httpchk METHOD URI VERSION`, `httpchk URI` or `httpchk`
-        arguments = option.words[2:]
-        if len(arguments) > 1:
-            return option, arguments[1]
-        if arguments:
-            return option, arguments[0]
-        return option, "/"
 
     def _parse_tcp_check(self, option: Directive) -> Check:
         """Parse ``option tcp-check``, which may query the role of Redis or a path of Patroni."""
@@ -367,6 +360,19 @@ class Backend:
             if check_port != server.address.port:
                 ports.add(check_port)
         return ports
+
+
+def _find_http_path(section: Directive, option: Directive) -> tuple[Directive, str]:
+    """Return the line that sets the path of an HTTP check, and the path. The later line wins."""
+    for line in reversed(section.inside):
+        if line.words[:2] == ("http-check", "send") and "uri" in line.words[:-1]:
+            return line, _word_after("uri", line)
+
+        # `httpchk METHOD URI VERSION`, `httpchk URI` or `httpchk`
+        arguments = line.words[2:]
+        if line == option and arguments:
+            return option, arguments[:2][-1]
+    return option, "/"
 
 
 def _word_after(keyword: str, line: Directive) -> str:

@@ -17,6 +17,8 @@ if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
 
 _PROXIES: Final = ("frontend", "backend", "listen")
+_HTTP_CHECK: Final = ("option", "httpchk")
+_HTTP_RULES: Final = (("http-check", "connect"), ("http-check", "send"), ("http-check", "expect"))
 
 
 class Defaults(NamedTuple):
@@ -55,9 +57,24 @@ def _inherit(section: Directive, parent: Defaults | None) -> Defaults:
     if parent is None:
         return Defaults(section, is_known=True)
 
-    inherited = parent.section.inside if parent.section else ()
-    merged = replace(section, inside=(*inherited, *section.inside))
-    return Defaults(merged, parent.is_known)
+    return Defaults(merge_sections(parent.section, section), parent.is_known)
+
+
+def merge_sections(parent: Directive | None, section: Directive) -> Directive:
+    """Return a section that begins with the lines that it inherits.
+
+    A section that defines an HTTP request inherits no path and no ``http-check`` rule (2.6.0,
+    ``proxy_parse_httpchk_opt`` and ``proxy_parse_httpcheck`` in ``src/tcpcheck.c``).
+    """
+    has_request = section.last(*_HTTP_CHECK) or section.last("http-check", "send")
+
+    inherited = []
+    for line in parent.inside if parent else ():
+        if has_request and line.words[:2] == _HTTP_CHECK:
+            inherited.append(replace(line, words=_HTTP_CHECK))
+        elif not (has_request and line.words[:2] in _HTTP_RULES):
+            inherited.append(line)
+    return replace(section, inside=(*inherited, *section.inside))
 
 
 def is_fragment(config: Config, others: Sequence[Config] = ()) -> bool:
