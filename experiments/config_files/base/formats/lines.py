@@ -13,6 +13,7 @@ from typing import Final
 
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.errors import Mark
+from sengu.experiments.config_files.base.placeholders import is_placeholder
 
 _QUOTING: Final = re.compile(r"[\"'\\]")
 _UNCLOSED_QUOTE: Final = "a quote is never closed on this line"
@@ -29,16 +30,21 @@ _ARGUMENT: Final = re.compile(
     rf"""\s*((?>{_BARE}|"{_IN_DOUBLE_QUOTES}"|'{_IN_SINGLE_QUOTES}')++)"""
 )
 
+_WHOLE_ARGUMENT: Final = re.compile(
+    rf"""(?:{_BARE})?(?:"{_IN_DOUBLE_QUOTES}"|'{_IN_SINGLE_QUOTES}')?"""
+)
+"""An argument that Redis accepts: it ends with its first closing quote."""
+
 _ESCAPE: Final = re.compile(rb"\\x([0-9a-fA-F]{2})|\\(.)")
 _CONTROL_CHARACTERS: Final = {b"n": b"\n", b"r": b"\r", b"t": b"\t", b"b": b"\b", b"a": b"\a"}
 
 
-def read_lines(text: str, name: str) -> Directive:
-    """Parse a file into one directive per line; raises SpecError for an unclosed quote."""
+def read_lines(text: str, name: str, *, is_strict: bool = True) -> Directive:
+    """Parse a file into one directive per line; raises SpecError as `split_arguments` does."""
     lines = []
     for mark, line in numbered_lines(text, name):
         if not line.startswith("#"):
-            first, *rest = split_arguments(line, mark)
+            first, *rest = split_arguments(line, mark, is_strict=is_strict)
             # The subcommands of `sentinel` are case-insensitive too.
             if first.lower() == "sentinel" and rest:
                 rest[0] = rest[0].lower()
@@ -78,22 +84,27 @@ def split_line(line: str, mark: Mark) -> list[str]:
         raise mark.error(_UNCLOSED_QUOTE) from None
 
 
-def split_arguments(line: str, mark: Mark) -> list[str]:
+def split_arguments(line: str, mark: Mark, *, is_strict: bool = True) -> list[str]:
     """Split a line as Redis does (7.2.4, ``sds.c``, ``sdssplitargs``).
 
-    Outside quotes, a backslash is an ordinary character. Raises SpecError for an unclosed quote.
+    Outside quotes, a backslash is an ordinary character. Raises SpecError for an unclosed quote,
+    and, if ``is_strict``, for text right after a closing quote in a line without placeholders.
     """
     if not _QUOTING.search(line):
         return line.split() or [""]
 
     arguments = []
     position = 0
+    has_text_after_quote = False
     while match := _ARGUMENT.match(line, position):
+        has_text_after_quote |= not _WHOLE_ARGUMENT.fullmatch(match[1])
         arguments.append(_PIECE.sub(_unquote, match[1]))
         position = match.end()
 
     if line[position:].strip():
         raise mark.error(_UNCLOSED_QUOTE)
+    if has_text_after_quote and is_strict and not is_placeholder(line):
+        raise mark.error("a closing quote must be followed by a space")
     return arguments
 
 

@@ -106,7 +106,7 @@ def select_domain(name: str, domains: Iterable[str]) -> str | None:
 
 def _read(text: str, name: str) -> Directive:
     """Parse one ``option=value`` per line (dnsmasq(8), "CONFIG FILE")."""
-    return read_lines(_ASSIGNMENT.sub(r"\1 ", text), name)
+    return read_lines(_ASSIGNMENT.sub(r"\1 ", text), name, is_strict=False)
 
 
 DNSMASQ_FILES: Final = ConfiguredProgram(
