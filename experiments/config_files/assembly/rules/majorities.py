@@ -113,6 +113,11 @@ def majority_at_one_site(deployment: Deployment) -> Iterator[Breach]:
         if not voters_by_site:
             continue
 
+        # With a Consul datacenter at each site, the other sites do not need this one.
+        is_local = group.block == "consul" and len(voters_by_site) == 1
+        if is_local and len(inventory.groups_of("consul")) > 1:
+            continue
+
         size = len(group.voters)
         largest_site, lost = voters_by_site.most_common(1)[0]
         survivors = size - lost

@@ -36,6 +36,7 @@ from sengu.experiments.config_files.programs.consul.agents import (
     group_by_agent,
     last_option,
 )
+from sengu.experiments.config_files.programs.consul.datacenters import group_by_datacenter
 from sengu.experiments.config_files.programs.consul.services import (
     agent_host,
     draft_services,
@@ -70,11 +71,12 @@ def _add(draft: Draft) -> None:
     if ("consul", "") not in draft.groups:
         return
 
-    configs = draft.deployment.of(CONSUL_FILES)
+    all_configs = draft.deployment.of(CONSUL_FILES)
+    configs, *_ = group_by_datacenter(all_configs).values()
     answering = answering_agents(configs)
     dns_configs = [config for config in configs if any(config in files for files in answering)]
     ttls = _list_settings(draft, answering, "dns_config", "service_ttl")
-    services = draft_services(draft, configs, ttls)
+    services = draft_services(draft, all_configs, ttls)
     _leave_out_failing_agents(draft)
 
     servers = draft.groups["consul", ""].listed
@@ -209,7 +211,8 @@ def _locate(inventory: Inventory) -> None:
     if not configs:
         return
 
-    hosts, count, size_line = _find_servers(inventory, configs)
+    (datacenter, own_files), *others = group_by_datacenter(configs).items()
+    hosts, count, size_line = _find_servers(inventory, own_files)
     members = [
         Member(inventory.host(host, inventory.origin(line)), inventory.place(line))
         for host, line in hosts.items()
@@ -222,15 +225,31 @@ def _locate(inventory: Inventory) -> None:
     if assumed and hosts:
         origin += f"; {len(assumed)} {ASSUMED}"
 
-    group = Group(
-        "consul", members, line=size_line, voters=[*voters, *assumed], title="Consul", origin=origin
+    title = f"Consul {datacenter}".strip()
+    voters += assumed
+    inventory.add(
+        Group("consul", members, line=size_line, voters=voters, title=title, origin=origin)
     )
-    inventory.add(group)
+
+    for name, files in others:
+        _add_other_datacenter(inventory, name, files)
+        inventory.uncertain.append(
+            f"that all hosts use Consul's datacenter {datacenter} ({name} is not simulated)"
+        )
 
     if inventory.deployment.copies:
         for config in configs:
             for name in inventory.deployment.host_in(config.name):  # even with only a client
                 inventory.host(name, inventory.label(config.name))
+
+
+def _add_other_datacenter(inventory: Inventory, name: str, configs: Sequence[Config]) -> None:
+    """Add a cluster that only the rules judge, since a design has one. It has no members."""
+    hosts, count, size_line = _find_servers(inventory, configs)
+    unnamed = [f"server {number} of {name}" for number in range(len(hosts) + 1, count + 1)]
+    title = f"Consul {name}"
+    group = Group("consul", (), title, line=size_line, voters=[*hosts, *unnamed], title=title)
+    inventory.groups[group.block, group.name] = group
 
 
 def _find_servers(

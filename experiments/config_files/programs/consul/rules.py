@@ -18,6 +18,7 @@ from sengu.experiments.config_files.programs.consul.agents import (
     group_by_agent,
     last_option,
 )
+from sengu.experiments.config_files.programs.consul.datacenters import read_datacenter
 from sengu.experiments.config_files.programs.consul.reader import CONSUL_FILES
 from sengu.experiments.config_files.programs.consul.services import registrations
 
@@ -123,7 +124,7 @@ def several_servers_bootstrap(deployment: Deployment) -> Iterator[Breach]:
         line = _find_bootstrap(files)
         if line is None or not all(file.is_certain(line) for file in files):
             continue
-        datacenter = _read_datacenter(files)
+        datacenter = read_datacenter(files)
         server = _name_server(deployment, files)
         if datacenter and server:
             by_datacenter.setdefault(datacenter, {})[server] = line
@@ -148,19 +149,6 @@ def _find_bootstrap(files: AgentFiles) -> Directive | None:
 
     expected = last_option(files, "bootstrap_expect")
     return expected if expected and expected.value == "1" else None
-
-
-def _read_datacenter(files: AgentFiles) -> str:
-    """Return an agent's datacenter, by default dc1; empty if it is unknown."""
-    names = set()
-    for file in files:
-        if line := file.root.last("datacenter"):
-            names.add(line.value.lower() if file.is_certain(line) else "")
-
-    if not names:
-        return "dc1" if all(file.is_complete for file in files) else ""
-    # Files that belong to no known agent are given to all, and may contradict each other.
-    return names.pop() if len(names) == 1 else ""
 
 
 def _name_server(deployment: Deployment, files: AgentFiles) -> str:
