@@ -558,7 +558,7 @@ CASES = {
         files(server="[mysqld]\nslave-skip-errors = off"),
     ),
     "same-server-id": Case(
-        files(one="[mysqld]\nserver-id = 1", two="[mysqld]\nserver_id=1"),
+        files(one="[mysqld]\nserver-id = 1", two="[mysqld]\nserver_id=1\nread_only=ON"),
         "server_id = 1, as in one",
         files(one="[mysqld]\nserver-id = 1", two="[mysqld]\nserver_id=2"),
     ),

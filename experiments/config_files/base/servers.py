@@ -113,6 +113,10 @@ class Roster:
                 return candidate
         return candidates[0] if machine and candidates else None
 
+    def is_listed(self, server: Server) -> bool:
+        """Return whether a server with a file also occurs in a list of servers."""
+        return id(server) in self._listed
+
     def contains_any(self, listed: Iterable[Server]) -> bool:
         """Return whether any of these servers is certainly in the roster."""
         return any(

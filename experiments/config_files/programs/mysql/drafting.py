@@ -14,7 +14,7 @@ from sengu.experiments.config_files.base.groups import Group, Member
 from sengu.experiments.config_files.base.hosts import host_aliases
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
-from sengu.experiments.config_files.base.servers import Roster, Server
+from sengu.experiments.config_files.base.servers import ROLE, Roster, Server
 from sengu.experiments.config_files.programs.mysql.comparison import merge_replication_options
 from sengu.experiments.config_files.programs.mysql.images import has_replication_option
 from sengu.experiments.config_files.programs.mysql.reader import (
@@ -77,7 +77,9 @@ def _locate(inventory: Inventory) -> None:
 
     _report_chain(roster)
     _drop_unrelated_servers(roster)
+    _drop_servers_with_only_an_id(roster)
     inventory.unconfirmed += _list_unconfirmed(roster)
+    inventory.unconfirmed += filter(None, (server.settings for server in _list_id_only(roster)))
 
     members = list(roster.members("db"))
     if len(members) > 1:
@@ -159,10 +161,67 @@ def _drop_unrelated_servers(roster: Roster) -> None:
     is_known = is_managed(roster.inventory.deployment) or any(server.first for server in others)
 
     if roster.is_closed and is_known and strays and len(others) > 1:
-        roster.servers = others
-        roster.inventory.unrelated += [server.settings for server in strays if server.settings]
-        names = ", ".join(roster.inventory.machine(server.aliases) for server in strays)
-        roster.inventory.guesses.append(f"that MySQL on {names} does not replicate")
+        _leave_out(roster, strays)
+
+
+def _leave_out(roster: Roster, strays: Sequence[Server]) -> None:
+    inventory = roster.inventory
+    roster.servers = [server for server in roster.servers if server not in strays]
+    inventory.unrelated += [server.settings for server in strays if server.settings]
+
+    places = (inventory.machine(server.aliases) or server.aliases.file for server in strays)
+    inventory.guesses.append(f"that MySQL on {', '.join(places)} does not replicate")
+
+
+def _list_id_only(roster: Roster) -> list[Server]:
+    """Return the servers whose only sign of replication is ``server_id``, which any may have.
+
+    None counts if it must be the source, or if a proxy or failover manager has no other servers.
+    """
+    id_only = []
+    for server in roster.servers:
+        if server.settings is None or server.first is not None or roster.is_listed(server):
+            continue
+        options = [line for line in server.settings.inside if line.words[0] != "server-id"]
+        has_sign = has_replication_option(replace(server.settings, inside=tuple(options)))
+        has_sign |= any(_REPLICATION_OPTION.search(line.words[0]) for line in options)
+        if server.settings.last("server-id") and not has_sign:
+            id_only.append(server)
+
+    others = [server for server in roster.servers if server not in id_only]
+    if not others:
+        deployment = roster.inventory.deployment
+        has_front = any(config.program.manages == "mysql" for config in deployment.configs)
+        return [] if has_front or is_managed(deployment) else id_only
+    must_be_source = len(id_only) == 1 and all(server.first is False for server in others)
+    return [] if must_be_source else id_only
+
+
+def _drop_servers_with_only_an_id(roster: Roster) -> None:
+    """Drop such servers if others form a pair, and their names are unlike those of the others."""
+    id_only = _list_id_only(roster)
+    others = [server for server in roster.servers if server not in id_only]
+    may_have_source = any(server.first is not False for server in others)
+    if len(others) < 2 or not may_have_source:
+        return
+
+    names = {_strip_name(server) for server in others}
+    strays = [server for server in id_only if _strip_name(server) not in names]
+    if roster.is_closed:  # containers that are numbered together are meant for one group
+        ids = {_read_id(server) for server in others}
+        strays = [server for server in strays if _read_id(server) in ids]
+    if strays:
+        _leave_out(roster, strays)
+
+
+def _read_id(server: Server) -> str:
+    return server.settings.text("server-id") if server.settings else ""
+
+
+def _strip_name(server: Server) -> str:
+    """Return a server's name or path without its roles, digits and punctuation."""
+    name = "".join(server.aliases.names[:1]) or server.aliases.file
+    return re.sub(r"[\W\d_]", "", ROLE.sub("", name))
 
 
 def _list_unconfirmed(roster: Roster) -> list[Directive]:
@@ -191,7 +250,7 @@ def _add(draft: Draft) -> None:
     if not members:
         return
 
-    sections = list(mysql_servers(draft.deployment))
+    sections = [each for each in mysql_servers(draft.deployment) if each not in draft.unrelated]
     group: dict[str, Any] = {"version": _choose_version(draft, sections)}
     group |= draft.role_options(members.hosts, "master", "slaves")
 
