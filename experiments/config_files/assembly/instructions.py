@@ -101,6 +101,9 @@ def list_steps(
         if any(restarts.values()) and "restart" in renderer.warnings:
             steps.append(warn(renderer.warnings["restart"]))
         steps += _list_supervisor_steps(programs, restarts, change)
+        supervisor = find_renderer(block).supervisor
+        if supervisor and any(restarts.values()) and not change.is_new:
+            steps.append(require(supervisor))
         steps += _list_front_steps(after, block, change)
         steps += _list_risks(find_renderer(block), change)
     return tuple(

@@ -49,9 +49,13 @@ def restarts_itself(unit: Directive) -> bool:
 
     ProxySQL's parent process restarts its child, except in the foreground or with
     ``--exit-on-error`` (``handleProcessRestart`` in ``src/main.cpp``). ProxySQL's packaged unit
-    therefore has ``Restart=no``.
+    therefore has ``Restart=no``. mysqld_safe restarts mysqld in its last loop
+    (``scripts/mysqld_safe.sh``).
     """
     flags = {*unit.text("service", "execstart").split()}
+    if any(word.endswith("mysqld_safe") for word in flags):
+        return True
+
     without_parent = {"-f", "--foreground", "-e", "--exit-on-error"}
     return find_started_program(unit) == "proxysql" and not flags & without_parent
 

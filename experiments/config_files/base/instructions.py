@@ -155,6 +155,7 @@ class Renderer:
         warnings: for each option, how turning it on can stop a healthy system. A lint rule that
             advises the option prints the same text.
         brief_warnings: the summary of each long warning.
+        supervisor: the target state on which a restart delay in its systemd unit depends.
         risks: for each timeout, the harm of a shorter ``{value}`` that no simulation shows.
     """
 
@@ -178,6 +179,7 @@ class Renderer:
     advice: ClassVar[Mapping[str, str]] = {}
     warnings: ClassVar[Mapping[str, str]] = {}
     brief_warnings: ClassVar[Mapping[str, str]] = {}
+    supervisor: ClassVar[str] = ""
     risks: ClassVar[Mapping[str, str]] = {}
 
     def name(self, path: Path, version: str = "") -> str:

@@ -76,6 +76,14 @@ class MySqlRenderer(Renderer):
         warnings, "set it only in the option file; a restarted master refuses writes"
     )
 
+    # The last loop of scripts/mysqld_safe.sh restarts a crashed mysqld, and has no option to wait.
+    # The unit in packaging/rpm-oel/mysqld.service starts that script.
+    supervisor = (
+        "systemd itself supervises mysqld. mysqld_safe, the default before 5.7.6, ignores "
+        "RestartSec and has no delay of its own: clear ExecStart=, and set it to mysqld with the "
+        "same options"
+    )
+
     def name(self, path: Path, version: str = "") -> str:
         name = super().name(path)
         if version >= "8":
