@@ -15,7 +15,7 @@ from pathlib import Path, PurePosixPath
 from typing import Final
 
 from sengu.experiments.config_files.assembly.compose_file import ComposeFile, network_values
-from sengu.experiments.config_files.assembly.config import Config, Instance
+from sengu.experiments.config_files.assembly.config import Config, Instance, Release
 from sengu.experiments.config_files.assembly.dockerfile import Image, read_dockerfile
 from sengu.experiments.config_files.assembly.embedded import (
     extract_connections,
@@ -101,9 +101,14 @@ def _note_unsupported(services: Sequence[_Service], configs: Sequence[Config]) -
         service.label for service in services if service.is_unsupported_component(servers)
     )
 
+    releases = (service.release for service in services)
+    templates = tuple(each for each in releases if each and each.program == "consul-template")
+
     noted = []
     for config in configs:
-        instance = replace(config.instance, unread=unread) if config.instance else None
+        instance = config.instance
+        if instance:
+            instance = replace(instance, unread=unread, other_releases=templates)
         noted.append(replace(config, instance=instance))
     return noted
 
@@ -337,13 +342,19 @@ class _Service(ContainerPrograms):
         mentioned = re.findall(r"[\w.-]+", " ".join(texts))
         return not servers.isdisjoint(mentioned)
 
+    @property
+    def release(self) -> Release | None:
+        """The version that the tag of its image states."""
+        entry = self.container.service
+        return parse_image_release(self.reference, entry.last("image") or entry)
+
     def _build_instance(self) -> Instance:
         entry = self.container.service
         files = [os.path.normpath(file) for file in self.inputs + self.project.inputs]
         scripts = [command.mark.source for command in self.container.commands]
         return Instance(
             mark=entry.mark,
-            release=parse_image_release(self.reference, entry.last("image") or entry),
+            release=self.release,
             is_container=True,
             inputs=tuple(dict.fromkeys(files + scripts)),
         )

@@ -40,6 +40,7 @@ class Instance:
         mark: the position of the service or host that declares the process.
         files: the files that the process reads.
         release: its version, if the image tag states one.
+        other_releases: those of neighbouring services that are not read, such as consul-template.
         is_container: whether it runs in a container, which may share a machine with others.
         unread: neighbouring services that look like cluster components but were not read.
         inputs: its Dockerfile and env files.
@@ -69,6 +70,7 @@ class Instance:
     variable_defaults: tuple[str, ...] = ()
     lacks_files: bool = False
     has_unknown_flags: bool = False
+    other_releases: tuple[Release, ...] = ()
 
 
 @dataclass(frozen=True)

@@ -223,11 +223,18 @@ class Deployment:
                 releases.append(Release(line.words[1], line.value, line))
 
         for config in self.configs:
-            if config.instance and config.instance.release:
-                releases.append(config.instance.release)
+            if config.instance:
+                releases += filter(None, (config.instance.release, *config.instance.other_releases))
 
         # The first source of each program's version wins.
         return {release.program: release for release in reversed(releases)}
+
+    @property
+    def runs_valkey(self) -> bool:
+        """Whether the Redis servers are Valkey, by ``--version`` or else by all tagged images."""
+        if "valkey" in self.versions:
+            return True
+        return self.release("valkey") is not None and self.release("redis") is None
 
     @cached_property
     def inventory(self) -> Inventory:
@@ -259,7 +266,7 @@ class Deployment:
 
         With ``config``, the image of that process outranks those of the others.
         """
-        if program == "redis" and "valkey" in self.versions:
+        if program == "redis" and self.runs_valkey:
             return False  # Valkey is a fork of Redis 7.2.4
 
         known = self.release(program)

@@ -270,15 +270,18 @@ class Draft(Inventory):
 
     def version_option(self, program: str, default: str = "") -> dict[str, Sourced]:
         """Return the ``version`` option, from ``--version``, the files, or else ``default``."""
-        known = self.deployment.versions.get(program)
-        if program == "redis" and (valkey := self.deployment.versions.get("valkey")):
-            known = f"valkey-{valkey}"
-        if known:
-            return {"version": Sourced(known, "--version")}
+        prefix = ""
+        if program == "redis" and self.deployment.runs_valkey:
+            program, prefix = "valkey", "valkey-"
+        if known := self.deployment.versions.get(program):
+            return {"version": Sourced(prefix + known, "--version")}
 
         release = self.deployment.release(program)
-        if release and release.line and not release.floating:
-            return {"version": Sourced(release.number, self.origin(release.line))}
+        if release and release.line:
+            # As in a design, `1.15` means the last release of that series.
+            is_series = program != "redis" and "." in release.number
+            if is_series or not release.floating:
+                return {"version": Sourced(prefix + release.number, self.origin(release.line))}
         return {"version": Sourced(default, ASSUMED)} if default else {}
 
     def restart_option(self, program: str, master: str = "") -> dict[str, Any]:

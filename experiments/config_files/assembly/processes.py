@@ -62,12 +62,27 @@ _HARMLESS: Final = re.compile(
 )
 """Variables for credentials, addresses, paths and the locale."""
 
+_FROM_2: Final = r"(?![01]\b)[\d.]+"
+
 _VERSIONED: Final = {
-    "mariadb": re.compile(r"mariadb(?:-galera)?"),
-    "mysql": re.compile(r"mysql(?:-server)?|community-server|percona(?:-server|-xtradb-cluster)?"),
-    "redis": re.compile(r"redis(?:-sentinel|-cluster)?"),
+    "mariadb": (r"mariadb(?:-galera)?", f"{_FROM_2}|"),
+    "mysql": (r"mysql(?:-server)?|community-server|percona(?:-server|-xtradb-cluster)?", _FROM_2),
+    "redis": (r"redis(?:-sentinel|-cluster)?", _FROM_2),
+    "valkey": (r"valkey(?:-sentinel|-cluster)?", _FROM_2),
+    "consul": (r"consul(?:-enterprise)?", r"(?:0\.[5-9]|1\.\d+)(?:\.\d+)?"),
+    "consul-template": (r"consul-template", r"0\.[1-9]\d(?:\.\d+)?"),
+    "patroni": (r"patroni", r"(?:2\.1|[34]\.\d)\.\d+"),
+    "vip-manager": (r"vip-manager", r"(?!1\.0\.[01]$)[1-5]\.\d+\.\d+"),
 }
-"""The images whose tag is a program's version, keyed by the program's name in ``--version``."""
+"""Heuristic: for each name in ``--version``, its images and the tags that are its releases.
+
+Other tags number a team's own builds or, for Patroni, name the version of PostgreSQL.
+"""
+
+_FIRST_BUILD: Final = re.compile(r"1\.[01](?:\.0)?|1\.0\.\d+")
+"""Heuristic: tags that are releases of Consul only in the images of `_CONSUL_PUBLISHERS`."""
+
+_CONSUL_PUBLISHERS: Final = re.compile(r"|library|docker\.io|hashicorp|bitnami\w*")
 
 
 def split_image(reference: str) -> tuple[str, str]:
@@ -82,14 +97,15 @@ def split_image(reference: str) -> tuple[str, str]:
 def parse_image_release(reference: str, line: Directive) -> Release | None:
     """Parse the program version from an image tag."""
     image, tag = split_image(reference)
+    tag = re.sub(r"^v(?=\d+\.\d+\.\d)", "", tag)
     version = re.split(r"[^\d.]", tag)[0].strip(".")
     owner, _, name = image.rpartition("/")
-    is_custom_version = re.match(r"[01](?:\.|$)", version) or "$" in owner
-    if is_custom_version:
+    is_own_build = _FIRST_BUILD.fullmatch(version) and not _CONSUL_PUBLISHERS.fullmatch(owner)
+    if is_own_build or "$" in owner:
         return None
 
-    for program, pattern in _VERSIONED.items():
-        if pattern.fullmatch(name) and (version or program == "mariadb"):
+    for program, (names, releases) in _VERSIONED.items():
+        if re.fullmatch(names, name) and re.fullmatch(releases, version):
             return Release(program, version, line, floating=version.count(".") < 2)
     return None
 

@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 
 _MYSQL: Final = {"mariadb": "MariaDB", "mysql": "MySQL"}
 _REDIS: Final = {"valkey": "Valkey", "redis": "Redis"}
+_MANAGERS: Final = {"consul": "Consul", "patroni": "Patroni", "vip-manager": "vip-manager"}
 _STORES: Final = {
     "galera": ("Galera", _MYSQL),
     "group-replication": ("Group Replication", _MYSQL),
@@ -203,6 +204,14 @@ class Summary:
                 yield f"that all servers run {name} {release.number} ({place})"
             if release.floating and store == "redis":
                 yield f"the exact release of {name} {release.number} (set it with --version)"
+
+        releases = [instance.release for instance in self._instances if instance.release]
+        for program, name in _MANAGERS.items():
+            numbers = {release.number for release in releases if release.program == program}
+            release = deployment.release(program)
+            if len(numbers) > 1 and release and release.line:
+                place = self._draft.place(release.line)
+                yield f"that all containers of {name} run {release.number} ({place})"
 
     @property
     def read(self) -> list[str]:

@@ -336,7 +336,9 @@ def _build_names_block(draft: Draft) -> dict[str, Any]:
     template_block: dict[str, Any] = {}
     is_old = draft.deployment.older("consul-template", "0.25")
     if is_old is not None:
-        nearest = "the simulated version that is nearest to --version"
+        release = draft.deployment.release("consul-template")
+        stated = draft.origin(release.line) if release and release.line else "--version"
+        nearest = f"the simulated version that is nearest to {stated}"
         template_block["version"] = Sourced("0.10" if is_old else "0.39", nearest)
 
     command = None
