@@ -253,4 +253,4 @@ def test_other_options_with_an_effect_are_reported(
 ) -> None:
     """An option that changes an address or a dump would pass for harmless."""
     design = design_of(write(tmp_path, hosts(BIND + line)))
-    assert (line.split()[0] in str(design.provenance.not_simulated)) == is_reported
+    assert (line.split(maxsplit=1)[0] in str(design.provenance.not_simulated)) == is_reported
