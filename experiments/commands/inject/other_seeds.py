@@ -105,7 +105,10 @@ def _limit_events(max_events: int, trial: Trial) -> None:
 
 
 def find_differences(row: Milestones, others: Mapping[int, Milestones]) -> list[Difference]:
-    """Return the worse endings of other seeds or, if there are none, the better ones."""
+    """Return the worse endings of other seeds or, if there are none, the better ones.
+
+    A recovery from a lasting outage is never left out: the others would seem to share that outage.
+    """
     worse = []
     better = []
     for measure in _MEASURES:
@@ -121,7 +124,11 @@ def find_differences(row: Milestones, others: Mapping[int, Milestones]) -> list[
             worse.append(Difference(measure, is_worse=True, values=more))
         if less:
             better.append(Difference(measure, is_worse=False, values=less))
-    return worse or better
+    if not worse:
+        return better
+
+    recovered = [difference for difference in better if difference.measure == LASTING_OUTAGE]
+    return [worse[0], *recovered, *worse[1:]]
 
 
 def choose_seed(differences: Sequence[Difference]) -> int:

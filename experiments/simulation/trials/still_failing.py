@@ -95,4 +95,8 @@ def _describe_pool_failure(world: World, pool: Pool) -> str:
         return f"no answer from {server.address}"
     if server.is_master:
         return f"{server.address} {server.refusal.reason}"
+
+    candidates = pool.resolution.servers
+    if server in candidates and not any(candidate.is_master for candidate in candidates):
+        return f"uses an address that still routes to {server.address}, which is not the master"
     return f"keeps its connection to {server.address}, which is no longer the master"

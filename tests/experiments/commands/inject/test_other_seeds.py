@@ -65,6 +65,15 @@ def test_only_another_ending_is_mentioned(row: Milestones, other: Milestones, wo
     assert describe_other_seeds(row, {7: row, 8: other}) == (sentence if words else "")
 
 
+def test_a_recovery_is_mentioned_beside_worse_endings() -> None:
+    """If this fails, seeds that recover seem to have the same outage, and more harm besides."""
+    row = {"unserved_at_end": 1.0}
+    other = {"split_brain_s": 5.0, "split_brain_at_end": 1.0, "lost_in_the_end": 950.0}
+    text = describe_other_seeds(row, {7: row, 8: other, 9: {}})
+    assert "1 had a split brain; 2 ended with users served" in text
+    assert text.endswith("--seed 8")
+
+
 @pytest.mark.parametrize(
     ("count", "remark"),
     [(0, "No other seed was"), (1, "Only 1 other seed was"), (9, "Only 9 other"), (10, "")],
