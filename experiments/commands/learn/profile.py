@@ -225,14 +225,14 @@ def _estimate_from_outages(
     summary += filter(
         None, (describe_trend(cause, group, period) for cause, group in recorded.known.items())
     )
-    summary += _describe_unclassified(recorded)
+    summary += _describe_unclassified(recorded, has_design=context.effects is not None)
     if context.effects is None:
         return summary, dict(_estimate_without_design(recorded, causes, context, period))
     lines, estimates = _calibrate_to_design(recorded, causes, context, period)
     return [*summary, *lines], estimates
 
 
-def _describe_unclassified(recorded: _ClassifiedOutages) -> Iterator[str]:
+def _describe_unclassified(recorded: _ClassifiedOutages, *, has_design: bool) -> Iterator[str]:
     """Yield notes on outages that no fault caused, and on those with an unknown cause."""
     if recorded.excluded:
         examples = quote_examples([outage.what for outage in recorded.excluded])
@@ -246,15 +246,17 @@ def _describe_unclassified(recorded: _ClassifiedOutages) -> Iterator[str]:
             f" --cause {quote(f'{mark}={NO_FAULT}')}."
         )
     if recorded.unclassified:
-        examples = (
-            quote_examples([outage.what for outage in recorded.unclassified if outage.what])
-            or "no description"
-        )
+        examples = _quote_descriptions(recorded.unclassified)
+        causes = "all faults that cause outages" if has_design else "the recorded causes"
         yield (
             f"{_format_count(len(recorded.unclassified), 'outage')} without a recognised cause "
             f"({examples}) {'was' if len(recorded.unclassified) == 1 else 'were'} distributed "
-            "across all faults that cause outages. Use --cause to assign a cause."
+            f"across {causes}. Use --cause to assign a cause."
         )
+
+
+def _quote_descriptions(outages: Sequence[Outage]) -> str:
+    return quote_examples([outage.what for outage in outages if outage.what]) or "no description"
 
 
 def _describe_unexplained(
@@ -410,28 +412,29 @@ def _estimate_without_design(
     context: LearningContext,
     period: ObservationPeriod,
 ) -> Iterator[tuple[str, FaultSpec]]:
-    """Estimate fault rates without a design: each fault is assumed to cause an outage."""
-    if recorded.unclassified:
-        outage = recorded.unclassified[0]
+    """Estimate fault rates without a design: each fault is assumed to cause an outage.
+
+    Outages without a known cause are distributed over the recorded causes, in proportion.
+    """
+    known = sum(map(len, recorded.known.values()))
+    if recorded.unclassified and not known:
         raise SpecError(
-            outage.place,
+            recorded.unclassified[0].place,
             0,
             0,
-            f"unknown cause of an outage ({quote_examples([outage.what])}); "
-            "add --design my-design.yaml if users noticed every recorded outage, "
-            "or --cause WORDS=CAUSE",
+            f"no outage has a known cause ({_quote_descriptions(recorded.unclassified)}); "
+            "write one such as 'host crash' in a column named cause, "
+            "or add --design my-design.yaml if users noticed every recorded outage",
         )
+
+    factor = 1 + len(recorded.unclassified) / max(known, 1)
     for cause, outages in recorded.known.items():
         fault = causes.faults[cause]
         targets = _count_targets(fault, outages, context)
         description = f"of {targets} {fault.on if isinstance(fault.on, str) else 'targets'}"
         exposure = Exposure(period.years, targets, description)
-        yield (
-            cause,
-            estimate_observed(
-                fault, len(outages), exposure, estimate_duration(fault, outages, None)
-            ),
-        )
+        lasts = estimate_duration(fault, outages, None)
+        yield cause, estimate_observed(fault, len(outages), exposure, lasts, factor)
 
 
 def _count_targets(fault: FaultSpec, outages: Sequence[Outage], context: LearningContext) -> int:

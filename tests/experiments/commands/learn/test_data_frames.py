@@ -110,6 +110,23 @@ def test_a_program_without_a_published_rate_gets_a_fault() -> None:
     assert learned.spec.faults["proxysql-crash"].on == "proxysql"
 
 
+def test_a_count_distributes_the_rows_without_a_known_cause() -> None:
+    """One blank cell would stop `learn`, or its outage would be missing from the rates."""
+    causes = ["host crash", "host crash", "host crash", "redis crash", "", None, "ticket 7", "?"]
+    log = pd.DataFrame({"start": pd.date_range("2024-01-05", periods=8, freq="40D"), "minutes": 9})
+    known = {"count": {"hosts": 5, "stores": 2}, "since": "2024-01-01", "until": "2024-12-31"}
+
+    learned = sengu.learn(log.assign(cause=causes), **known)
+    faults = learned.spec.faults.values()
+    recorded = [fault.every.events for fault in faults if fault.source.startswith("your")]
+    assert sorted(recorded) == [2, 6]
+    assert len(learned.unclassified) == 4
+    assert "4 outages without a recognised cause" in learned.spec.description
+
+    with pytest.raises(sengu.SpecError, match="no outage has a known cause"):
+        sengu.learn(log, **known)
+
+
 def test_jupyter_shows_the_unclassified_rows(monkeypatch) -> None:
     """A notebook would hide that part of the table was not understood."""
     monkeypatch.setattr(yearly_counts, "YEARS", 2)
