@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from statistics import median
 from typing import Final
 
 import pytest
@@ -10,9 +11,12 @@ from sengu.experiments.fixes.candidates import proposed_changes
 from tests.support.parameters import slow_unless
 from tests.validation.real_programs.mysqlfailover_failovers import (
     SCENARIOS,
+    SEEDS,
+    SLACK,
     compare,
     load_design,
     predict,
+    read_trials,
 )
 
 OUTAGES: Final = ("outage_1_s", "outage_2_s")
@@ -41,6 +45,30 @@ def test_the_model_agrees_with_the_real_failovers(name: str) -> None:
     """If this fails, a failover or a fix no longer has the effect that was measured."""
     rows = [row for row in compare(name, predict(name)) if not row.agrees]
     assert [str(row) for row in rows if row.quantity not in KNOWN_DIFFERENCES.get(name, ())] == []
+
+
+@pytest.mark.parametrize(
+    ("name", "calm_scenario"),
+    [
+        # The same fault and settings, measured while the lab's machine did not stall.
+        ("restart-delayed", "start-read-only"),
+        ("restart-delayed-interval", "start-read-only"),
+        *((name, name) for name in ("start-read-only", "absent-first-replica", "semi-sync")),
+        ("restart-with-force", "restart-with-force"),
+    ],
+)
+def test_writes_resume_as_soon_after_the_promotion_as_measured(
+    name: str, calm_scenario: str
+) -> None:
+    """If this fails, an outage in `KNOWN_DIFFERENCES` could be of any length."""
+    trials = [row for row in read_trials(calm_scenario) if row["promoted_s"]]
+    prediction = predict(name)
+
+    for outage in OUTAGES:
+        measured = [float(row[outage]) - float(row["promoted_s"]) for row in trials]
+        pairs = zip(prediction[outage], prediction["promoted_s"], strict=True)
+        simulated = [outage_s - promoted_s for outage_s, promoted_s in pairs]
+        assert simulated == pytest.approx([median(measured)] * SEEDS, abs=SLACK[outage])
 
 
 @pytest.mark.parametrize(

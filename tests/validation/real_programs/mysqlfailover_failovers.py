@@ -131,10 +131,15 @@ def predict(name: str) -> Samples:
     return {key: [row[key] for row in rows if key in row] for key in (*OUTCOMES, *SLACK)}
 
 
+def read_trials(name: str) -> list[dict[str, str]]:
+    """Return the measured trials of a scenario."""
+    lines = (DATA / "trials.csv").read_text(encoding="utf-8").splitlines()
+    return [row for row in csv.DictReader(lines) if row["scenario"] == name]
+
+
 def compare(name: str, prediction: Samples) -> Iterator[Comparison]:
     """Yield each quantity of a scenario that was predicted or measured."""
-    lines = (DATA / "trials.csv").read_text(encoding="utf-8").splitlines()
-    trials = [row for row in csv.DictReader(lines) if row["scenario"] == name]
+    trials = read_trials(name)
     for key in (*OUTCOMES, *SLACK):
         measured = [row[key] if key in OUTCOMES else float(row[key]) for row in trials if row[key]]
         if measured or prediction[key]:
