@@ -11,6 +11,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
+from ipaddress import IPv6Address
 from pathlib import PurePath
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
@@ -119,7 +120,7 @@ class Announcements:
     def _is_one_of(self, address: str, hosts: Sequence[str]) -> bool | None:
         """Return whether an address is that of a machine with these aliases; None if unknown."""
         answers = {self._machines.same(address, host) for host in hosts}
-        if True in answers:
+        if True in answers or _normalise(address) in map(_normalise, hosts):
             return True
         return False if False in answers else None
 
@@ -243,6 +244,14 @@ class Announcements:
         names = {first.config.name, second.config.name}
         are_numbered = len({re.sub(r"\d", "", name) for name in names}) < len(names)
         return are_numbered and not (first.hosts and second.hosts)
+
+
+def _normalise(host: str) -> str:
+    """Return one spelling of an IPv6 address; any other host stays as it is."""
+    try:
+        return str(IPv6Address(host))
+    except ValueError:
+        return host
 
 
 def _read_process(deployment: Deployment, config: Config) -> Process:

@@ -83,8 +83,8 @@ def _list_replica_names(deployment: Deployment, sentinel: Config) -> Iterator[st
     for line in sentinel.root.each("sentinel", "known-replica"):
         yield from line.words[3:4]
     for server in deployment.of(REDIS_FILES):
-        if line := announced_line(server):
-            yield line.value
+        if announced := announced_line(server):
+            yield announced.value
 
 
 def is_vanishing(inventory: Inventory, sentinel: Config, name: str) -> bool:

@@ -119,6 +119,10 @@ CASES: dict[str, tuple[Files, list[str]]] = {
     "second bound address": (hosts(BIND, f"bind 10.0.0.@ 192.0.2.1@ ::1\n{OWN_SENTINEL}"), []),
     "own names": (hosts(BIND, f"{BIND}sentinel announce-ip DB@.example"), []),
     "known own names": (hosts(BIND, f"{BIND}sentinel announce-ip db@") | ALIASES, []),
+    "IPv6 in two spellings": (
+        hosts(BIND, "bind 2001:db8::@\nsentinel announce-ip 2001:DB8:0::@"),
+        [],
+    ),
     "placeholder": (hosts(BIND, BIND + "sentinel announce-ip ${POD_IP}"), []),
     "word for sed": (hosts(BIND, f"{BIND}sentinel announce-ip MYIP"), []),
     "empty": (hosts(f'{BIND}replica-announce-ip ""', f'{BIND}sentinel announce-ip ""'), []),
