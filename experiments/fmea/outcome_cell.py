@@ -24,6 +24,9 @@ NO_OUTAGE: Final = "no outage"
 
 _IN_ORDER_OF_TIME: Final = (Harm.DOWN, Harm.TWO_MASTERS, Harm.DATA_LOST)
 
+_NEARLY_ALL: Final = 0.9
+"""Heuristic: from this share of the trials on, a usual harm is named without its share."""
+
 
 class Cell(NamedTuple):
     """The trials of a fault in one design.
@@ -82,14 +85,17 @@ class Cell(NamedTuple):
             return True
         return self.worst.is_worse(other.initial) and self.worst.is_worse(other.worst)
 
-    def describe(self, *, names_store: bool = True) -> str:
-        """Return the text, such as ``two masters; partly down if b is master``."""
+    def describe(self, subject: str, *, names_store: bool) -> str:
+        """Return the text, such as ``two masters; partly down if b is master``.
+
+        ``subject`` is the host that the row names, if any.
+        """
         initial = describe_trials(self.initial, names_store=names_store)
         if self.moved is None:
             return initial
 
         host = self.placement.host
-        master = "it" if host == self.moved.outcome.mode.fault.host else host
+        master = "it" if host == subject else host
         moved = f"{self._describe_moved(self.moved)} if {master} is master"
 
         is_minor = not self.initial.harms and self.initial.wait_s < LONG_S
@@ -156,7 +162,9 @@ def _list_passing_harms(trials: TrialSummary) -> Iterator[str]:
 
 def _name_usual_harm(trials: TrialSummary, harm: Harm, names_store: bool) -> str:
     name = _name_harm(trials, harm, names_store)
-    return f"{name} in {_format_share(trials, harm)}" if trials.share_of(harm) < 1 else name
+    return (
+        f"{name} in {_format_share(trials, harm)}" if trials.share_of(harm) < _NEARLY_ALL else name
+    )
 
 
 def _name_harm(trials: TrialSummary, harm: Harm, names_store: bool) -> str:

@@ -224,7 +224,7 @@ def rank_rows(
     required = [
         *(row for row in losses if row.gets_worse),
         *worse[:_MAX_WORSE],
-        *(row for row in by_frequency if not set(row.faults).isdisjoint(examples)),
+        *(row for row in by_frequency if _is_example(row, examples)),
         *[row for row in others if Harm.DATA_LOST in row.harms][:1],
         *harmful_losses,
         *_select_masters(losses, designs[0]),
@@ -239,6 +239,11 @@ def rank_rows(
         *(row for row in others if row.differs),
     ]
     return _drop_repeats(required), _drop_repeats(optional, required)
+
+
+def _is_example(row: Row, examples: Collection[Fault]) -> bool:
+    """Return whether a design has the row's own fault among the examples, not only its equal."""
+    return any(own in examples and own.kind == row.fault.kind for own in filter(None, row.faults))
 
 
 def _is_usually_fatal(row: Row) -> bool:

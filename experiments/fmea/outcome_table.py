@@ -175,7 +175,7 @@ def _describe_cells(row: Row, designs: Sequence[DesignTrials]) -> tuple[str, ...
             texts.append("does not apply")
             continue
 
-        text = cell.describe(names_store=_leaves_store_open(cell, trials))
+        text = cell.describe(row.fault.host, names_store=_leaves_store_open(cell, trials))
         texts.append(f"{text} (worse)" if column and row.is_worse(column) else text)
     return tuple(texts)
 

@@ -59,11 +59,11 @@ def _format_proposal(label: str, proposal: Proposal) -> Iterator[str]:
     """Yield the change with its purchases and its findings, and then its precautions."""
     remedy = proposal.remedy
     first, *others = (action.brief or action.text for action in remedy.change.actions)
-    text = ", and ".join([first, *map(lowercase_first, others)])
+    text = "; ".join([first, *map(lowercase_first, others)])
 
     remarks = list_purchases(remedy)
     if proposal.completed_by:
-        remarks.append(f"only with step {proposal.completed_by}")
+        remarks.append(f"with step {proposal.completed_by}")
     if remarks:
         text += f" ({'; '.join(remarks)})"
     if proposal.findings:

@@ -7,7 +7,8 @@ from string import ascii_uppercase
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.fields import Field, format_fields, format_heading
-from sengu.experiments.fmea.annual_share import describe_main_share
+from sengu.experiments.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.fmea.annual_share import combine_shares, describe_main_share
 from sengu.experiments.fmea.clauses import build_label, describe_fault
 from sengu.experiments.fmea.finding_wording import list_store_causes
 from sengu.experiments.phrases import capitalise_first
@@ -96,6 +97,11 @@ def _describe_share(finding: Finding) -> Iterator[str]:
     if finding.annual is None:
         return
 
+    # A fatal loss is a finding however rare it is, and its frequency says more than a tiny share.
+    is_minor = max(combine_shares(finding.shares).values()) < ANNUAL_SHARE
+    if is_minor and finding.fatal_loss:
+        return
+
     # "100 %" would deny the other lost writes in the table.
     if finding.loses_all_data and finding.annual.share_of(finding.harm) > 0.99:
         yield "Over 99 % of the lost writes."
@@ -118,11 +124,16 @@ def _describe_example(finding: Finding, design: DesignSpec) -> str:
             fault = describe_fault(finding.outcome, design)
         return f"Example: {fault}{condition}."
 
-    return f"Example, {format_rate(annual.per_year)}: {_describe_event(annual)}{condition}."
+    # The profile's fault may spare some hosts of a site, but this example spares none.
+    event = annual.short_event or annual.event
+    is_whole_loss = finding.outcome.mode.is_loss and annual.targets == [finding.fault.target]
+    if is_whole_loss and not (annual.second_event or annual.group.extent):
+        event = build_label(finding.fault, design).text
+    return f"Example, {format_rate(annual.per_year)}: {_qualify_event(event, annual)}{condition}."
 
 
-def _describe_event(share: AnnualShare) -> str:
-    event = share.short_event or share.event
+def _qualify_event(event: str, share: AnnualShare) -> str:
+    """Add a second fault, the extent of a site's fault, and any name from the user's profile."""
     if share.second_event and share.second_event == share.event:
         event += ", and meanwhile a second such fault occurs"
     elif share.second_event:

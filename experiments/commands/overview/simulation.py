@@ -219,7 +219,7 @@ class FirstLook:
     def _format_next_steps(self, options: Sequence[str], commands: Sequence[str]) -> Iterator[str]:
         """Yield the options to add to this command, and other commands; each stays on one line."""
         review = ["sengu", "review", *self._arguments]
-        if not self._is_profile_guessed:
+        if self._profile != choose_profile(self._design, None):
             review += ["--profile", self._profile.word]
 
         lines = [", ".join(options), join(review), *commands]
