@@ -52,7 +52,7 @@ class Failover(NamedTuple):
     @property
     def promotes_replica(self) -> bool:
         """Whether a master is replaced; otherwise users wait for something else."""
-        return any(trial.failover_s is not None for trial in self.outcome.trials)
+        return TrialSummary(self.outcome).promotes_replica
 
     @property
     def slow_case(self) -> SlowCase | None:

@@ -48,9 +48,7 @@ class Cell(NamedTuple):
         worse = []
         for placement, outcome in outcomes.items():
             moved = TrialSummary(outcome)
-            is_new_master = outcome.mode.is_loss and outcome.mode.fault.host == placement.host
-            is_longer = is_new_master and _is_notably_longer(moved, initial)
-            if is_longer or moved.has_more_harm(initial):
+            if moved.has_more_harm(initial) or _adds_failover(moved, initial):
                 worse.append(cls(initial, moved, placement))
         return max(worse, key=lambda cell: cell.worst.severity, default=cls(initial))
 
@@ -110,7 +108,11 @@ class Cell(NamedTuple):
         return ", ".join(_name_usual_harm(moved, harm, names_store=False) for harm in further)
 
 
-def _is_notably_longer(moved: TrialSummary, initial: TrialSummary) -> bool:
+def _adds_failover(moved: TrialSummary, initial: TrialSummary) -> bool:
+    """Return whether a fault hits a master only once it has moved, and users then wait longer."""
+    if initial.promotes_replica or not moved.promotes_replica:
+        return False
+
     is_longer = judge_trials(initial.wait_s, moved.wait_s, NOTABLE_S) == "worse"
     return is_longer and not any(map(initial.is_usual, FATAL))
 

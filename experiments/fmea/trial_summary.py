@@ -101,6 +101,11 @@ class TrialSummary:
         return any(self.share_of(harm) < 1 for harm in self.harms)
 
     @property
+    def promotes_replica(self) -> bool:
+        """Whether a master is replaced in any trial; otherwise users wait for something else."""
+        return any(trial.failover_s is not None for trial in self.outcome.trials)
+
+    @property
     def writes_lost(self) -> float:
         """The median number of lost writes."""
         return median(trial.writes_lost for trial in self.outcome.trials)

@@ -40,7 +40,11 @@ def list_warning_comments(plan: Plan) -> Iterator[str]:
     )
     for step in describe_steps(plan):
         remedy = step.remedy
-        remarks = [line.statement for line in remedy.steps if line.is_risk or line.is_limit]
+        remarks = [
+            line.statement
+            for line in remedy.steps
+            if line.is_risk or line.is_limit or line.precaution
+        ]
         remarks += [action.note for action in remedy.change.actions if action.note]
         if remarks:
             yield from wrapper.wrap(f"Step {step.label}: {remedy.change.text}")

@@ -103,7 +103,7 @@ def list_steps(
         steps += _list_supervisor_steps(programs, restarts, change)
         supervisor = find_renderer(block).supervisor
         if supervisor and any(restarts.values()) and not change.is_new:
-            steps.append(require(supervisor))
+            steps.append(supervisor)
         steps += _list_front_steps(after, block, change)
         steps += _list_risks(find_renderer(block), change)
     return tuple(

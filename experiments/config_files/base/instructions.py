@@ -179,7 +179,7 @@ class Renderer:
     advice: ClassVar[Mapping[str, str]] = {}
     warnings: ClassVar[Mapping[str, str]] = {}
     brief_warnings: ClassVar[Mapping[str, str]] = {}
-    supervisor: ClassVar[str] = ""
+    supervisor: ClassVar[Step | None] = None
     risks: ClassVar[Mapping[str, str]] = {}
 
     def name(self, path: Path, version: str = "") -> str:
@@ -386,9 +386,10 @@ def load_renderer(package: str) -> Renderer:
     return renderer
 
 
-def require(state: str, procedure: str = "") -> Step:
+def require(state: str, procedure: str = "", *, precaution: str = "") -> Step:
     """Return what must be true after a structural change, with the link to its procedure."""
-    return Step(f"{AFTERWARDS}{state}. See {procedure}" if procedure else AFTERWARDS + state)
+    text = f"{state}. See {procedure}" if procedure else state
+    return Step(AFTERWARDS + text, precaution=precaution)
 
 
 def warn(text: str, precaution: str = "") -> Step:

@@ -78,10 +78,11 @@ class MySqlRenderer(Renderer):
 
     # The last loop of scripts/mysqld_safe.sh restarts a crashed mysqld, and has no option to wait.
     # The unit in packaging/rpm-oel/mysqld.service starts that script.
-    supervisor = (
+    supervisor = require(
         "systemd itself supervises mysqld. mysqld_safe, the default before 5.7.6, ignores "
         "RestartSec and has no delay of its own: clear ExecStart=, and set it to mysqld with the "
-        "same options"
+        "same options",
+        precaution="do not use mysqld_safe",
     )
 
     def name(self, path: Path, version: str = "") -> str:
