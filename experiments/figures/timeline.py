@@ -329,9 +329,13 @@ def harm_title(down_s: float, split_brain_s: float, writes_lost: float) -> str:
 
 
 def draw_trial(
-    config: TrialConfig, design_title: str, target: PlotTarget, rows: int = MAX_ROWS
+    config: TrialConfig,
+    design_title: str,
+    target: PlotTarget,
+    rows: int = MAX_ROWS,
+    which: str = "",
 ) -> Picture:
-    """Run a trial and draw its timeline, titled with its impact and its faults."""
+    """Run a trial and draw its timeline, titled with its impact, its faults and ``which`` it is."""
     trial, timeline = record_timeline(config)
 
     split_brain_s = trial.class_seconds().get("split-brain", 0.0)
@@ -342,6 +346,8 @@ def draw_trial(
     elif trial.world.service.availability_class == "split-brain":
         title += "; two masters remain"
     subtitle = f"{design_title}: {_describe_faults(config)}"
+    if which:
+        subtitle += f" ({which})"
 
     from_fault = replace(timeline, origin_s=to_seconds(trial.fault_ns))
     ax = draw_timeline(from_fault, target, title=title, subtitle=subtitle, rows=rows, shorten=True)

@@ -248,6 +248,7 @@ class Trials(Answer):
             get_display_title(self.design),
             make_target(ax, size, subtitle, footnote, title),
             rows,
+            which=f"trial {trial} of {len(self._configs):,}" if len(self._configs) > 1 else "",
         )
 
     def logs(self, directory: Path | str, trial: int = 0) -> list[Path]:

@@ -96,7 +96,11 @@ def find_templated_host(world: World) -> str:
 
 def _make_host_reader(world: World, host: Host) -> Callable[[], str]:
     others = [name for name in world.hosts if name not in (host.name, PUBLIC)]
-    routes = [world.network.route(host.name, other) for other in others]
+    routes = {other: world.network.route(host.name, other) for other in others}
+
+    def is_reachable(name: str) -> bool:
+        peers = (peer for peer in others if peer != name)
+        return any(world.network.route(name, peer).open for peer in peers)
 
     def condition() -> str:
         if host.down:
@@ -104,9 +108,12 @@ def _make_host_reader(world: World, host: Host) -> Callable[[], str]:
         if host.paused:
             return "frozen"
 
-        closed = sum(not route.open for route in routes)
-        if closed:
-            return "isolated" if closed == len(routes) else "cut"
+        closed = [other for other, route in routes.items() if not route.open]
+        if closed and len(closed) == len(routes):
+            return "isolated"
+        # The route to a host that nobody reaches is that host's fault.
+        if any(map(is_reachable, closed)):
+            return "cut"
 
         if host.disk_stalls:
             return "disk stalled"

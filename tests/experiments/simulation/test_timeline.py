@@ -7,6 +7,7 @@ from itertools import pairwise
 import pandas as pd
 import pytest
 
+import sengu
 from sengu.experiments.figures.picture import PlotTarget, to_picture
 from sengu.experiments.figures.style import STATE_STYLES
 from sengu.experiments.figures.timeline import draw_timeline
@@ -131,6 +132,19 @@ def test_a_hang_freezes_the_process_but_not_its_host() -> None:
     shown = picture("sentinel-3-hosts", "hang redis@a at 60s for 6s", until_s=100)
     assert states(shown, "redis@a") == ["master", "frozen", "master", "slave"]
     assert states(shown, "host a") == ["up"]
+
+
+def test_only_the_isolated_host_is_partitioned() -> None:
+    """If this fails, healthy hosts get the bar of a partition, since they cannot reach that one."""
+    shown = picture("sentinel-3-hosts", "isolate a at 60s for 6s", until_s=100).intervals
+    marked = shown[(shown["kind"] == "host") & (shown["state"] != "up")]
+    assert list(zip(marked["lane"], marked["state"], strict=True)) == [("host a", "isolated")]
+
+
+def test_the_figure_of_several_trials_names_its_trial() -> None:
+    """If this fails, one trial of many is taken for the usual outcome."""
+    trials = sengu.inject("sentinel-3-hosts", "down a at 60s", trials=2, until="70s", workers=1)
+    assert trials.figure(1).about.endswith("(trial 1 of 2)")
 
 
 def record_window(config: RunConfig, start_s: float, end_s: float) -> Timeline:
