@@ -48,6 +48,14 @@ _MODULES: Final = {
 }
 """The module of each public name. The stub lists them for type checkers and for run time."""
 
+_HINTS: Final = {
+    "load open read from_yaml": (
+        "design(path) loads a design, profile(path) a profile, and open_study(directory) a study"
+    ),
+    "simulate": "run(design, profile) estimates a year, and inject(design, fault) tries one fault",
+}
+"""Hints for names that users know from other libraries."""
+
 __all__ = sorted([*_MODULES, "__version__"])  # noqa: PLE0605
 
 
@@ -55,7 +63,7 @@ def __getattr__(name: str) -> Any:
     if name == "__version__":
         return import_module("sengu.experiments.study.version").program_version()
     if name not in _MODULES:
-        hint = "; open_study(directory) opens a study" if name in ("load", "open", "read") else ""
+        hint = next((f"; {text}" for names, text in _HINTS.items() if name in names.split()), "")
         raise AttributeError(f"module 'sengu' has no attribute '{name}'{hint}")
     return getattr(import_module(_MODULES[name]), name)
 

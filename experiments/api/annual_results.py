@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.experiments.api.answer import Answer
+from sengu.experiments.api.arguments import ArgumentTypeError
 from sengu.experiments.results.metrics import (
     DETECTION_TIME,
     DOWNTIME,
@@ -97,7 +98,9 @@ class Estimates(NamedValues[Any, Interval]):
         return pd.Series(values, dtype=float, name=self.unit)
 
     def __float__(self) -> float:
-        raise TypeError(f"there are several estimates; select one of {', '.join(map(repr, self))}")
+        raise ArgumentTypeError(
+            f"there are several estimates; select one of {', '.join(map(repr, self))}"
+        )
 
     def __repr__(self) -> str:
         return "\n".join(f"{key}: {value}" for key, value in self.items())

@@ -65,6 +65,10 @@ class ArgumentError(SenguError, ValueError):
         return type(self), (self.argument, self.why, self.other), {"args": self.args}
 
 
+class ArgumentTypeError(SenguError, TypeError):
+    """An argument of the wrong type, or a call that does not fit the function's signature."""
+
+
 def make_conflict_error(argument: str, other: str) -> ArgumentError:
     """Return the error for two mutually exclusive arguments."""
     return ArgumentError(argument, f"cannot be combined with {other}; leave one out", other)
@@ -110,7 +114,9 @@ def _has_timedeltas(series: Any) -> bool:
 def _convert_durations(series: Any) -> Durations:
     texts = [to_builtin(item) for item in series]
     if not all(isinstance(text, str) for text in texts):
-        raise ValueError("a series of durations has missing values; remove them with .dropna()")
+        raise ArgumentError(
+            "", "a series of durations has missing values; remove them with .dropna()"
+        )
     return Durations(texts)
 
 

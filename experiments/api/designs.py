@@ -16,7 +16,13 @@ from textwrap import dedent
 from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, Self, TypeVar, cast
 
 from sengu.experiments.api.argument_types import Script
-from sengu.experiments.api.arguments import as_list, expose_to_python, to_builtin
+from sengu.experiments.api.arguments import (
+    ArgumentError,
+    ArgumentTypeError,
+    as_list,
+    expose_to_python,
+    to_builtin,
+)
 from sengu.experiments.api.client_paths import report_loose_ends
 from sengu.experiments.api.display import render_html_table
 from sengu.experiments.api.distributions import convert_distributions
@@ -40,6 +46,7 @@ from sengu.models.base.attribute_hints import hint_attributes
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import printable
 from sengu.models.base.spec.remarks import user_stacklevel
+from sengu.models.base.spec.shapes import known_keys
 from sengu.models.base.tracebacks import shorten_refusals
 from sengu.models.script.code import Code, code_warnings, format_script_args, use_code
 from sengu.sim.distributions import distribution_from_mapping, distribution_to_text
@@ -86,6 +93,8 @@ class Loaded(Exclusive, Generic[M]):
     def __init__(
         self, document: Document, overrides: Sequence[str] = (), name: str | None = None
     ) -> None:
+        if not isinstance(document, Document):
+            raise ArgumentTypeError(f"to load a {self.kind}, call sengu.{self.kind}(source)")
         self.name = document.name if name is None else name
         self._document = document
         self._overrides = tuple(overrides)
@@ -142,7 +151,9 @@ class Loaded(Exclusive, Generic[M]):
         from sengu.experiments.study.analysis.sweep.grid import label
 
         if isinstance(path, Mapping) != (value is ...):
-            raise TypeError("set() takes a path and a value, or one mapping from paths to values")
+            raise ArgumentTypeError(
+                "set() takes a path and a value, or one mapping from paths to values"
+            )
         pairs = path.items() if isinstance(path, Mapping) else [(path, value)]
         changes = [(key, to_builtin(new)) for key, new in pairs]
         overrides = [_format_override(*change) for change in changes]
@@ -234,6 +245,9 @@ class Design(Loaded[DesignSpec]):
             design = super().of(source, settings)
         except _IsManifestError:
             design = super().of(cls._draft(str(source)), settings)
+        except SpecError as error:
+            _suggest_profile_prefix(error)
+            raise
         report_provenance(design.spec.provenance if is_named else None)
         if is_named and design.spec.provenance is None:
             report_loose_ends(design)
@@ -358,6 +372,15 @@ class Design(Loaded[DesignSpec]):
         note = f"<p><small>Assumed: {escape(assumed)}</small></p>" if assumed else ""
         heading = ": ".join(dict.fromkeys((self.name, get_display_title(self))))
         return drawing_html(heading, self.spec) + note
+
+
+def _suggest_profile_prefix(error: SpecError) -> None:
+    """Raise a SpecError with a hint if an override of a design has a path of a profile."""
+    path = error.file.removeprefix("--set ")
+    profile_keys = {*known_keys((ProfileSpec,))} - {*known_keys((DesignSpec,))}
+    if path != error.file and path.partition(".")[0] in profile_keys:
+        message = f"this is a setting of the profile; write profile.{path}"
+        raise SpecError(error.file, error.line, error.column, message) from None
 
 
 def apply_change(design: Design, settings: Sequence[str]) -> Design:
@@ -500,6 +523,19 @@ def design(
     return loaded if name is None else loaded.named(name)
 
 
+def name_designs(sources: Mapping[str, Any]) -> Mapping[str, Any] | list[Design]:
+    """Load a mapping from names to designs. The dict of a single design is returned unchanged."""
+
+    def is_design(source: object) -> bool:
+        if isinstance(source, Mapping):
+            return "hosts" in source
+        return isinstance(source, Design | str | Path)
+
+    if not sources or "hosts" in sources or not all(map(is_design, sources.values())):
+        return sources
+    return [Design.of(source).named(name) for name, source in sources.items()]
+
+
 def load_scripts(scripts: Script | Sequence[Script]) -> list[Code]:
     """Load the code of script files and functions, and warn about likely mistakes."""
     codes = [*_load_codes(as_list(scripts))]
@@ -522,7 +558,7 @@ def profile(source: str | Path | Mapping[str, Any] | Profile, name: str | None =
 
     In a dict, a distribution may be a frozen one of ``scipy.stats``, in seconds, or a Series of
     Timedeltas. ``name`` is the profile's name in tables. Raises SpecError if the profile does not
-    exist or is invalid, and ValueError for a SciPy distribution that sengu cannot represent.
+    exist or is invalid, and ArgumentError for a SciPy distribution that sengu cannot represent.
     """
     with shorten_refusals():
         loaded = Profile.of(source)
@@ -544,7 +580,7 @@ def parse_profile(text: str, name: str = "profile") -> Profile:
 def _require_text(text: object, kind: Kind) -> str:
     if not isinstance(text, str):
         actual = type(text).__name__
-        raise TypeError(f"parse_{kind} takes the text of a YAML file, not {actual}")
+        raise ArgumentTypeError(f"parse_{kind} takes the text of a YAML file, not {actual}")
     return text
 
 
@@ -604,10 +640,10 @@ def _reject_configuration_file(source: object) -> None:
 
 def _format_override(path: object, value: object) -> str:
     if not isinstance(path, str):
-        raise TypeError(f"path must be a string such as sentinel.foo.quorum, not {path!r}")
+        raise ArgumentTypeError(f"path must be a string such as sentinel.foo.quorum, not {path!r}")
     if "=" in path:
-        raise ValueError(
-            f"'{printable(path[:60])}': a path cannot contain '='; pass the value separately"
+        raise ArgumentError(
+            "", f"'{printable(path[:60])}': a path cannot contain '='; pass the value separately"
         )
     return f"{path}={format_yaml_value(value, path)}"
 
@@ -631,4 +667,6 @@ def format_yaml_value(value: object, path: str = "") -> str:
         return json.dumps(value, allow_nan=False, ensure_ascii=False)
     except (TypeError, ValueError):
         kind = type(value).__name__
-        raise ValueError(f"value must be a string, number, bool or timedelta, not {kind}") from None
+        raise ArgumentError(
+            "", f"value must be a string, number, bool or timedelta, not {kind}"
+        ) from None

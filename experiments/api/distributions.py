@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from typing import Any, Final
 
-from sengu.experiments.api.arguments import Durations
+from sengu.experiments.api.arguments import ArgumentError, Durations
 from sengu.sim.clock import format_duration, from_seconds
 
 _CALLS: Final = {
@@ -46,9 +46,10 @@ def _convert_scipy(frozen: Any) -> dict[str, object]:
     scale_s = parameters.pop("scale")
 
     if loc_s < 0 or (loc_s and family != "uniform"):
-        raise ValueError(
+        raise ArgumentError(
+            "",
             f"scipy.stats.{family} has loc={loc_s:g}, which sengu cannot represent; fit with "
-            f"floc=0, or write {_CALLS[family]}, in seconds"
+            f"floc=0, or write {_CALLS[family]}, in seconds",
         )
 
     scale = _format_seconds(scale_s)
@@ -72,13 +73,14 @@ def _read_family(value: Any) -> str:
     generator = getattr(value, "dist", value)
     family = str(getattr(generator, "name", type(value).__name__))
     if family not in _CALLS:
-        raise ValueError(
+        raise ArgumentError(
+            "",
             f"sengu cannot use scipy.stats.{family}; use one of {', '.join(_CALLS)}, as in "
-            f"{_CALLS['lognorm']}, in seconds, or pass a sample: {_SAMPLE}"
+            f"{_CALLS['lognorm']}, in seconds, or pass a sample: {_SAMPLE}",
         )
     if generator is value:
-        raise ValueError(
-            f"scipy.stats.{family} has no parameters; write {_CALLS[family]}, in seconds"
+        raise ArgumentError(
+            "", f"scipy.stats.{family} has no parameters; write {_CALLS[family]}, in seconds"
         )
     return family
 
@@ -102,9 +104,10 @@ def _read_parameters(frozen: Any) -> dict[str, float]:
 
         is_valid = math.isfinite(number) and (number > 0 or name == "loc")
         if not is_valid:
-            raise ValueError(
+            raise ArgumentError(
+                "",
                 f"{name} of scipy.stats.{family} must be one positive number; "
-                f"write {_CALLS[family]}, in seconds"
+                f"write {_CALLS[family]}, in seconds",
             )
         parameters[name] = number
     return parameters

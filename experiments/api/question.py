@@ -11,6 +11,7 @@ from __future__ import annotations
 import inspect
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from difflib import get_close_matches
 from functools import wraps
 from pathlib import Path
 from typing import Any, Final, NamedTuple, ParamSpec, TypeVar
@@ -90,6 +91,13 @@ class ViewOption(NamedTuple):
     flag: str
     help_text: str
     attribute: str
+
+
+_FOREIGN_ARGUMENTS: Final = {
+    **dict.fromkeys(("n_jobs", "n_workers", "jobs", "processes"), "workers"),
+    **dict.fromkeys(("random_state", "random_seed", "rng"), "seed"),
+}
+"""The names that scikit-learn, SciPy and Dask have for two common arguments."""
 
 
 class Argument(NamedTuple):
@@ -204,19 +212,21 @@ class Question(NamedTuple):
 
     def ask(self, *args: Any, **kwargs: Any) -> Any:
         """Call the function under the process lock and the overwrite guard."""
-        from sengu.experiments.api.arguments import as_list
+        from sengu.experiments.api.arguments import ArgumentTypeError, as_list
         from sengu.experiments.api.outputs import guard_outputs
         from sengu.models.base.overwrite_guard import protect_input
-        from sengu.models.base.spec.quantities import did_you_mean
         from sengu.sim.process_lock import PROCESS_LOCK
 
         try:
             bound = inspect.signature(self.function).bind(*args, **kwargs)
         except TypeError as error:
             known = list(inspect.signature(self.function).parameters)
-            hints = (did_you_mean(name, known) for name in kwargs if name not in known)
-            raise TypeError(f"{self.function.__name__}() {error}{next(hints, '')}") from None
+            hints = (_suggest_argument(name, known) for name in kwargs if name not in known)
+            raise ArgumentTypeError(
+                f"{self.function.__name__}() {error}{next(hints, '')}"
+            ) from None
         bound.apply_defaults()
+        self._name_designs(bound.arguments)
         values = {name: as_list(value) for name, value in bound.arguments.items()}
         targets = [
             (name, Path(path), kind)
@@ -226,7 +236,14 @@ class Question(NamedTuple):
         with PROCESS_LOCK, guard_outputs(targets):
             for path in self._list_inputs(values):
                 protect_input(path)
-            return self.function(*args, **kwargs)
+            return self.function(*bound.args, **bound.kwargs)
+
+    def _name_designs(self, arguments: dict[str, Any]) -> None:
+        """Replace a mapping from names to designs by a list of designs with those names."""
+        if isinstance(arguments.get("designs"), Mapping):
+            from sengu.experiments.api.designs import name_designs
+
+            arguments["designs"] = name_designs(arguments["designs"])
 
     def _list_inputs(self, values: Mapping[str, Sequence[Any]]) -> Iterator[Path]:
         """Yield the input files, including scripts and the sources of `Design` objects."""
@@ -239,6 +256,16 @@ class Question(NamedTuple):
                     source = getattr(value, "file", value)
                     if isinstance(source, Path) or (isinstance(source, str) and _is_path(source)):
                         yield Path(source)
+
+
+def _suggest_argument(name: str, known: Sequence[str]) -> str:
+    """Return a hint for an unknown argument, which may be another library's name of a known one."""
+    from sengu.models.base.spec.quantities import did_you_mean
+
+    own = _FOREIGN_ARGUMENTS.get(name)
+    if own is None and "vary" in known and not get_close_matches(name, known, cutoff=0.8):
+        return "; to vary a setting, pass vary={path: values}"
+    return f"; did you mean '{own}'?" if own in known else did_you_mean(name, known)
 
 
 def _is_path(word: str) -> bool:

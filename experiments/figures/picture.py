@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final, cast
 
 from sengu.experiments.figures.captions import GENERATED, Captions, attach_captions
+from sengu.experiments.figures.errors import NotDrawable as NotDrawable  # noqa: PLC0414
 from sengu.experiments.figures.fonts import use_system_fonts
 from sengu.experiments.figures.panels import join_panels
 from sengu.experiments.figures.size import (
@@ -27,7 +28,6 @@ from sengu.experiments.figures.size import (
 )
 from sengu.experiments.figures.style import figure_style
 from sengu.models.base.attribute_hints import hint_attributes
-from sengu.models.base.errors import SenguError
 from sengu.models.base.spec.remarks import user_stacklevel
 from sengu.sim.process_lock import Exclusive
 
@@ -43,10 +43,6 @@ NOTEBOOK_DOTS_PER_EM: Final = 16.0
 
 PNG_COLOURS: Final = 64
 """The size of the PNG palette: ten colours plus antialiasing. This cuts file size to a third."""
-
-
-class NotDrawable(SenguError, ValueError):
-    """Raised if the data is insufficient for a figure; the message says what is missing."""
 
 
 def new_figure(size: Size = SLIDE) -> tuple[Figure, Axes]:
@@ -135,7 +131,7 @@ def save(fig: Figure, path: Path | str) -> Path:
         "pdf": dict.fromkeys(("CreationDate", "Creator", "Producer")),
     }
     if suffix not in metadata:
-        raise ValueError(f"{target}: figures are saved as .png, .svg or .pdf")
+        raise NotDrawable(f"{target}: figures are saved as .png, .svg or .pdf")
 
     target.parent.mkdir(parents=True, exist_ok=True)
     use_system_fonts(fig)

@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 import numpy as np
 
+from sengu.experiments.figures.errors import NotDrawable
+
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.figure import Figure
@@ -65,13 +67,13 @@ def parse_size(size: str | tuple[float, float]) -> Size:
         width, height = map(float, sides)
     except (TypeError, ValueError):
         known = ", ".join(SIZES)
-        raise ValueError(
+        raise NotDrawable(
             f"expected {known}, WIDTHxHEIGHTmm such as 160x90mm, or (width, height) in inches; "
             f"got {str(size)[:60]!r}"
         ) from None
 
     if not all(MIN_MM * MM <= side <= MAX_MM * MM for side in (width, height)):
-        raise ValueError(
+        raise NotDrawable(
             f"width and height must be between {MIN_MM:g} and {MAX_MM:g} mm; "
             f"got {width / MM:.0f} x {height / MM:.0f} mm"
         )

@@ -2,11 +2,12 @@
 
 SenguError
     ArgumentError       an invalid argument or option (also a ValueError)
+    ArgumentTypeError   an argument of the wrong type (also a TypeError)
     SpecError           a missing or invalid design, profile or configuration file
     CodeError           a user script that cannot be read or compiled
     IncidentError       an unknown study, incident or name
     NotReproduced       a stored incident that does not recur when it is replayed
-    NotDrawable         results that lack the data for a figure (also a ValueError)
+    NotDrawable         a figure that cannot be drawn or saved as asked (also a ValueError)
     ResultsError        a damaged table (also a ValueError)
     StudyError          a study that could not be finished
         StudyRefused    a directory or stored study that cannot be used

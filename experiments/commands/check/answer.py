@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
 from sengu.experiments.api.answer import Answer, ExitStatus
+from sengu.experiments.api.argument_types import DesignLike
 from sengu.experiments.api.configs import (
     Findings,
     check_configs,
@@ -62,6 +63,7 @@ class Checked(Findings, Answer):
         strict: bool,
         directories: Sequence[str] = (),
         paths: Sequence[Mapping[str, object]] = (),
+        files: Container[str] | None = None,
     ) -> None:
         super().__init__(
             [*findings, *(finding for _, group in designs.values() for finding in group)]
@@ -70,6 +72,7 @@ class Checked(Findings, Answer):
         self.deployment = replace(deployment, configs=deployment.configs_as_given)
         self._clients, self.strict, self._directories = tuple(clients), strict, directories
         self.paths = [*paths]
+        self._files = designs if files is None else files
 
     def parts(self) -> Iterator[str]:
         yield from describe_deployment(self._deployment)
@@ -93,7 +96,7 @@ class Checked(Findings, Answer):
     def remarks(self) -> Iterator[str]:
         """Yield notes on unread files and unsimulated options, and suggest the next command."""
         for source, (_, findings) in self.designs.items():
-            if findings:
+            if findings and source in self._files:  # No command selects a design from Python.
                 exit_note = "" if self.strict else "; they affect the exit code only with --strict"
                 command = f"sengu faults {quote(source)}"
                 yield f"to see the impact of these findings: {command}{exit_note}"
@@ -105,7 +108,7 @@ class Checked(Findings, Answer):
 
 
 def check_files(
-    files: Sequence[str],
+    sources: Sequence[DesignLike],
     sites: Mapping[str, str],
     versions: Mapping[str, str],
     ignore: Iterable[str],
@@ -115,6 +118,7 @@ def check_files(
     strict: bool,
 ) -> Checked:
     """Check the files one by one, then together. On the command line, errors are only printed."""
+    files = [str(source) for source in sources if isinstance(source, str | Path)]
     file_set = read_files(files)
     configs, named = file_set.configs, {*files}
     named |= {"/dev/stdin"} if "-" in named else set()
@@ -131,12 +135,18 @@ def check_files(
         except SpecError as error:
             if source in named or not isinstance(error, ForeignFileError):
                 errors.append(error)
+    for given in sources:
+        if not isinstance(given, str | Path):
+            name, checked, rows = _check_design_object(given, ignore)
+            designs[name if name not in designs else f"{name} ({len(designs) + 1})"] = checked
+            paths += rows
     for file_error in errors:
         if not is_command_line():
             raise file_error
         print_to_stderr(str(file_error))
     if not errors:
-        file_set.require_readable()
+        if files or not sources:
+            file_set.require_readable()
         reject_unused_options(configs, sites, versions, clients, places)
     file_set.skipped = [error for error in file_set.skipped if error not in errors]
     deployment = file_set.deployment(sites, versions, clients, places)
@@ -151,9 +161,10 @@ def check_files(
         strict=strict,
         directories=directories,
         paths=paths,
+        files=file_set.designs,
     )
     unknown = [error for error in errors if isinstance(error, ForeignFileError)]
-    if len(unknown) < len(errors) or len(unknown) == len(files):
+    if len(unknown) < len(errors) or len(unknown) == len(sources):
         answer.ending = ExitStatus(2)
     # A design may break a rule on purpose, to measure the cost of doing so.
     elif config_findings.at_least("notice" if strict else "warning") or (
@@ -174,6 +185,21 @@ def _check_design_file(
     if design is None:
         return (description, Findings([])), []
     return (description, check_design(design, ignore)), list_path_rows(design)
+
+
+def _check_design_object(
+    source: DesignLike, ignore: Iterable[str]
+) -> tuple[str, tuple[str, Findings], Sequence[Mapping[str, object]]]:
+    """Like `_check_design_file` for a dict, a `Design` or a `Profile`; its name comes first."""
+    from sengu.experiments.api.client_paths import list_path_rows
+    from sengu.experiments.api.designs import Design, Profile
+    from sengu.experiments.commands.check.documents import describe_design, describe_profile
+
+    if isinstance(source, Profile):
+        return source.name, (describe_profile(source), Findings([])), []
+    design = Design.of(source).require_service()
+    checked = describe_design(design), check_design(design, ignore)
+    return design.name, checked, list_path_rows(design)
 
 
 def describe_deployment(deployment: Deployment) -> Iterator[str]:

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.question import ViewOption, question
 
 if TYPE_CHECKING:
+    from sengu.experiments.api.argument_types import DesignLike
     from sengu.experiments.commands.check.answer import Checked
 
 
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     ),
 )
 def check(
-    *files: str | Path,
+    *files: DesignLike,
     sites: Mapping[str, str] | None = None,
     versions: Mapping[str, str] | None = None,
     ignore: Iterable[str] = (),
@@ -55,7 +55,7 @@ def check(
     from sengu.experiments.commands.check.answer import check_files
 
     return check_files(
-        [*map(str, files)],
+        files,
         sites or {},
         versions or {},
         ignore,

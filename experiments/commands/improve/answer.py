@@ -225,7 +225,9 @@ class Improvements(Rows):
         settings: Sequence[str] = (),
     ) -> None:
         self._plan = plan or Plan()
-        self._arguments = design_arguments(chosen.word, settings)
+        self._arguments = chosen.command_arguments()
+        if chosen.draft_arguments:  # The command saves the draft first.
+            self._arguments = self._arguments or design_arguments(chosen.word, settings)
         self._findings = findings
         self.design, self.profile, self.found, self._prices = chosen, profile, found, prices
         designs = [build_changed_design(chosen, variant.settings) for variant in found.helpful]
@@ -282,7 +284,8 @@ class Improvements(Rows):
         return self.design.remarks()
 
     def next_steps(self, written: Mapping[str, Path]) -> Iterator[str]:
-        if self.designs:
+        # In a comparison, --set would change both designs.
+        if self.designs and self._arguments and "--set" not in self._arguments:
             first = _design_path(self.designs[0], written["out"])
             words = ["sengu", "compare", self.design.word, str(first)]
             under = ["--profile", self.profile.word]
@@ -345,7 +348,7 @@ class Improvements(Rows):
     def _step_parts(self) -> Iterator[Table | str]:
         if self._plan.steps:
             steps = Plan(self._plan.steps, self._plan.effect)  # This command prints no findings.
-            command = format_command(steps, self.design, self._arguments)
+            command = format_command(steps, self.design, self._arguments) if self._arguments else ""
             yield from format_changes(steps, command, everything=True)
             yield ""
             yield "The steps so far and their alternatives, each against the unchanged design"

@@ -18,6 +18,7 @@ from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike, RecordsLike
 from sengu.experiments.api.arguments import (
     ArgumentError,
+    ArgumentTypeError,
     parse_pairs,
     read_choice,
     read_integer,
@@ -174,7 +175,7 @@ def _read_source(source: object, options: ParseOptions) -> Records:
     import pandas as pd
 
     if not isinstance(source, pd.DataFrame):
-        raise TypeError(f"learn() takes paths and DataFrames, not {type(source).__name__}")
+        raise ArgumentTypeError(f"learn() takes paths and DataFrames, not {type(source).__name__}")
     return read_frame(source, options)
 
 
