@@ -27,7 +27,7 @@ from sengu.experiments.annual.lives import Lives, draw_lives
 from sengu.experiments.annual.model import AnnualModel, random_signs
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
-from sengu.experiments.results.statistics.rates import poisson_rate
+from sengu.experiments.results.statistics.risk_shares import count_events
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 
 _MAX_TALLIES: Final = 8
@@ -100,7 +100,7 @@ class HarmDistribution(ABC):
 
     def _estimate_count(self, counts: Floats) -> Interval:
         """Return the annual mean of a count that each row has."""
-        return poisson_rate(int(counts[self.lives.rows].sum()), self.lives.years)
+        return count_events(int(counts[self.lives.rows].sum()), self.lives.years)
 
     def totals(self, per_year: int = 1, measure: Measure = downtime_of) -> Floats:
         """Return the harm in each period; by default the seconds of downtime in each year."""

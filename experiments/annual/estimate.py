@@ -208,6 +208,8 @@ class YearlyTotal:
 
     def by_origin(self, metric: Metric) -> dict[str, Interval]:
         """Return `intervals_by_cause` in the metric's unit, like `DesignSummary.by_origin`."""
+        if metric.total == SPLIT_BRAIN_RISK:
+            return self.risk_by_cause(store=metric.store)
         parts = self.intervals_by_cause(metric)
         return {cause: part.scaled(1 / metric.scale) for cause, part in parts.items()}
 
@@ -361,6 +363,12 @@ class YearlyTotal:
         if not isinstance(self.distribution, DrawnYears):
             return None
         return self.distribution.estimate_risk(longer_than_s, store)
+
+    def risk_with_error(self, longer_than_s: float) -> tuple[float, float]:
+        """Return the split-brain risk of the annual model, and its standard error."""
+        risk = self._estimate_risk(longer_than_s)
+        assert risk is not None
+        return risk.value, risk.variance**0.5
 
     def excess(
         self, metric: Metric, other: YearlyTotal, long_split_brain_s: float = LONG_SPLIT_BRAIN_S

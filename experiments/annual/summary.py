@@ -89,6 +89,7 @@ def summarise_year(
         stores=summarise_stores(year, long_split_brain_s),
         unserved_minutes_by_cause=_split_by_cause(year, DOWNTIME),
         long_split_brain_s=long_split_brain_s,
+        risk_by_cause=year.risk_by_cause(long_split_brain_s),
     )
 
 

@@ -84,10 +84,11 @@ def simulate_designs(
     *,
     force: bool = False,
     before_start: Callable[[Study, Execution], object] = lambda study, execution: None,
+    needs_outages: bool = False,
 ) -> tuple[StudyResult, list[str]]:
     """Simulate designs under profiles; return the result and warnings about the input."""
     notes = Notes()
-    context = StudyContext(request.long_split_brain_s)
+    context = StudyContext(request.long_split_brain_s, needs_outages=needs_outages)
     study = build_study(designs, profile, request, notes.add)
     before_start(study, execution)
     result = simulate_study(study, execution, out, context, force=force)
@@ -155,10 +156,12 @@ def _simulate_study(
 def complete_context(
     context: StudyContext, study: Study | None, execution: Execution
 ) -> StudyContext:
-    """Return the context with the outage per failover, if a sweep still needs it."""
+    """Return the context with the outage per failover, if the study still needs it."""
     if study is None or not context.needs_outages:
         return context
-    outages = measure_failover_outages(study, execution.workers)
+    outages = measure_failover_outages(
+        study, execution.workers, prefer_recovering=not context.paths
+    )
     return replace(context, needs_outages=False, outages=outages)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.decisions.materiality import weigh
+from sengu.experiments.decisions.materiality import is_material, weigh
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     HARM,
@@ -70,8 +70,7 @@ def find_lead(evidence: Evidence, contenders: Sequence[str]) -> Lead:
     beats = evidence.has_decisive_advantage
 
     def rank_by_harm(design: str) -> tuple[int, float, str]:
-        harm_s = sum(weigh(metric, evidence.mean_of(metric, design)) for metric in HARM)
-        return len(evidence.list_dominating(design)), harm_s, design
+        return len(evidence.list_dominating(design)), _weigh_design(evidence, design), design
 
     ranked = sorted(evidence.designs, key=rank_by_harm)
     finalists = [design for design in ranked if design in contenders]
@@ -109,6 +108,44 @@ def find_lead(evidence: Evidence, contenders: Sequence[str]) -> Lead:
     )
 
 
+def list_leaders(evidence: Evidence, contenders: Sequence[str], lead: Lead) -> list[str]:
+    """Return the contenders that are not clearly behind; in a trade-off, by weighted harm."""
+    ranked = sorted(contenders, key=lambda design: _weigh_design(evidence, design))
+    if lead.is_trade_off:
+        first, *others = ranked
+        return [first, *(other for other in others if not _does_more_harm(evidence, other, first))]
+
+    ranked.sort(key=lambda design: design != lead.leader)
+    return [design for design in ranked if not evidence.has_decisive_advantage(lead.leader, design)]
+
+
+def _weigh_design(evidence: Evidence, design: str) -> float:
+    """Return a design's weighted harm, in seconds a year."""
+    return sum(weigh(metric, evidence.mean_of(metric, design)) for metric in HARM)
+
+
+def _does_more_harm(evidence: Evidence, design: str, leader: str) -> bool:
+    """Return whether a design has significantly more weighted harm, by enough to matter.
+
+    The sum of the harms' lower bounds is a lower bound, however the harms are correlated.
+    """
+    excess_low_s = 0.0
+    for metric, excess in evidence.gains[leader, design].items():
+        low = excess.low
+        if low is None:
+            low = -evidence.mean_of(metric, leader)  # A harm cannot fall below 0.
+        excess_low_s += weigh(metric, low)
+
+    level_min = _weigh_design(evidence, design) / 60
+    excess_min = level_min - _weigh_design(evidence, leader) / 60
+    return excess_low_s > 0 and is_material(DOWNTIME, excess_min, level_min)
+
+
+def weigh_risk(change: float, risk: float, split_brain_s: float) -> float:
+    """Return a change of the split-brain risk as its share of the split brain, to rank it."""
+    return abs(change) * max(split_brain_s / (risk or 1.0), LONG_SPLIT_BRAIN_S)
+
+
 def list_gaps(evidence: Evidence, leader: str, rivals: dict[Metric, str]) -> list[Gap]:
     """Return the gap to each metric's rival, the most harmful first, without repetitions."""
     gaps = {}
@@ -128,7 +165,7 @@ def list_gaps(evidence: Evidence, leader: str, rivals: dict[Metric, str]) -> lis
         harm_s = weigh(gap.metric, abs(gap.change))
         if gap.metric == SPLIT_BRAIN_RISK:
             split_s = max(evidence.mean_of(SPLIT_BRAIN, name) for name in (leader, gap.rival))
-            harm_s = max(gap.share * split_s, abs(gap.change) * LONG_SPLIT_BRAIN_S)
+            harm_s = weigh_risk(gap.change, max(gap.before.estimate, gap.after.estimate), split_s)
         is_decisive = gap.metric in evidence.decisive[leader, gap.rival]
         return gap.metric == evidence.decided, is_decisive, harm_s
 

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.decisions import recommendation_reasons as reasons
 from sengu.experiments.decisions.dominance import Advantages, Evidence, list_dominating
-from sengu.experiments.decisions.lead import Lead, find_lead
+from sengu.experiments.decisions.lead import Lead, find_lead, list_leaders
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.metrics import (
     CLASS_DOWN,
@@ -55,6 +55,7 @@ class Recommendation:
         fields: ``lead`` in words, by label.
         remarks: sentences that follow the fields.
         details: sentences on the differences that decide nothing.
+        leaders: the contenders that are not clearly behind; in a trade-off, by weighted harm.
     """
 
     design: str
@@ -70,6 +71,7 @@ class Recommendation:
     fields: Mapping[str, Sequence[str]]
     remarks: tuple[str, ...]
     details: tuple[str, ...]
+    leaders: tuple[str, ...] = ()
 
     def list_dominating(self, design: str) -> list[str]:
         """Return the designs that dominate this one; only those rule it out."""
@@ -113,6 +115,10 @@ class Recommendation:
     def add_sentence(self, sentence: str) -> Recommendation:
         """Return the recommendation with one more remark."""
         return replace(self, remarks=(*self.remarks, sentence))
+
+    def add_fact(self, label: str, fact: str) -> Recommendation:
+        """Return the recommendation with one more fact in a field."""
+        return replace(self, fields={**self.fields, label: [*self.fields.get(label, ()), fact]})
 
     def to_json(self) -> dict[str, object]:
         """Convert to JSON data, with metrics by command-line name, such as ``split-brain``."""
@@ -158,10 +164,14 @@ def recommend(
     winner = candidates[0] if outcome == "take" else ""
     undecided = evidence.list_undecided_metrics(candidates if len(candidates) > 1 else designs)
     lead = find_lead(evidence, contenders)
+    leaders = list_leaders(evidence, contenders, lead)
 
     details = list(reasons.list_details(evidence, lead, undecided if winner else ()))
     is_tie = outcome == "no significant difference"
     remarks = details if is_tie else []
+    if outcome == "trade-off" and lead.is_trade_off:
+        weighing = reasons.state_weighing(leaders, len(contenders))
+        remarks += [f"{weighing}.", reasons.WEIGHTS]
     ruled_out = [design for design in designs if design not in contenders]
     if ruled_out and len(designs) > 2:
         remarks.append(f"Ruled out: {join_words(ruled_out)}.")
@@ -180,6 +190,7 @@ def recommend(
         fields=reasons.describe_lead(evidence, lead),
         remarks=tuple(remarks),
         details=() if is_tie else tuple(details),
+        leaders=tuple(leaders),
     )
 
 

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.decisions.lead import Gap, Lead, list_gaps
+from sengu.experiments.decisions.materiality import MANY_WRITES
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import write_amount, write_probability
 from sengu.experiments.results.formatting import join_range, short_number
@@ -13,6 +14,8 @@ from sengu.experiments.results.metrics import BOTH_WRITTEN, SPLIT_BRAIN_RISK, Me
 
 if TYPE_CHECKING:
     from sengu.experiments.decisions.dominance import Evidence
+
+WEIGHTS: Final = f"Weights: 1 min of downtime = 1 min of split brain = {MANY_WRITES:,} lost writes."
 
 
 def state_outcome(evidence: Evidence, outcome: str, contenders: Sequence[str], lead: Lead) -> str:
@@ -30,6 +33,15 @@ def state_outcome(evidence: Evidence, outcome: str, contenders: Sequence[str], l
             f"{shortfall.metric_name} (about {shortfall.needed:,} needed)"
         )
     return f"A tie{scope} between {join_words(contenders)}"
+
+
+def state_weighing(leaders: Sequence[str], contenders: int) -> str:
+    """Say which of so many contenders in a trade-off has less weighted harm."""
+    if len(leaders) == contenders:
+        return "They do not differ clearly in weighted harm"
+    if len(leaders) > 1:
+        return f"{join_words(leaders)} are tied for the least weighted harm"
+    return f"{leaders[0]} has {'less' if contenders == 2 else 'the least'} weighted harm"
 
 
 def describe_lead(evidence: Evidence, lead: Lead) -> dict[str, list[str]]:

@@ -6,6 +6,7 @@ differences, dns_names and load. These modules are shared:
     palette          the colours, each with one meaning; also used by the review page and the board
     style            the matplotlib style, and how each state is drawn
     picture          creating, saving and displaying a figure
+    errors           the error of a figure that cannot be drawn
     size, fonts      figure and font sizes; fallback fonts
     panels           splitting axes into panels
     layout_engine    the constrained layout, for a title above several panels
@@ -17,7 +18,8 @@ differences, dns_names and load. These modules are shared:
     bars             grouped horizontal bars
     panel_unit       the one unit of a panel, and its numbers
     point_names      the names of designs and of a sweep's points
-    design_title     the title of a comparison of designs
+    alternatives     the designs or points of a figure, and its default panels
+    choice_title     the title of a comparison or a sweep
     metrics_table    the metrics of summaries, as a data frame
     plot_options     the selection and the labels of a plot
     stored_study     reading the selected part of a study from disk

@@ -1,4 +1,4 @@
-"""Curves of a sweep: up to three metrics against a parameter, with confidence intervals."""
+"""Curves of a sweep: up to four metrics against a parameter, with confidence intervals."""
 
 from __future__ import annotations
 
@@ -50,8 +50,17 @@ _DOWN_MARK: Final = STILL_DOWN.replace(" after", "\nafter")
 _MAX_HEADROOM: Final = 2.0
 """Heuristic: the y-axis ends at this multiple of the largest mean, however wide an interval is."""
 
+_ENDLESS_HEADROOM: Final = 5.0
+"""Heuristic: outages that end stay this far below the mark of those that outlast their trials."""
+
 _MAX_LABELLED_LINES: Final = 3
 """Heuristic: more lines get colours of their own and a legend, and few labels."""
+
+_MAX_WIDE_PANELS: Final = 2
+"""Heuristic: more panels are compact, and several lines in them have few labels."""
+
+_MAX_LABELLED_POINTS: Final = 4
+"""Heuristic: so few points all have their values, which then need the room of the ticks."""
 
 _SHIFT_EMS: Final = 0.6
 """The horizontal offset between lines, which keeps their intervals apart."""
@@ -105,7 +114,7 @@ def plot_curve(
     Args:
         record: the sweep.
         ax: the axes to draw on, which are also returned.
-        metrics: up to three. They stand side by side, or stacked if that is too narrow.
+        metrics: up to four. They stand side by side, or stacked if that is too narrow.
         x_parameter: the parameter on the x-axis.
         text: the title and the labels.
 
@@ -117,17 +126,18 @@ def plot_curve(
 
     line_labels = _label_lines(record, lines, text)
     ticks = _list_ticks(record, x_parameter, text.x_ticks)
+    is_compact = len(metrics) > _MAX_WIDE_PANELS
     has_few_lines = len(lines) <= _MAX_LABELLED_LINES
     may_label_directly = text.legend is None and has_few_lines and len(metrics) == 1
     headroom = 1.4 if may_label_directly and line_labels else 1.2
 
     with figure_style(em(ax)):
-        axis = plan_axis(ax, ticks, panels=len(metrics))
+        axis = plan_axis(ax, _drop_warnings(ticks) if is_compact else ticks, panels=len(metrics))
         panels = split_into_panels(ax, len(metrics), stacked=axis.is_stacked)
         curves_by_panel = []
         for panel, metric in zip(panels, metrics, strict=True):
             set_x_axis(panel, axis)
-            _set_y_axis(panel, record, metric, headroom)
+            _set_y_axis(panel, record, metric, headroom, is_compact=is_compact)
             colours = _choose_colours(record, lines, metric, is_only_panel=len(metrics) == 1)
             curves = _draw_lines(panel, lines, colours, metric, axis.positions, axis.is_joined)
             curves_by_panel.append(curves)
@@ -156,7 +166,7 @@ def plot_curve(
 
         for placer, metric, curves in zip(placers, metrics, curves_by_panel, strict=True):
             amounts = record.format_of(metric)
-            _label_points(record, placer, curves, amounts, text, ticks, x_parameter)
+            _label_points(record, placer, curves, amounts, text, ticks, x_parameter, is_compact)
     return ax
 
 
@@ -195,8 +205,21 @@ def _list_ticks(record: SweepRecord, parameter: str, custom_labels: Sequence[str
     return ticks
 
 
-def _set_y_axis(ax: Axes, record: SweepRecord, metric: Metric, headroom: float) -> None:
-    """Set the ticks and the heading in the unit of the labels. The data keep the metric's unit."""
+def _drop_warnings(ticks: Sequence[Tick]) -> list[Tick]:
+    """Leave it to the title and the footnote to say that a value leaves users down."""
+    return [
+        tick._replace(remarks=[text for text in tick.remarks if text != _DOWN_MARK])
+        for tick in ticks
+    ]
+
+
+def _set_y_axis(
+    ax: Axes, record: SweepRecord, metric: Metric, headroom: float, *, is_compact: bool
+) -> None:
+    """Set the ticks and the heading in the unit of the labels. The data keep the metric's unit.
+
+    A compact panel has the unit at its ticks, which keeps its heading short.
+    """
     from matplotlib.ticker import MaxNLocator
 
     values = [point.estimates[metric] for point in record.points if metric in point.estimates]
@@ -211,6 +234,9 @@ def _set_y_axis(ax: Axes, record: SweepRecord, metric: Metric, headroom: float) 
     if largest_mean:
         highest_shown = min(highest_shown, _MAX_HEADROOM * largest_mean)
 
+    if any(record.outlasts_trials(point, metric) for point in record.points):
+        headroom = _ENDLESS_HEADROOM
+
     # Round ticks are chosen in the unit of the labels, and then converted to that of the data.
     amounts = record.format_of(metric)
     top = (amounts.factor * headroom * highest_shown) or 1.0
@@ -219,10 +245,14 @@ def _set_y_axis(ax: Axes, record: SweepRecord, metric: Metric, headroom: float) 
         ticks = [tick for tick in ticks if tick <= 100]
     to_data = 1.0 if amounts.unit == "%" else 1 / amounts.factor
 
-    ax.set_yticks([tick * to_data for tick in ticks], [format_tick(tick) for tick in ticks])
+    if is_compact and len(record.parameters) == 1 and len(values) <= _MAX_LABELLED_POINTS:
+        ticks = [0.0]
+    unit = amounts.unit if is_compact else ""
+    labels = [f"{format_tick(tick)} {unit}".rstrip() if tick else "0" for tick in ticks]
+    ax.set_yticks([tick * to_data for tick in ticks], labels)
     ax.set_ylim(0, top * to_data)
 
-    ax.set_ylabel(PanelUnit(amounts).heading)
+    ax.set_ylabel(PanelUnit(amounts).name if is_compact else PanelUnit(amounts).heading)
     ax.grid(True, axis="y")
     ax.spines["left"].set_visible(False)
     ax.tick_params(axis="y", length=0)
@@ -285,7 +315,9 @@ def _mark_endless(
         if all(record.outlasts_trials(point, metric) for point in points):
             place = ax.get_xaxis_transform()
             text = f"> {FAILOVER_LIMIT}"
-            ax.text(x, 1, text, transform=place, ha="center", va="top", weight="bold", gid="limit")
+            style: dict[str, Any] = {"transform": place, "color": harm_colour(metric.number)}
+            ax.plot([x], [0.98], "^", markersize=0.8 * em(ax), clip_on=False, **style)
+            ax.text(x, 0.94, text, ha="center", va="top", weight="bold", gid="limit", **style)
 
 
 def _draw_interval(ax: Axes, x: float, value: Interval, style: Mapping[str, Any]) -> None:
@@ -383,6 +415,7 @@ def _label_points(
     text: CurveText,
     ticks: Sequence[Tick],
     x_parameter: str,
+    is_compact: bool,
 ) -> None:
     """Write the estimates beside their points, where there is room."""
     # A point does not repeat the mark of its tick or line, and adds none to a user's own ticks.
@@ -396,7 +429,7 @@ def _label_points(
             label_text = text.zero if is_unseen(value) else str(amounts.estimate(value))
 
             is_exempt = is_line_marked or point.values[x_parameter] in exempt_values
-            has_warning = record.leaves_users_down(point) and not is_exempt
+            has_warning = record.leaves_users_down(point) and not (is_exempt or is_compact)
             if has_warning:
                 label_text += f",\n{_DOWN_MARK}"
 
@@ -408,7 +441,7 @@ def _label_points(
             )
 
     to_place = [label for label in labels if label.is_required]
-    if len(curves) <= _MAX_LABELLED_LINES:
+    if len(curves) <= (1 if is_compact else _MAX_LABELLED_LINES):
         to_place += [label for label in labels if not label.is_required]
     for label in to_place:
         placer.label_point(label.artist, label.point_index, label.text)

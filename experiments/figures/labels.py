@@ -414,21 +414,19 @@ def apply_layout(ax: Axes) -> None:
 
 
 def ensure_height(ax: Axes, ems: float = MIN_HEIGHT_EMS, *, exactly: bool = False) -> None:
-    """Enlarge the figure until its axes are ``ems`` high. A slide stays 16:9.
+    """Enlarge the figure until its axes are ``ems`` high. An enlarged slide stays 16:9.
 
-    With ``exactly``, a figure that is not a slide may also shrink, as a table requires.
+    With ``exactly``, the figure may also lose height, as a table requires.
     """
     apply_layout(ax)
     figure = ax.get_figure(root=True)
     if figure is None:
         return
 
-    has_fixed_aspect = is_slide(ax)
-    may_shrink = exactly and not has_fixed_aspect
     missing_px = to_pixels(ems * em(ax), ax) - float(ax.bbox.height)
-    if missing_px > 0 or may_shrink:
+    if missing_px > 0 or exactly:
         height = (figure.bbox.height + missing_px) / figure.dpi
-        width = height * 16 / 9 if has_fixed_aspect else figure.get_figwidth()
+        width = height * 16 / 9 if missing_px > 0 and is_slide(ax) else figure.get_figwidth()
         figure.set_size_inches(width, height)
         apply_layout(ax)
 

@@ -13,22 +13,24 @@ from sengu.experiments.figures.labels import (
     set_footnote,
     set_heading,
 )
-from sengu.experiments.figures.palette import BASELINE, INK
+from sengu.experiments.figures.palette import BASELINE, INK, WHITE
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.panels import split_into_panels
 from sengu.experiments.figures.picture import NotDrawable
-from sengu.experiments.figures.size import SMALL, cell_bbox, em, em_px, is_narrow
+from sengu.experiments.figures.size import SMALL, cell_bbox, em, em_px, is_narrow, is_slide
 from sengu.experiments.figures.style import figure_style, harm_colour
 from sengu.experiments.figures.text_size import text_width_px, wrap_name
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.formatting import format_availability
 from sengu.experiments.results.metrics import DOWNTIME, Metric
+from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
+from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_LIMIT, TRIAL_METRICS
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
     from sengu.experiments.figures.point_names import NamedPoint
-    from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
 
 MAX_PANELS: Final = 4
@@ -48,6 +50,9 @@ _LINE_EMS: Final = 1.25
 _MIN_ROW_EMS: Final = 2.6
 _MAX_ROW_EMS: Final = 12.0
 """The height of a row with one line of text above its bar."""
+
+_ROOMY_ROW_EMS: Final = 7.0
+"""Heuristic: a slide with higher rows than this is cut to its rows."""
 
 _GROUP_ROWS: Final = 0.6
 """The height of a group's heading, relative to a row."""
@@ -109,13 +114,14 @@ def plot_nines(
 
     groups = list(dict.fromkeys(point.group for point in points))
     points = sorted(points, key=lambda point: groups.index(point.group))
-    columns = [_read_column(points, metric) for metric in metrics]
+    has_uptime = len(metrics) < MAX_PANELS  # It would need a line of its own.
+    columns = [_read_column(points, metric, has_uptime=has_uptime) for metric in metrics]
 
     with figure_style(em(ax)):
         panels = split_into_panels(ax, len(metrics), share_y=True)
         positions = _label_rows(ax, points)
         for panel, column in zip(panels, columns, strict=True):
-            panel.set(ylabel=column.unit.heading, xlim=(0, column.end), xticks=[])
+            panel.set(ylabel=column.unit.name, xlim=(0, column.end), xticks=[])
             panel.tick_params(axis="y", length=0, pad=0.8 * em(ax), labelsize=em(ax))
             panel.spines[:].set_visible(False)
         set_heading(ax, title, subtitle)
@@ -139,7 +145,7 @@ def require_panels(summaries: Sequence[DesignSummary], metrics: Sequence[Metric]
             raise NotDrawable(f"the study has no value for {metric.word}")
 
 
-def _read_column(points: Sequence[NamedPoint], metric: Metric) -> _Column:
+def _read_column(points: Sequence[NamedPoint], metric: Metric, *, has_uptime: bool) -> _Column:
     values = [point.summary.estimate(metric) for point in points]
     known = [value for value in values if value is not None]
 
@@ -151,18 +157,24 @@ def _read_column(points: Sequence[NamedPoint], metric: Metric) -> _Column:
     highest_bound = max((value.high or 0.0 for value in drawn), default=0.0)
     visible_bound = min(highest_bound, _MAX_HEADROOM * longest_bar)
     end = max(longest_bar, visible_bound) or 1.0
+    if metric in TRIAL_METRICS and len(known) < len(values):
+        end = FAILURE_DURATION_S
 
     cells = []
     for point, value in zip(points, values, strict=True):
-        if value is None:
+        if value is None and metric in TRIAL_METRICS:
+            endless = Interval(end, end, 2 * end, "outlasts its trials", n=0, events=None)
+            cells.append(_Cell(value=endless, label=f"over {FAILOVER_LIMIT}", remark=""))
+        elif value is None:
             cells.append(_Cell(value=None, label="no value", remark=""))
         else:
-            remark = _choose_remark(point, value, unit, end)
+            uptime = point.summary.estimate("uptime") if has_uptime else None
+            remark = _choose_remark(value, unit, end, uptime)
             cells.append(_Cell(value=value, label=unit.estimate(value), remark=remark))
     return _Column(unit=unit, cells=cells, end=end)
 
 
-def _choose_remark(point: NamedPoint, value: Interval, unit: PanelUnit, end: float) -> str:
+def _choose_remark(value: Interval, unit: PanelUnit, end: float, uptime: Interval | None) -> str:
     """Return a bound that the bar does not show, or else the availability beside the downtime."""
     if value.needed is not None or is_unseen(value):
         return unit.bounds(value)
@@ -174,7 +186,6 @@ def _choose_remark(point: NamedPoint, value: Interval, unit: PanelUnit, end: flo
     if is_clipped or (is_wide and unit.text(value.high) != unit.text(value.estimate)):
         return f"up to {unit.text(value.high)}"
 
-    uptime = point.summary.estimate("uptime")
     if unit.metric == DOWNTIME and uptime is not None:
         return f"{format_availability(uptime.estimate)} uptime"
     return ""
@@ -228,7 +239,9 @@ def _fit_rows(ax: Axes, columns: Sequence[_Column], rows: float, *, grow: bool) 
     name_ems = _LINE_EMS * name_lines + 0.4
     needed_ems = max(cell_ems, name_ems)
     if grow:
-        ensure_height(ax, needed_ems * rows, exactly=True)
+        apply_layout(ax)
+        roomy_ems = min(_ROOMY_ROW_EMS, ax.bbox.height / em_px(ax) / rows) if is_slide(ax) else 0.0
+        ensure_height(ax, max(needed_ems, roomy_ems) * rows, exactly=True)
     apply_layout(ax)
 
     available_ems = ax.bbox.height / em_px(ax)
@@ -260,7 +273,7 @@ def _fits_on_one_line(ax: Axes, columns: Sequence[_Column], value_scale: float) 
 def _draw_cell(
     ax: Axes, cell: _Cell, top: float, colour: str, style: _RowStyle, *, gid: str
 ) -> None:
-    """Draw, from top to bottom, a value with its remark, its bar, and its interval."""
+    """Draw a value with its remark above its bar, and its interval on the bar."""
     remark_scale = SMALL * min(1.0, style.value_scale)
     text_ems = 1.2 * style.value_scale
     remark_ems = 1.4 * remark_scale if style.is_stacked else 0.0
@@ -324,14 +337,30 @@ def _draw_cell(
         solid_capstyle="butt",
         clip_on=False,
     )
-    _draw_interval(ax, value, y_at(bar_bottom_ems + 0.3), gid=f"{gid}/interval")
+    _draw_interval(ax, value, y_at(text_ems + bar_ems / 2), gid=f"{gid}/interval")
 
 
 def _draw_interval(ax: Axes, value: Interval, y: float, *, gid: str) -> None:
+    from matplotlib.patheffects import withStroke
+
     if value.low is None or value.high is None or not value.estimate:
         return
 
     _, right = ax.get_xlim()
-    if value.high - value.low > _MIN_INTERVAL_SHARE * right:
-        ax.plot([value.low, value.high], [y, y], color=INK, linewidth=0.1 * em(ax), gid=gid)
-        mark_clipped(ax, value.high, y, INK)
+    if value.high - value.low <= _MIN_INTERVAL_SHARE * right:
+        return
+
+    # The white edge keeps the line visible on a dark bar.
+    width = 0.11 * em(ax)
+    ax.plot(
+        [value.low, value.high],
+        [y, y],
+        color=INK,
+        linewidth=width,
+        marker="|",
+        markersize=0.55 * em(ax),
+        markeredgewidth=width,
+        path_effects=[withStroke(linewidth=2 * width, foreground=WHITE)],
+        gid=gid,
+    )
+    mark_clipped(ax, value.high, y, INK)

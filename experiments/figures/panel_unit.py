@@ -10,7 +10,7 @@ from sengu.experiments.figures.ticks import format_tick, log_tick_values
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.estimate_text import is_unseen
-from sengu.experiments.results.formatting import short_number
+from sengu.experiments.results.formatting import join_range, short_number
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.study.analysis.sweep.metrics import name_briefly
 
@@ -51,6 +51,11 @@ class PanelUnit(NamedTuple):
         heading = self.add_unit(name)
         return f"{heading} a year" if self.metric.is_per_year else heading
 
+    @property
+    def name(self) -> str:
+        """The heading of a panel whose values all have a unit: ``Downtime a year``."""
+        return self._replace(amounts=self.amounts._replace(unit="")).heading
+
     def add_unit(self, label: str) -> str:
         """Append the unit in words to a heading or to the label of an axis."""
         unit = self.amounts.unit
@@ -70,14 +75,16 @@ class PanelUnit(NamedTuple):
         return 3 if self.metric.unit_s and abs(number) >= 100 else 2
 
     def text(self, value: float) -> str:
-        """Write a value with the unit: ``8.5 min``."""
+        """Write a value with the unit, or a smaller one as in a table: ``8.5 min``, ``31 s``."""
+        if self.metric.unit_s and 0 < value * self.amounts.factor < 1 <= self.metric.unit_s * value:
+            return str(self.amounts.round(value))
         return f"{self.number(value)} {self.amounts.unit}".rstrip()
 
     def range(self, low: float, high: float) -> str:
         """Write two values with the unit: ``46 to 205 min``."""
         if self.number(low) == self.number(high):
             return self.text(high)
-        return f"{self.number(low)} to {self.text(high)}"
+        return join_range(self.text(low), self.text(high))
 
     def estimate(self, value: Interval) -> str:
         """Write an estimate: ``38 min``, ``about 1,100``, ``none seen``, ``too few years``."""
@@ -89,14 +96,14 @@ class PanelUnit(NamedTuple):
 
     def approximate(self, value: float, *, is_rough: bool) -> str:
         """Write a value with the unit, and mark it if it is based on few events."""
-        is_tiny = self.metric.unit_s is not None and value * self.amounts.factor < _SMALLEST_TIME
-        return f"about {self.text(value)}" if is_rough and not is_tiny else self.text(value)
+        text = self.text(value)
+        return f"about {text}" if is_rough and not text.startswith("under") else text
 
     def bounds(self, value: Interval) -> str:
         """Write a confidence interval or an upper bound: ``34 to 42 min``, ``at most 3 min``."""
         if is_unseen(value) and self.metric.unit_s and value.p_any_high is not None:
-            smallest = _SMALLEST_TIME / self.amounts.factor
-            return value.never_seen(lambda bound: self.text(max(bound, 1.01 * smallest)))
+            one_second = 1 / self.metric.unit_s
+            return value.never_seen(lambda bound: self.text(max(bound, one_second)))
         if value.needed is not None or is_unseen(value):
             return self.amounts.bounds(value)
         return value.ci(self.text, brief=True)

@@ -17,6 +17,9 @@ _FAULT_SETTING: Final = re.compile(r"([^.]+)\.(every|mtbf|lasts|mttr)(?:\.(\w+))
 
 _HOSTS_ENTRY: Final = "hosts-file.entries."
 
+_PLACEMENT: Final = re.compile(r"hosts\.([^.]+)(?:\.site)?")
+_SITE_OF: Final = "site of "
+
 _RECONNECT: Final = "clients reconnect after a read-only error"
 _SWITCHOVER_INTERVAL: Final = "time between switchovers"
 
@@ -48,6 +51,8 @@ def name_in_words(path: str) -> str:
         fault, key, parameter = match.groups()
         return _name_fault_setting(fault, key, parameter)
 
+    if placement := _PLACEMENT.fullmatch(path):
+        return _SITE_OF + placement[1]
     if path.startswith(_HOSTS_ENTRY):
         return f"hosts order of {path.removeprefix(_HOSTS_ENTRY)}"
 
@@ -94,6 +99,11 @@ def name_swept(document: Mapping[str, Any], keys: Iterable[str]) -> dict[str, st
 
 def list_subjects(name: str, old: str, new: str) -> list[str]:
     """Return ever shorter ways to name a setting's new value, as the subject of a sentence."""
+    if name.startswith(_SITE_OF):
+        return [f"Moving {name.removeprefix(_SITE_OF)} to {new}"]
+    if name == _RECONNECT and new in _RECONNECT_LABELS:
+        return [f"Letting {_RECONNECT_LABELS[new]}"]
+
     noun, has_owner, owner = name.partition(" of ")
     is_number = new[:1].isdigit()
     if not is_number:
@@ -101,10 +111,14 @@ def list_subjects(name: str, old: str, new: str) -> list[str]:
         return [in_full, capitalise_first(f"{as_noun(noun)} “{new}”")]
     if name == _SWITCHOVER_INTERVAL:
         return [f"Switching every {new}"]
+    if name.endswith(_KEYS["pings"]):
+        return [f"Using {new} {'ping' if new == '1' else 'pings'}"]
 
     plain = f"{name} {new}"
     if name in _PHRASES.values():
         plain = capitalise_first(plain)
+    elif noun == "MTBF":
+        plain = f"An MTBF of {new} for {owner}"
     elif has_owner:
         plain = capitalise_first(f"{noun} {new} of {owner}")
 
@@ -119,9 +133,23 @@ def list_subjects(name: str, old: str, new: str) -> list[str]:
 
 def describe_value(name: str, value: str) -> str:
     """Name a setting's value as the label of a line: ``Sentinel version: 7.0``."""
+    return _phrase_value(name, value) or f"{name}: {value}"
+
+
+def name_value(name: str, value: str) -> str:
+    """Name a setting's value within a sentence: ``Sentinel quorum 2``, ``ops in east``."""
     if name == _RECONNECT and value in _RECONNECT_LABELS:
-        return _RECONNECT_LABELS[value]
-    return f"{name}: {value}"
+        return f"“{_RECONNECT_LABELS[value]}”"
+    if name.startswith("MTBF of "):
+        return f"{name.removeprefix('MTBF of ')} MTBF {quote_label(value)}"
+    return _phrase_value(name, value) or f"{name} {quote_label(value)}"
+
+
+def _phrase_value(name: str, value: str) -> str:
+    """Return the words for a value that needs no name of its setting; empty for any other."""
+    if name.startswith(_SITE_OF):
+        return f"{name.removeprefix(_SITE_OF)} in {value}"
+    return _RECONNECT_LABELS.get(value, "") if name == _RECONNECT else ""
 
 
 def as_noun(name: str) -> str:

@@ -36,13 +36,20 @@ if TYPE_CHECKING:
 CLIP_FACTOR: Final = 30.0
 """Bounds are clipped at this multiple of the largest estimate, or they would dominate the axis."""
 
+_LOG_FROM_RATIO: Final = 10.0
+"""Heuristic: an axis is logarithmic if its estimates span this ratio."""
+
+_MAX_HEADROOM: Final = 2.5
+_MARGIN_SHARE: Final = 0.12
+"""On a linear axis: where bounds are clipped, relative to the largest estimate; and its margin."""
+
 _ZERO_GAP: Final = 6.0
 """The factor by which an axis is extended downwards to make room for zero estimates."""
 _ZERO_POSITION: Final = 1.35
 """The position of zero estimates, as a multiple of the lower axis limit."""
 
 _MAX_LARGE: Final = 3
-"""The maximum number of designs whose labels name their values, in the normal font size."""
+"""The maximum number of designs whose labels have the normal font size."""
 
 MARKERS: Final = "osD^vPX*"
 MAX_NAMED: Final = 6
@@ -66,6 +73,7 @@ class DesignPoint(NamedTuple):
     Attributes:
         is_dominated: whether another design significantly dominates this one.
         means: the estimates of both axes, for its label.
+        label: its name, with its number of hosts if the designs differ in that.
     """
 
     name: str
@@ -74,23 +82,25 @@ class DesignPoint(NamedTuple):
     harm: Coordinate
     is_dominated: bool = False
     means: Sequence[Interval] = ()
+    label: str = ""
 
 
-class _LogAxis(NamedTuple):
-    """The limits and the unit of a logarithmic axis, and whether a design has 0 on it."""
+class _AxisRange(NamedTuple):
+    """The limits, unit and scale of an axis; ``has_zero`` if a logarithmic one shows 0."""
 
     low: float
     high: float
     unit: PanelUnit
-    has_zero: bool
+    is_log: bool
+    has_zero: bool = False
 
     def locate(self, estimate: float) -> float:
-        """Return the position of an estimate; zero is placed just inside the lower limit."""
-        return estimate or self.low * _ZERO_POSITION
+        """Return the position of an estimate; with ``has_zero``, 0 is just inside the limit."""
+        return self.low * _ZERO_POSITION if self.has_zero and not estimate else estimate
 
     def locate_bounds(self, coordinate: Coordinate) -> list[float]:
-        """Return the ends of an error bar; a bound that is missing or 0 lies beyond the limits."""
-        return [coordinate.low or self.low / 2, coordinate.high or 2 * self.high]
+        """Return the ends of an error bar; a missing bound lies beyond the limits."""
+        return [coordinate.low or min(self.low, self.low / 2), coordinate.high or 2 * self.high]
 
 
 def plot_pareto(
@@ -105,7 +115,7 @@ def plot_pareto(
 ) -> Axes:
     """Draw each design as a point with error bars; significantly dominated designs are hollow.
 
-    A metric that was never observed is drawn at the axis tick "none".
+    A metric that was never observed is drawn at 0, or at the tick "none" of a logarithmic axis.
 
     Args:
         points: the designs, or the points of a sweep.
@@ -124,8 +134,8 @@ def plot_pareto(
     y_axis = _fit_axis(metric, [design.harm for design in designs])
 
     with figure_style(em(ax)):
-        ax.set_xscale("log")
-        ax.set_yscale("log")
+        ax.set_xscale("log" if x_axis.is_log else "linear")
+        ax.set_yscale("log" if y_axis.is_log else "linear")
         ax.set_xlim(x_axis.low, x_axis.high)
         ax.set_ylim(y_axis.low, y_axis.high)
 
@@ -159,9 +169,11 @@ def build_design_points(
     if unknown:
         raise NotDrawable(f"the number of hosts is unknown for {join_words(unknown)}")
 
+    has_same_hosts = len({hosts[point.summary.design] for point in points}) == 1
     designs = []
     for point in points:
         summary = point.summary
+        count = "" if has_same_hosts else f", {hosts[summary.design]}\N{NO-BREAK SPACE}hosts"
         downtime = collect_intervals([summary], DOWNTIME.number)[0]
         harm = collect_intervals([summary], metric.number)[0]
         design = DesignPoint(
@@ -171,6 +183,7 @@ def build_design_points(
             harm=_to_coordinate(harm),
             is_dominated=summary.point in dominated,
             means=[downtime, harm],
+            label=point.label() + count,
         )
         designs.append(design)
     return designs
@@ -182,30 +195,39 @@ def _to_coordinate(mean: Interval) -> Coordinate:
     return Coordinate(mean.estimate, low=mean.low, high=mean.high)
 
 
-def _fit_axis(metric: Metric, coordinates: Sequence[Coordinate]) -> _LogAxis:
-    """Return an axis that spans the estimates and their clipped bounds, with room for zero."""
+def _fit_axis(metric: Metric, coordinates: Sequence[Coordinate]) -> _AxisRange:
+    """Return an axis that spans the estimates and their clipped bounds."""
     unit = PanelUnit.fit(metric, (coordinate.estimate for coordinate in coordinates))
-    has_zero = any(coordinate.estimate == 0 for coordinate in coordinates)
-    estimates = [coordinate.estimate for coordinate in coordinates if coordinate.estimate > 0]
-    if not estimates:
+    estimates = [coordinate.estimate for coordinate in coordinates]
+    seen = [coordinate for coordinate in coordinates if coordinate.estimate > 0]
+    if not seen:
         high = 1.0 if metric.total == SPLIT_BRAIN_RISK else 100.0
-        return _LogAxis(low=high / 10_000, high=high, unit=unit, has_zero=has_zero)
+        return _AxisRange(low=high / 10_000, high=high, unit=unit, is_log=True, has_zero=True)
 
-    lows = [low for estimate, low, _ in coordinates if estimate > 0 and low]
-    smallest = min(estimates + lows)
-    smallest = max(smallest, min(estimates) / CLIP_FACTOR)
+    least = min(coordinate.estimate for coordinate in seen)
+    smallest = min(coordinate.low or coordinate.estimate for coordinate in seen)
+    largest = max(coordinate.high or coordinate.estimate for coordinate in seen)
+    if max(estimates) < _LOG_FROM_RATIO * least:
+        low = min(smallest, *estimates)
+        high = min(largest, _MAX_HEADROOM * max(estimates))
+        margin = _MARGIN_SHARE * ((high - low) or high)
+        return _AxisRange(low=low - margin, high=high + margin, unit=unit, is_log=False)
 
-    highs = [high for estimate, _, high in coordinates if estimate and high]
-    largest = max(estimates + highs)
-    largest = min(largest, CLIP_FACTOR * max(estimates))
-
-    room_below = _ZERO_GAP if has_zero else 1.6
-    return _LogAxis(low=smallest / room_below, high=largest * 1.8, unit=unit, has_zero=has_zero)
+    has_zero = len(seen) < len(coordinates)
+    low = max(smallest, least / CLIP_FACTOR) / (_ZERO_GAP if has_zero else 1.6)
+    high = 1.8 * min(largest, CLIP_FACTOR * max(estimates))
+    return _AxisRange(low=low, high=high, unit=unit, is_log=True, has_zero=has_zero)
 
 
-def _label_axis(axis: Axis, scale: _LogAxis) -> None:
-    """Set the label and the ticks of an axis; the position of zero gets the tick "none"."""
+def _label_axis(axis: Axis, scale: _AxisRange) -> None:
+    """Set the label and the ticks; on a logarithmic axis, zero gets the tick "none"."""
     axis.set_label_text(scale.unit.heading)
+    if not scale.is_log:
+        scale.unit.set_ticks(axis)
+        largest = 1.0 if scale.unit.metric.total == SPLIT_BRAIN_RISK else scale.high
+        ticks = [tick for tick in axis.get_ticklocs() if 0 <= tick <= largest]
+        scale.unit.label_ticks(axis, [tick * scale.unit.amounts.factor for tick in ticks])
+        return
 
     low, high = axis.get_view_interval()
     lowest_tick = low * _ZERO_GAP / 2 if scale.has_zero else low
@@ -226,12 +248,18 @@ def _is_numbered(designs: Sequence[DesignPoint], ax: Axes) -> bool:
     return len(designs) > MAX_NAMED and not is_narrow(ax)
 
 
-def _locate(design: DesignPoint, x_axis: _LogAxis, y_axis: _LogAxis) -> tuple[float, float]:
+def _locate(design: DesignPoint, x_axis: _AxisRange, y_axis: _AxisRange) -> tuple[float, float]:
     return x_axis.locate(design.downtime.estimate), y_axis.locate(design.harm.estimate)
 
 
 def _draw_design(
-    ax: Axes, design: DesignPoint, x_axis: _LogAxis, y_axis: _LogAxis, *, marker: str, colour: str
+    ax: Axes,
+    design: DesignPoint,
+    x_axis: _AxisRange,
+    y_axis: _AxisRange,
+    *,
+    marker: str,
+    colour: str,
 ) -> None:
     """Draw a design's marker, with an error bar for each metric that was observed."""
     x, y = _locate(design, x_axis, y_axis)
@@ -265,12 +293,12 @@ def _draw_design(
         markeredgewidth=2.2,
         zorder=4,
         gid=design.name,
-        label=f"{design.name}, {design.hosts} hosts",
+        label=design.label,
     )
 
 
 def _label_markers(
-    ax: Axes, designs: Sequence[DesignPoint], x_axis: _LogAxis, y_axis: _LogAxis
+    ax: Axes, designs: Sequence[DesignPoint], x_axis: _AxisRange, y_axis: _AxisRange
 ) -> None:
     """Label each marker in free space; with many designs, use numbers and a key on the right."""
     is_numbered = _is_numbered(designs, ax)
@@ -280,33 +308,31 @@ def _label_markers(
 
     is_large = len(designs) <= _MAX_LARGE
     placer = MarkerLabelPlacer(ax, [_locate(design, x_axis, y_axis) for design in designs])
-    for index, design in enumerate(designs):
-        if is_numbered:
-            text = str(index + 1)
-        else:
-            text = _describe_design(ax, design, x_axis.unit, y_axis.unit, names_metrics=is_large)
+    for index, label in enumerate(_describe_designs(ax, designs, x_axis.unit, y_axis.unit)):
+        text = str(index + 1) if is_numbered else label
         colour, _ = series_style(index)
         placer.label_marker(index, text, colour=colour, size="medium" if is_large else "small")
 
 
-def _describe_design(
-    ax: Axes, design: DesignPoint, x_unit: PanelUnit, y_unit: PanelUnit, *, names_metrics: bool
-) -> str:
-    """Return the label of a marker: the design, its hosts, and its two values."""
-    heading = wrap_name(f"{design.name}, {design.hosts}\N{NO-BREAK SPACE}hosts", ax, 40)
+def _describe_designs(
+    ax: Axes, designs: Sequence[DesignPoint], x_unit: PanelUnit, y_unit: PanelUnit
+) -> list[str]:
+    """Return the label of each marker: the design, and those of its values that differ."""
+    columns = []
+    for index, unit in enumerate((x_unit, y_unit)):
+        texts = [unit.estimate(design.means[index]) for design in designs]
+        is_shared = len(designs) > 1 and len(set(texts)) == 1
+        if not is_shared:
+            columns.append([f"{name_briefly(unit.metric)} {text}" for text in texts])
 
-    mean_downtime, mean_harm = design.means
-    downtime = x_unit.estimate(mean_downtime)
-    harm = y_unit.estimate(mean_harm)
-    if names_metrics:
-        return f"{heading}\ndowntime {downtime}\n{name_briefly(y_unit.metric)} {harm}"
-    return f"{heading}\n{downtime}; {harm}"
+    names = [wrap_name(design.label, ax, 40) for design in designs]
+    return ["\n".join(lines) for lines in zip(names, *columns, strict=True)]
 
 
 def _add_key(ax: Axes, designs: Sequence[DesignPoint]) -> None:
     """Add the key to the numbered markers on the right."""
     lines = [
-        f"{number} {wrap_name(design.name, ax, 30)}, {design.hosts} hosts"
+        f"{number} {wrap_name(design.label, ax, 40)}"
         for number, design in enumerate(designs, start=1)
     ]
     ax.annotate(
@@ -326,7 +352,7 @@ def _compose_footnote(designs: Sequence[DesignPoint], ax: Axes) -> str:
     """Explain the symbols that the figure uses."""
     notes = ["Lower left is better. Lines: 95 % CI."]
     if any(design.is_dominated for design in designs):
-        notes.append("Hollow: another design is significantly better.")
+        notes.append("Hollow: another is clearly better.")
     if any(0 in (design.downtime.estimate, design.harm.estimate) for design in designs):
         notes.append("None: not seen, but not ruled out.")
     if any(line.get_gid() == "clipped" for line in ax.lines):

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.figures.labels import summary_names
-from sengu.experiments.study.analysis.sweep.judging import judge_sweep
+from sengu.experiments.figures.parameter_names import name_value
 from sengu.experiments.study.analysis.sweep.metrics import STILL_DOWN
 
 if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.analysis.sweep.changes import SweptPoints
+    from sengu.experiments.study.analysis.sweep.record import SweepRecord
 
 
 class NamedPoint(NamedTuple):
@@ -22,6 +23,7 @@ class NamedPoint(NamedTuple):
         short_name: its name within its group.
         group: the heading above its row; empty if the rows are not grouped.
         is_current: whether it is the unchanged design of a sweep.
+        has_other_rates: whether a swept rate is not the profile's own.
         stays_down: whether its values leave users down when a master's host dies.
     """
 
@@ -31,12 +33,13 @@ class NamedPoint(NamedTuple):
     group: str = ""
     is_current: bool = False
     stays_down: bool = False
+    has_other_rates: bool = False
 
     def label(self, *, in_group: bool = False) -> str:
         """Return the name with its marks; ``in_group`` if the figure shows the group."""
         label = self.short_name if in_group else self.name
         marks = []
-        if self.is_current:
+        if self.is_current and (in_group or not self.has_other_rates):
             marks.append("current")
         if self.stays_down:
             marks.append(STILL_DOWN)
@@ -55,17 +58,30 @@ def name_designs(summaries: Sequence[DesignSummary]) -> list[NamedPoint]:
     return points
 
 
-def name_sweep_points(sweep: SweptPoints) -> list[NamedPoint]:
-    """Label rows by their values, and mark the current point and any that leaves users down."""
-    record = judge_sweep(sweep)
+def name_sweep_points(
+    sweep: SweptPoints, record: SweepRecord, words: Mapping[str, str]
+) -> list[NamedPoint]:
+    """Label rows by their values, and mark the current point and any that leaves users down.
+
+    ``words`` names each parameter. The rows are grouped by their rates.
+    """
+
+    def name_values(values: Mapping[str, str]) -> str:
+        return ", ".join(name_value(words[key], value) for key, value in values.items())
+
     points = []
     for summary, swept in zip(sweep.summaries, record.points, strict=True):
-        name = ", ".join(f"{key} {value}" for key, value in swept.values.items())
+        settings = record.read_settings(swept)
+        rates = sweep.read_rates(summary)
+        has_other_rates = not rates.items() <= record.current.items()
+        group = name_values(rates)
         point = NamedPoint(
             summary=summary,
-            name=name,
-            short_name=name,
-            is_current=record.is_current(swept),
+            name=name_values(swept.values),
+            short_name=name_values(settings),
+            group=f"{group} (current)" if rates and not has_other_rates else group,
+            is_current=settings.items() <= record.current.items(),
+            has_other_rates=has_other_rates,
             stays_down=record.leaves_users_down(swept),
         )
         points.append(point)

@@ -24,7 +24,7 @@ from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour
 from sengu.experiments.figures.text_size import space_px, wrap_name
 from sengu.experiments.phrases import capitalise_first
-from sengu.experiments.results.metrics import ESTIMATED
+from sengu.experiments.results.metrics import ESTIMATED, SPLIT_BRAIN_RISK
 from sengu.experiments.study.analysis.sweep.metrics import name_briefly
 
 if TYPE_CHECKING:
@@ -79,7 +79,11 @@ def plot_tornado(
 
     table = sort_by_width(sensitivity)
     top_rows = table.head(MAX_BARS)
-    metric = next(metric for metric in ESTIMATED if metric.number == table["metric"].iloc[0])
+    metric = next(
+        metric
+        for metric in (*ESTIMATED, SPLIT_BRAIN_RISK)
+        if metric.number == table["metric"].iloc[0]
+    )
     base = float(table["base"].iloc[0])
     unit = PanelUnit.fit(metric, [base, *table["at_low"], *table["at_high"]])
 
@@ -220,7 +224,9 @@ def tornado_title(table: pd.DataFrame, unit: PanelUnit) -> str:
 
     row = table[table["parameter"] == widest].iloc[0]
     means = [float(row[column]) for column in ("at_low", "at_high", "base")]
-    span = f"{unit.range(min(means), max(means))} a year"
+    span = unit.range(min(means), max(means))
+    if unit.metric.is_per_year:
+        span += " a year"
     name = name_distinctly([widest, *others])[0]
 
     exceeds_others = all(sizes[other].at_most < sizes[widest].at_least for other in others)

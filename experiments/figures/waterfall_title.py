@@ -110,7 +110,7 @@ def _attribute_share(
     share: str, metric: Metric, keys: Sequence[str], owner: str = ""
 ) -> WaterfallTitle:
     """Say that a share of the harm is due to some parts; ``owner`` names the design."""
-    verb = "is" if metric.unit else "are"  # A metric without a unit is a count.
+    verb = "are" if metric.is_count else "is"
     causes = join_words([name_part(key) for key in keys])
     return WaterfallTitle(f"{share} of the {metric.name}{owner} {verb} due to {causes}", keys)
 

@@ -37,11 +37,13 @@ def split_by_source(
     years: Sequence[YearlyTotal | DesignSummary],
     harms: Iterable[Metric] = HARM,
     findings: Iterable[Finding] = (),
+    causes: Sequence[str] = (),
 ) -> tuple[list[str], dict[Metric, list[list[float]]]]:
     """Return the labels of the rows, and for each harm a column of amounts for each estimate.
 
-    The main source of each harm has a row, as have the faults of ``findings``. `OTHERS` is not the
-    largest row of a harm that matters. Overlapping faults count towards the first of them.
+    The main source of each harm has a row, as have ``causes`` and the faults of ``findings``.
+    `OTHERS` is not the largest row of a harm that matters.
+    Overlapping faults count towards the first of them.
     """
     columns_by_harm: dict[Metric, Sequence[_Column]] = {}
     for harm in harms:
@@ -55,7 +57,7 @@ def split_by_source(
     ranked = sorted(importance, key=lambda cause: -importance[cause])
     main = [cause for cause in ranked[:MAIN_SOURCES] if importance[cause] >= MIN_SHARE]
     cited = [source for finding in findings for source in finding.sources]
-    named = list(dict.fromkeys(main + cited))
+    named = list(dict.fromkeys([*main, *cited, *causes]))
 
     for harm, harm_columns in columns_by_harm.items():
         for column in harm_columns:

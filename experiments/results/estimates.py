@@ -30,6 +30,7 @@ from sengu.experiments.results.statistics.clustering import widen_for_clustering
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.quantiles import quantile
 from sengu.experiments.results.statistics.rates import count_rate
+from sengu.experiments.results.statistics.risk_shares import apportion_risk, count_events
 from sengu.models.base.aliases import aliases
 from sengu.sim.clock import YEAR_S
 
@@ -160,6 +161,15 @@ def p_long_split_brain(sample: Sample, longer_than_s: float) -> Interval:
     """Estimate the split-brain risk: the probability of a long split brain in a run."""
     is_long = sample.outages.longest_s("longest_split_s") > longer_than_s
     return sample.probability(is_long)
+
+
+def risk_by_cause(sample: Sample, longer_than_s: float) -> dict[str, Interval]:
+    """Return each cause's part of the split-brain risk; see `apportion_risk`."""
+    events = {}
+    for cause, episodes_s in sample.episodes_s.items():
+        count = sum(episode_s > longer_than_s for episode_s in episodes_s)
+        events[cause] = count_events(count, sample.runs)
+    return apportion_risk(p_long_split_brain(sample, longer_than_s), events)
 
 
 def writes_lost(sample: Sample) -> Interval:

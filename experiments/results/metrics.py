@@ -107,15 +107,16 @@ class Metric(NamedTuple):
     @property
     def less(self) -> str:
         """The comparative phrase: ``less downtime``, ``fewer lost writes``."""
-        return f"{'fewer' if self._is_count else 'less'} {self.name}"
+        return f"{'fewer' if self.is_count else 'less'} {self.name}"
 
     @property
     def least(self) -> str:
         """The superlative phrase: ``least downtime``, ``fewest lost writes``."""
-        return f"{'fewest' if self._is_count else 'least'} {self.name}"
+        return f"{'fewest' if self.is_count else 'least'} {self.name}"
 
     @property
-    def _is_count(self) -> bool:
+    def is_count(self) -> bool:
+        """Whether it counts events, so that its name is a plural."""
         return bool(self.column) and not self.unit
 
 

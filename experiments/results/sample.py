@@ -7,7 +7,7 @@ twenty million incidents take about 300 MB.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property
 from typing import Any, Final
 
@@ -84,6 +84,8 @@ class Sample:
             per-store data.
         longest_incident_s: the longest time from a fault to full recovery.
         long_faults: those of at least `LONG_FAULT_S`; none in a study that did not record them.
+        episodes_s: the longest split brain of each incident that had one, by the incident's cause;
+            empty in a study that did not record them.
     """
 
     def __init__(
@@ -96,6 +98,7 @@ class Sample:
         longest_incident_s: float = 0.0,
         *,
         long_faults: Sequence[LongFault] = (),
+        episodes_s: Mapping[str, Sequence[float]] | None = None,
     ) -> None:
         self.failed = failed
         self.columns = columns
@@ -104,6 +107,7 @@ class Sample:
         self.stores = stores or {}
         self.longest_incident_s = longest_incident_s
         self.long_faults = long_faults
+        self.episodes_s = episodes_s or {}
 
     @property
     def runs(self) -> int:
@@ -259,7 +263,9 @@ def read_sample(
 
     longest_s = 0.0
     long_faults: list[LongFault] = []
+    episodes_s: dict[str, list[float]] = {}
     for batch in incidents:
+        _add_episodes(episodes_s, batch, outages)
         outages.add(_to_numpy(batch["replication"], np.int64), _read_seconds(batch))
         long_faults += _read_long_faults(batch)
         longest_s = _to_numpy(batch["duration_s"], np.float64).max(initial=longest_s)
@@ -281,7 +287,18 @@ def read_sample(
         stores=_read_stores(stores, outages),
         longest_incident_s=float(longest_s),
         long_faults=long_faults,
+        episodes_s=episodes_s,
     )
+
+
+def _add_episodes(episodes_s: dict[str, list[float]], incidents: Any, outages: Outages) -> None:
+    """Add the split brains of the successful runs, by cause."""
+    from pyarrow import compute
+
+    split = incidents.filter(compute.greater(incidents["longest_split_s"], 0))
+    _, is_known = outages.find_indices(_to_numpy(split["replication"], np.int64))
+    for row in split.select(["cause", "longest_split_s"]).filter(is_known).to_pylist():
+        episodes_s.setdefault(row["cause"], []).append(row["longest_split_s"])
 
 
 def _read_seconds(incidents: Any) -> dict[str, Floats]:

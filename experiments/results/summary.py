@@ -15,6 +15,7 @@ from sengu.experiments.results.estimates import (
     estimate_minutes_by_cause,
     harm_by_cause,
     p_long_split_brain,
+    risk_by_cause,
     seconds_by_class,
     uptime_numbers,
 )
@@ -89,6 +90,8 @@ class DesignSummary:
         harm_by_origin: downtime, split brain and lost writes by cause, where a late effect counts
             for the fault before it. The fields by cause have it as ``aftermath``, like the stored
             tables. Empty if there is no late effect.
+        risk_by_cause: each cause's part of `p_long_split_brain`; empty for studies from earlier
+            versions.
     """
 
     design: str
@@ -112,6 +115,7 @@ class DesignSummary:
     paired_excess: dict[tuple[str, str], Interval] = field(default_factory=dict)
     too_few_for_stores: str = ""
     harm_by_origin: dict[str, dict[str, Interval]] = field(default_factory=dict)
+    risk_by_cause: dict[str, Interval] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         if not isinstance(self.numbers, LazyValues):
@@ -146,6 +150,8 @@ class DesignSummary:
             return self.unserved_minutes_by_cause
         if name == CLASS_DOWN.number:
             return self.downtime_minutes_by_cause
+        if name == SPLIT_BRAIN_RISK.number:
+            return self.risk_by_cause
         return self.harm_by_cause.get(name, {})
 
     def by_origin(self, name: Metric | str) -> dict[str, Interval]:
@@ -249,6 +255,7 @@ def summarise_sample(
         stores=estimate_harm_by_store(sample),
         unserved_minutes_by_cause=estimate_minutes_by_cause(sample, DOWNTIME.column),
         long_split_brain_s=long_split_brain_s,
+        risk_by_cause=risk_by_cause(sample, long_split_brain_s),
     )
 
 
@@ -289,6 +296,8 @@ def _estimate_by_origin(sample: Sample, summary: DesignSummary) -> dict[str, dic
 
     downtime = estimate_minutes_by_cause(sample, DOWNTIME.column)
     by_origin = {DOWNTIME.number: downtime, **harm_by_cause(sample)}
+    if summary.risk_by_cause:
+        by_origin[SPLIT_BRAIN_RISK.number] = risk_by_cause(sample, summary.long_split_brain_s)
     for name, parts in by_origin.items():
         for cause, own in summary.by_cause(name).items():
             if cause in parts and cause != AFTERMATH:

@@ -219,7 +219,7 @@ def to_json(summaries: Sequence[DesignSummary]) -> list[dict[str, object]]:
 
 
 def _summary_to_json(summary: DesignSummary) -> dict[str, object]:
-    omitted = {"paired_excess"}
+    omitted = {"paired_excess", "risk_by_cause"}
     if summary.unknown is None:
         omitted.update(_RATE_UNCERTAINTY_KEYS)
 

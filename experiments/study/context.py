@@ -33,7 +33,7 @@ class StudyContext:
         current: for a sweep, each parameter's unchanged value, if that is among the swept values.
         metrics: for a sweep, the requested metrics, as ``--metric`` names them.
         needs_outages: whether ``outages`` are still to be measured.
-        outages: for a sweep, the outage per failover at each point.
+        outages: for a sweep or a comparison, the outage per failover at each point.
         base: for a sweep, the name of its design.
         paths: for a sweep, the varied keys.
         caption: for a sweep of a changed or untitled design, the text that replaces its title.

@@ -1,4 +1,4 @@
-"""The outage per failover at each point of a sweep, from trials in which a master's host dies.
+"""The outage per failover of each design or swept point, from trials in which a master's host dies.
 
 Failovers are rare, so a timer that doubles their outage can leave the annual downtime unchanged.
 The outage is a median, because a few failed failovers would decide a mean.
@@ -128,10 +128,13 @@ class FailoverOutages(NamedTuple):
         return difference_of_means(*medians, correlation=2 * float(np.mean(one == other)) - 1)
 
 
-def measure_failover_outages(study: Study, workers: int) -> FailoverOutages | None:
+def measure_failover_outages(
+    study: Study, workers: int, *, prefer_recovering: bool = False
+) -> FailoverOutages | None:
     """Try the death of each master's host and first host, and measure one master's in full.
 
     That is the master of a swept store; among several, the one for which the points differ most.
+    With ``prefer_recovering``, points that stay down decide last, since they are reported anyway.
     Return None for a design without data stores, or with scripts, since only a study can record
     the failure of a script.
     """
@@ -152,7 +155,7 @@ def measure_failover_outages(study: Study, workers: int) -> FailoverOutages | No
         screened = dict(zip(designs, map_over(screen, designs.values()), strict=True))
 
         if candidates:
-            host = _choose_host(list(screened.values()), candidates)
+            host = _choose_host(list(screened.values()), candidates, prefer_recovering)
             outages = _measure_points(map_over, designs, host, swept_stores.get(host), study.seed)
         if outages.host in moving_hosts:
             measure = partial(_measure_worst_s, hosts=moving_hosts, seed=study.seed)
@@ -223,12 +226,19 @@ def _screen_hosts(design: DesignSpec, *, further: set[str], seed: int) -> dict[s
     return by_host
 
 
-def _choose_host(points: Sequence[Mapping[str, Floats]], hosts: Sequence[str]) -> str:
+def _choose_host(
+    points: Sequence[Mapping[str, Floats]], hosts: Sequence[str], prefer_recovering: bool = False
+) -> str:
     """Return the host whose first outages differ most between the points."""
     first_s = np.array([[point[host][:_FIRST_TRIALS] for host in hosts] for point in points])
     means_s = np.maximum(first_s.mean(axis=2), 1e-9)
     ratios = means_s.max(axis=0) / means_s.min(axis=0)
-    index = int(np.lexsort((means_s.min(axis=0), -ratios))[0])
+    keys = [means_s.min(axis=0), -ratios]
+    if prefer_recovering:
+        longest_s = np.where(means_s < _MAX_OUTAGE_S, means_s, 0.0).max(axis=0)
+        spreads = zip(means_s.min(axis=0), longest_s, strict=True)
+        keys.append([judge_trials(*spread, LARGE_S) != "worse" for spread in spreads])
+    index = int(np.lexsort(keys)[0])
     return hosts[index]
 
 

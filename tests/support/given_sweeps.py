@@ -4,9 +4,12 @@ from math import hypot
 
 import numpy as np
 
+from sengu.experiments.figures.alternatives import choose_default_panels
+from sengu.experiments.figures.choice_title import Panels, title_sweep
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.analysis.sweep.changes import SweptPoints
+from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE
 from sengu.experiments.study.failover_outages import FailoverOutages
 
@@ -51,3 +54,10 @@ def given_sweep(names, means, *, error=0.1, staying_down=(), other_fatal_hosts=N
             numbers[metric.number] = Interval(value, value * (1 - error), high, "", 100, events)
         summaries.append(DesignSummary(name, "p", 100, 0, 100.0, "year", 100, numbers))
     return SweptPoints(GivenEstimates(summaries), summaries, outages=outages, **options)
+
+
+def title_of_sweep(sweep, metrics=(), words=None):
+    """Return the title of a sweep's figure of these metrics, or of its default panels."""
+    record = judge_sweep(sweep, metrics)
+    panels = Panels(metrics or choose_default_panels(sweep, record), are_chosen=bool(metrics))
+    return title_sweep(record, panels, words or {name: name for name in record.parameters})

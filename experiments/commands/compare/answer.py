@@ -8,7 +8,11 @@ from functools import cached_property, wraps
 from typing import TYPE_CHECKING, Any, Protocol
 
 from sengu.experiments.api.annual_results import AnnualResults
-from sengu.experiments.api.arguments import expose_to_python, read_choice
+from sengu.experiments.api.arguments import (
+    ArgumentError,
+    expose_to_python,
+    read_choice,
+)
 from sengu.experiments.api.display import format_notes, format_paragraph
 from sengu.experiments.api.fields import Field, format_fields, format_heading
 from sengu.experiments.api.latent_faults import describe_study_latent_faults
@@ -16,7 +20,7 @@ from sengu.experiments.api.studies import derive_exit_status
 from sengu.experiments.commands.compare.headline import format_comparison
 from sengu.experiments.commands.compare.single_faults import FaultContrast
 from sengu.experiments.commands.compare.survival import Resilience, describe_survivor
-from sengu.experiments.decisions.recommendation import Recommendation, recommend
+from sengu.experiments.decisions.recommendation import Recommendation
 from sengu.experiments.figures.plot_options import join_metrics
 from sengu.experiments.figures.stored_study import count_hosts
 from sengu.experiments.fmea.source_table import format_study_sources
@@ -38,9 +42,12 @@ from sengu.experiments.study.analysis.comparison_table import (
     rankings_to_json,
     render_rankings,
 )
+from sengu.experiments.study.analysis.design_choice import choose_designs
 from sengu.experiments.study.analysis.difference_sources import explain_differences
 from sengu.experiments.study.analysis.paired_comparison import Ranking, rank_risks, rankings
 from sengu.experiments.study.analysis.promise import AT_MOST
+from sengu.experiments.study.analysis.sweep.changes import SweptPoints
+from sengu.experiments.study.analysis.sweep.metrics import add_failover_outages
 from sengu.experiments.study.plan import StudyPoint
 from sengu.experiments.study.result import StudyResult
 from sengu.experiments.study.stored_years import read_provenance
@@ -76,13 +83,18 @@ class RunResults(Protocol):
 
 
 def _delegate_kinds(draw: Callable[..., Picture]) -> Callable[..., Picture]:
-    """Let `Comparison.figure` take a kind first, although its first parameter is ``metric``."""
+    """Let `Comparison.figure` take a kind first, although its first parameter is ``metric``.
+
+    Without a metric or axes, the kind is ``nines``.
+    """
 
     @wraps(draw)
     def figure(comparison: Comparison, *args: Any, **options: Any) -> Picture:
         kinds = comparison._list_figure_kinds()
         if "kind" in options or (args and args[0] in kinds):
             return comparison._require_results().figure(*args, **options)
+        if kinds and not args and "metric" not in options and options.get("ax") is None:
+            return draw(comparison, "nines", **options)
         return draw(comparison, *args, **options)
 
     return figure
@@ -92,7 +104,7 @@ def _delegate_kinds(draw: Callable[..., Picture]) -> Callable[..., Picture]:
 @hint_attributes(
     "comparisons",
     {
-        "plot draw chart": "figure('nines') draws the designs, and figure() their differences",
+        "plot draw chart": "figure() draws the designs, and figure('downtime') their differences",
         "df data to_frame dataframe to_pandas to_csv": "by_design has a row for each design",
     },
 )
@@ -156,7 +168,7 @@ class Comparison(AnnualResults):
 
     def _require_results(self) -> RunResults:
         if self._results is None:
-            raise ValueError("this comparison has only rankings; use sengu.compare")
+            raise ArgumentError("", "this comparison has only rankings; use sengu.compare")
         return self._results
 
     def _list_figure_kinds(self) -> list[str]:
@@ -276,11 +288,11 @@ class Comparison(AnnualResults):
         subtitle: str | None = None,
         footnote: str | None = None,
     ) -> Picture:
-        """Draw each design's paired difference from the best, with its confidence interval.
+        """Draw each design's downtime, split-brain risk and lost writes, under the conclusion.
 
-        ``metric`` is downtime, split-brain or writes-lost; split-brain-risk draws each design's own
-        risk. ``profile`` selects one of several profiles. The other arguments are as in
-        :meth:`sengu.Results.figure`.
+        With ``metric`` (downtime, split-brain or writes-lost) or ``ax``, draw each design's paired
+        difference from the best instead; split-brain-risk draws each design's own risk. ``profile``
+        selects one of several profiles. The other arguments are as in :meth:`sengu.Results.figure`.
 
         Each kind of that method works here too, with all its options: ``figure("nines")``,
         ``figure("waterfall", by="cause", metric="writes-lost")``.
@@ -339,12 +351,11 @@ class Comparison(AnnualResults):
                 yield f"{winner.design} has the {ranking.metric.least}{condition}."
 
     def _draw(self) -> Picture:
-        """Draw the figure of ``--figure``: downtime and risk, or the metric of ``--decide``."""
+        """Draw the figure of ``--figure``: the default, or the metric of ``--decide``."""
         stopping = self._stored.stopping if self._stored else None
         if stopping and stopping.decision_metric:
             return self.figure(stopping.decision_metric.word)
-        metrics = [DOWNTIME.word, SPLIT_BRAIN_RISK.word]
-        return self._require_results().figure("nines", metric=metrics)
+        return self.figure()
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the single faults, then each profile's headline metrics and recommendation."""
@@ -471,7 +482,7 @@ class _StudyComparison(Comparison):
         self._shown_summaries = stored.estimates.summaries
         self._shown = rankings(stored.estimates, confidence_levels(stopping))
         if any(len(ranking.standings) < 2 for ranking in self._shown):
-            raise ValueError("a comparison needs two designs")
+            raise ArgumentError("", "a comparison needs two designs")
 
         self.decisions = tuple(describe_decisions(self._shown, stopping)) if stopping else ()
         self.hosts = count_hosts(stored.document)
@@ -479,11 +490,12 @@ class _StudyComparison(Comparison):
         self.ending = derive_exit_status(stored)
 
         decided = stopping.decision_metric if stopping else None
+        outages = stored.context.outages
+        summaries = add_failover_outages(self._shown_summaries, outages)
+        choices = choose_designs(SweptPoints(stored.estimates, summaries, outages=outages), decided)
         self.recommendations = {}
         for profile in dict.fromkeys(ranking.profile for ranking in self._shown):
-            points = [summary.point for summary in self._select_summaries(profile)]
-            advice = recommend(stored.estimates, points, decided)
-            self.recommendations[profile] = _break_tie(advice, faults.resilience)
+            self.recommendations[profile] = _break_tie(choices[profile].advice, faults.resilience)
 
     @cached_property
     def rankings(self) -> list[Ranking]:  # type: ignore[override]

@@ -60,7 +60,7 @@ def plot(
 
     * `nines`: downtime, split-brain risk and lost writes of each design or point
     * `ccdf`: the distribution of yearly downtime
-    * `waterfall`: downtime by stage or by cause; split brain or lost writes by cause
+    * `waterfall`: downtime by stage or by cause; split brain, its risk or lost writes by cause
     * `timeline`: one incident, second by second; by default the worst
     * `tornado`: the effect of each parameter; needs a sensitivity study
     * `curve`: a metric against a parameter of a sweep, with intervals
@@ -82,7 +82,8 @@ def plot(
         designs: draw only this design.
         profile: draw only this profile.
         by: for waterfall, stage or cause. For curve, the parameter on the x-axis.
-        metric: downtime, split-brain or writes-lost. heat adds worst-year, pages, false-failovers,
+        metric: downtime, split-brain or writes-lost. waterfall adds split-brain-risk.
+            heat adds worst-year, pages, false-failovers,
             missed-failovers, needless-failovers; convergence adds availability, recovery-debt.
             curve takes those of heat, split-brain-risk, overload, true-failovers, false-removals,
             detection-time, failover-outage, busiest-share, peak-load or a JSON key; A,B draws two.

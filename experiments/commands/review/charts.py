@@ -6,6 +6,7 @@ Positions are in the units of an SVG of `WIDTH` by `HEIGHT`.
 from __future__ import annotations
 
 import math
+from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -16,13 +17,22 @@ from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.figures.palette import DESIGNS
 from sengu.experiments.figures.ticks import log_tick_values
 from sengu.experiments.fmea.findings import Finding
-from sengu.experiments.fmea.source_table import format_shares, split_by_source
+from sengu.experiments.fmea.source_table import OTHERS, format_shares, split_by_source
 from sengu.experiments.results.formatting import (
     format_percent,
     format_seconds,
     short_number,
 )
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    HARM,
+    LONG_SPLIT_BRAIN_S,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WRITES_LOST,
+    Metric,
+)
+from sengu.experiments.results.wording import cause_label
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
@@ -39,8 +49,15 @@ _RAREST: Final = 100
 _HARM_COLOURS: Final = {
     DOWNTIME: "var(--down)",
     SPLIT_BRAIN: "var(--split-brain)",
+    SPLIT_BRAIN_RISK: "var(--split-brain)",
     WRITES_LOST: "var(--lost-writes)",
 }
+
+_NEGLIGIBLE_RISK: Final = 0.001
+"""Heuristic: a chart shows another harm in place of so low a split-brain risk."""
+
+_RISK_CAUSES: Final = 2
+"""Heuristic: so many main causes of the risk always have a row."""
 
 _LOG_FROM_RATIO: Final = 8
 """Heuristic: on a linear axis with a wider span, the best designs would be hard to tell apart."""
@@ -51,6 +68,7 @@ _LABEL_GAP: Final = 8
 """The horizontal distance between a point and its label."""
 
 ChartPoint = tuple[float, float]
+_Amounts = dict[Metric, list[list[float]]]
 
 
 class Axis(NamedTuple):
@@ -201,7 +219,7 @@ def plot_trade_off(years: Mapping[str, YearlyTotal], long_s: float) -> Chart | N
     risks = [year.risk(long_s) for year in years.values()]
 
     formatter: Callable[[float], str]
-    if max(float(risk) for risk in risks) < 0.001:
+    if max(float(risk) for risk in risks) < _NEGLIGIBLE_RISK:
         harms = [year.interval_of(WRITES_LOST) for year in years.values()]
         harm_name = "lost writes"
         axis_title = "lost writes a year"
@@ -323,13 +341,23 @@ def _find_free_space(point: ChartPoint, width: float, obstacles: Sequence[_Obsta
 
 
 def list_source_bars(
-    years: Sequence[YearlyTotal], findings: Sequence[Finding] = ()
+    years: Sequence[YearlyTotal],
+    findings: Sequence[Finding] = (),
+    long_s: float = LONG_SPLIT_BRAIN_S,
 ) -> dict[str, dict[str, list[CauseBar]]]:
     """Return the table of sources by fault and harm, with a bar for each design.
 
-    One design has shares. Several have amounts, since their totals differ.
+    One design has shares. Several have amounts, since their totals differ. The split-brain risk
+    takes the place of the time with a split brain, unless it is negligible.
     """
-    labels, amounts = split_by_source(years, findings=findings)
+    risks = [year.risk_by_cause(long_s) for year in years]
+    if all(sum(map(float, parts.values())) < _NEGLIGIBLE_RISK for parts in risks):
+        risks = []
+    main_causes = [cause for parts in risks for cause in list(parts)[:_RISK_CAUSES]]
+    harms = (DOWNTIME, WRITES_LOST) if risks else HARM
+    labels, amounts = split_by_source(years, harms, findings, main_causes)
+    if labels and risks:
+        labels, amounts = _add_risks(labels, amounts, risks)
     table = {label: {harm.name: list[CauseBar]() for harm in amounts} for label in labels}
 
     for harm, columns in amounts.items():
@@ -340,12 +368,33 @@ def list_source_bars(
                 texts = format_shares(column)
             else:
                 colour = choose_colour(index)
-                formatter = formatter_for(harm)
+                formatter = format_percent if harm == SPLIT_BRAIN_RISK else formatter_for(harm)
                 texts = [formatter(amount) for amount in column]
 
             for label, amount, text in zip(labels, column, texts, strict=True):
                 table[label][harm.name].append(CauseBar(amount / longest, text, colour))
     return table
+
+
+def _add_risks(
+    labels: Sequence[str], amounts: _Amounts, risks: Sequence[Mapping[str, Interval]]
+) -> tuple[list[str], _Amounts]:
+    """Return the result of `split_by_source` with each design's risk after its downtime."""
+    by_label = [defaultdict[str, float](float) for _ in risks]
+    for column, parts in zip(by_label, risks, strict=True):
+        for cause, part in parts.items():
+            label = cause_label(cause)
+            column[label if label in labels else OTHERS] += part.estimate
+
+    # A fault may cause a split brain, and no other harm.
+    added = [OTHERS] if OTHERS not in labels and any(OTHERS in each for each in by_label) else []
+    labels = [*labels, *added]
+    padded = {
+        harm: [column + [0.0] * len(added) for column in columns]
+        for harm, columns in amounts.items()
+    }
+    padded[SPLIT_BRAIN_RISK] = [[column[label] for label in labels] for column in by_label]
+    return labels, {harm: padded[harm] for harm in _HARM_COLOURS if harm in padded}
 
 
 def _find_top(values: Sequence[Interval]) -> float:

@@ -158,6 +158,13 @@ class Results(AnnualResults):
         return StudyResult.from_years(years, self._source.context)
 
     @property
+    def _uses_model(self) -> bool:
+        """Whether the printed figures come from the annual model; this estimates nothing."""
+        if isinstance(self._source, StoredYears):
+            return self._source.study is not None and self._source.study.estimator == "annual"
+        return bool(self._source.estimates.totals)
+
+    @property
     def directory(self) -> Path:
         """The location of the tables; a temporary directory is removed with this object."""
         return self._simulate_years().directory
@@ -213,7 +220,8 @@ class Results(AnnualResults):
         """Return the printed downtime by "cause", or by "stage" of the outage.
 
         Columns: design, profile, cause or stage, its printed label, downtime_min_per_year, and
-        swept parameters. By cause, also split_brain_s_per_year and writes_lost_per_year.
+        swept parameters. By cause, also split_brain_s_per_year, writes_lost_per_year and
+        split_brain_risk: the risk times the cause's share of the long split brains.
         """
         estimates = self._stored.estimates
         parts = tabulate_breakdown(estimates, read_choice("by", by, ("cause", "stage")))
@@ -339,8 +347,12 @@ class Results(AnnualResults):
         return add_swept_columns(pd.DataFrame(rows, columns=list(CHANCE_COLUMNS)))
 
     def summary(self) -> Summary:
-        """Return all metrics of each design, with 95 % confidence intervals."""
-        return Summary(self._estimate_from_years().estimates.summaries, self.notes)
+        """Return all metrics of each design in whole years, with 95 % confidence intervals.
+
+        Unless ``years`` was given, these are not the printed estimates, which `frame` has.
+        """
+        summaries = self._estimate_from_years().estimates.summaries
+        return Summary(summaries, self.notes, is_beside_model=self._uses_model)
 
     def overview(self) -> Overview:
         """Return the main metrics with one row per design, for many designs or a sweep.
@@ -399,7 +411,7 @@ class Results(AnnualResults):
         numeric_columns = [str(name) for name in table.select_dtypes("number").columns]
         if by not in numeric_columns:
             choices = ", ".join(numeric_columns)
-            raise ValueError(f"by: expected one of {choices}; got '{str(by)[:60]}'")
+            raise ArgumentError("by", f"expected one of {choices}; got '{str(by)[:60]}'")
 
         harmful = table[table[by] > 0].sort_values(by, ascending=False, kind="stable")
         if worst is not None:
@@ -466,8 +478,9 @@ class Results(AnnualResults):
         """Draw a figure of the study, like ``sengu plot KIND``, whose help describes each kind.
 
         Args:
-            kind: nines, ccdf (default for one design), pareto (for several), curve (for a sweep),
-                waterfall, timeline, tornado, heat, paired, convergence, names or load.
+            kind: nines, ccdf (default for one design), pareto (for several), curve (for a sweep
+                of numbers; other values get nines), waterfall, timeline, tornado, heat, paired,
+                convergence, names or load.
             designs, profile: the names of those to draw; by default all.
             by: for waterfall, "stage" or "cause". For curve, the parameter on the x-axis.
             metric: downtime, split-brain, writes-lost, ... for nines, waterfall, curve, heat,
@@ -510,10 +523,15 @@ class Results(AnnualResults):
         return self._draw_figure(kind, options, make_target(ax, size))
 
     def _draw_figure(self, kind: str | None, options: PlotOptions, target: PlotTarget) -> Picture:
-        from sengu.experiments.commands.run.figures import KINDS, OF_WHOLE_YEARS, draw_figure
+        from sengu.experiments.commands.run.figures import (
+            KINDS,
+            OF_WHOLE_YEARS,
+            choose_default_figure,
+            draw_figure,
+        )
 
         if kind is None:
-            kind = self._default_figure
+            kind, options = choose_default_figure(self._stored, options, target)
         kind = read_choice("kind", kind, list(KINDS))
 
         result = self._estimate_from_years() if kind in OF_WHOLE_YEARS else self._stored
@@ -523,12 +541,6 @@ class Results(AnnualResults):
         from sengu.experiments.commands.run.figures import KINDS
 
         return list(KINDS)
-
-    @property
-    def _default_figure(self) -> str:
-        if self._is_sweep:
-            return "curve"
-        return "pareto" if len(self._list_points()) > 1 else "ccdf"
 
     @property
     def _is_sweep(self) -> bool:
@@ -603,7 +615,7 @@ class Results(AnnualResults):
         if self._stored.estimates.totals:
             yield from headline(self._stored.estimates.summaries, self._stored.points)
             yield "\nFrom whole years, which have more metrics but wider intervals:"
-        yield from self.summary().parts()
+        yield from Summary(self.summary().designs, self.notes).parts()
         yield from self._stored.describe_methods()
 
     def json(self) -> object:

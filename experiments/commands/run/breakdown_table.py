@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import math
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
 from sengu.experiments.results.wording import STAGES, cause_label
 from sengu.experiments.study.analysis.breakdown import split_metric
 
@@ -19,7 +20,8 @@ _DOWNTIME_COLUMN: Final = DOWNTIME.frame_column
 def tabulate_breakdown(estimates: AnnualEstimates, by: str) -> pd.DataFrame:
     """Return a row for each design, profile and "stage" or "cause".
 
-    Only causes have columns for split brain and lost writes. A cause may have no downtime.
+    Only causes have columns for split brain, lost writes and the risk, which is NaN if a study did
+    not record its causes. A cause may have no downtime.
     """
     import pandas as pd
 
@@ -29,18 +31,22 @@ def tabulate_breakdown(estimates: AnnualEstimates, by: str) -> pd.DataFrame:
         parts = means.setdefault((row["design"], row["profile"]), {})
         parts[row[by]] = {_DOWNTIME_COLUMN: row[_DOWNTIME_COLUMN]}
 
-    other_harms = (SPLIT_BRAIN, WRITES_LOST) if by == "cause" else ()
-    for metric in other_harms:
-        for point, breakdown in split_metric(estimates, metric, by).items():
+    other_harms = (SPLIT_BRAIN, WRITES_LOST, SPLIT_BRAIN_RISK) if by == "cause" else ()
+    breakdowns = {metric: split_metric(estimates, metric, by) for metric in other_harms}
+    for metric, by_point in breakdowns.items():
+        for point, breakdown in by_point.items():
             for cause, share in breakdown.parts.items():
                 parts = means.setdefault(point, {})
-                parts.setdefault(cause, {})[metric.number] = share.mean
+                parts.setdefault(cause, {})[metric.frame_column] = share.mean
 
-    columns = [_DOWNTIME_COLUMN, *(metric.number for metric in other_harms)]
+    columns = [_DOWNTIME_COLUMN, *(metric.frame_column for metric in other_harms)]
     rows = []
     for (design, profile), parts in means.items():
+        missing = dict.fromkeys(columns, 0.0)
+        if (design, profile) not in breakdowns.get(SPLIT_BRAIN_RISK, ()):
+            missing[SPLIT_BRAIN_RISK.frame_column] = math.nan
         for key, by_column in parts.items():
-            numbers = [by_column.get(column, 0.0) for column in columns]
+            numbers = [by_column.get(column, missing[column]) for column in columns]
             rows.append((design, profile, key, _label(key, by), *numbers))
     return pd.DataFrame(rows, columns=["design", "profile", by, "label", *columns])
 

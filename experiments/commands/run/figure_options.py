@@ -9,7 +9,7 @@ from typing import Final
 
 from sengu.experiments.figures.plot_options import PlotOptions
 from sengu.experiments.phrases import join_words
-from sengu.experiments.results.metrics import DOWNTIME, HARM
+from sengu.experiments.results.metrics import DOWNTIME, HARM, SPLIT_BRAIN_RISK
 from sengu.models.base.spec.remarks import user_stacklevel
 
 OPTION_KINDS: Final = {
@@ -19,6 +19,8 @@ OPTION_KINDS: Final = {
     "metric": ("nines", "waterfall", "curve", "heat", "pareto", "paired", "convergence"),
 }
 """The kinds that take each of these fields of `PlotOptions`."""
+
+WATERFALL_METRICS: Final = (*HARM, SPLIT_BRAIN_RISK)
 
 
 def list_foreign_options(kind: str, options: PlotOptions) -> list[str]:
@@ -54,7 +56,7 @@ def _list_ignored(kind: str, options: PlotOptions) -> Iterator[tuple[str, str]]:
 def explain_waterfall_metric(options: PlotOptions) -> str:
     """Return why a waterfall cannot draw the chosen metric; "" if it can."""
     word = (options.metric or DOWNTIME.word).replace("_", "-")
-    words = [metric.word for metric in HARM]
+    words = [metric.word for metric in WATERFALL_METRICS]
     if word not in words:
         return f"a waterfall draws one of {join_words(words, 'or')}"
     if options.by == "stage" and word != DOWNTIME.word:

@@ -11,13 +11,19 @@ from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 from sengu.experiments.api.arguments import ArgumentError, read_choice
 from sengu.experiments.commands.incidents.figure import plot_incident_timeline, plot_names_timeline
-from sengu.experiments.commands.run.figure_options import drop_ignored_options, warn_ignored
+from sengu.experiments.commands.run.figure_options import (
+    WATERFALL_METRICS,
+    drop_ignored_options,
+    warn_ignored,
+)
 from sengu.experiments.commands.run.metric_names import (
     find_swept_metric,
     require_stores,
     split_metrics,
 )
+from sengu.experiments.figures.alternatives import Alternatives, select_points
 from sengu.experiments.figures.captions import Captions
+from sengu.experiments.figures.parameter_names import name_swept
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
 from sengu.experiments.figures.plot_options import PlotOptions
 from sengu.experiments.figures.stored_study import StoredStudy
@@ -42,11 +48,11 @@ from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.results.statistics.interval import NONE_SEEN
 from sengu.experiments.study.analysis.sweep.changes import SweptPoints
 from sengu.experiments.study.analysis.sweep.conclusion import (
-    describe_fatal_hosts,
     describe_total_risk,
 )
-from sengu.experiments.study.analysis.sweep.grid import list_swept_keys
+from sengu.experiments.study.analysis.sweep.grid import list_swept_keys, parse_numeric_values
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
+from sengu.experiments.study.analysis.sweep.labels import collect_values
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     LOAD_METRICS,
@@ -54,7 +60,6 @@ from sengu.experiments.study.analysis.sweep.metrics import (
     WRITE_OUTAGE,
     define_metrics,
 )
-from sengu.experiments.study.analysis.sweep.record import choose_default_metrics
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.failover_outages import measure_failover_outages
 from sengu.experiments.study.precision import PRECISION_ESTIMATORS, Precision
@@ -63,10 +68,6 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.figure import Figure
 
-    from sengu.experiments.decisions.recommendation import Recommendation
-    from sengu.experiments.figures.point_names import NamedPoint
-    from sengu.experiments.figures.sample_text import SampleText
-    from sengu.experiments.figures.sweep_title import SweepTitle
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.result import StudyResult
 
@@ -80,7 +81,7 @@ METRICS: Final[Mapping[str, Mapping[str, str]]] = {
         "needless-failovers": FAILOVERS_NEEDLESS.number,
     },
     "paired": HARM_COLUMNS,
-    "waterfall": HARM_COLUMNS,
+    "waterfall": {metric.word: metric.column for metric in WATERFALL_METRICS},
     "convergence": {word: word for word in PRECISION_ESTIMATORS},
 }
 """The accepted values of ``metric`` for each figure, and the column or metric behind each."""
@@ -136,92 +137,58 @@ def _resolve_metric(study: StoredStudy, kind: str) -> str:
 
 
 def _resolve_harm(study: StoredStudy, kind: str) -> Metric:
-    """Return the chosen metric of a figure that draws downtime, split brain or lost writes."""
-    by_column = {harm.column: harm for harm in HARM}
+    """Return the chosen metric of a figure that draws one harm."""
+    by_column = {harm.column: harm for harm in WATERFALL_METRICS}
     return by_column[_resolve_metric(study, kind)]
-
-
-def _recommend(study: StoredStudy) -> dict[str, Recommendation]:
-    """Return the recommendation of `sengu compare` under each profile with several designs."""
-    from sengu.experiments.decisions.recommendation import recommend
-
-    points_by_profile: dict[str, list[tuple[str, str]]] = {}
-    for summary in study.finished_summaries:
-        points_by_profile.setdefault(summary.profile, []).append(summary.point)
-
-    return {
-        profile: recommend(study.result.estimates, points)
-        for profile, points in points_by_profile.items()
-        if len(points) > 1
-    }
 
 
 def _select_finished(study: StoredStudy) -> SweptPoints:
     """Return the selected points that have finished, with the metrics of stores and failovers."""
-    everything = SweptPoints.of(study.result)
-    by_point = {summary.point: summary for summary in everything.summaries}
-    selected = [by_point[summary.point] for summary in study.finished_summaries]
-    return replace(everything, summaries=selected)
+    return select_points(study, study.finished_summaries)
 
 
-def _is_sweep(study: StoredStudy) -> bool:
-    return bool(list_swept_keys([summary.point for summary in study.summaries]))
+def choose_default_figure(
+    result: StudyResult, options: PlotOptions, target: PlotTarget
+) -> tuple[str, PlotOptions]:
+    """Return the kind of figure for a study, and its options.
 
+    A sweep gets curves over its first setting with numbers, and bars if it has none; its rates are
+    like profiles. With chosen metrics, axes or labels, it gets curves over its first parameter.
+    """
+    summaries = result.estimates.summaries
+    if not list_swept_keys([summary.point for summary in summaries]):
+        return "pareto" if len(summaries) > 1 else "ccdf", options
 
-def _name_points(study: StoredStudy) -> list[NamedPoint]:
-    from sengu.experiments.figures.point_names import name_designs, name_sweep_points
-
-    if _is_sweep(study):
-        return name_sweep_points(_select_finished(study))
-    return name_designs(_select_finished(study).summaries)
-
-
-def _describe_sample(study: StoredStudy) -> SampleText:
-    """Describe the sample; for a sweep, first name the values that leave users down."""
-    if not _is_sweep(study):
-        return study.sample
-    warnings = describe_fatal_hosts(judge_sweep(_select_finished(study)))
-    return study.sample._replace(size=" ".join([*warnings, study.sample.size]))
-
-
-def _describe_conditions(study: StoredStudy, title: SweepTitle) -> str:
-    """Return the subtitle of a sweep's figure. A user's own title has no known reference."""
-    reference = "" if study.choice.title else title.condition
-    return f"{reference} {study.sample.condition}".strip()
-
-
-def _title_comparison(study: StoredStudy, metrics: Sequence[Metric]) -> tuple[str, str]:
-    """Return the title and the subtitle of a figure that shows these metrics of each point."""
-    from sengu.experiments.figures.design_title import compose_design_title
-    from sengu.experiments.figures.parameter_names import name_swept
-    from sengu.experiments.figures.sweep_title import render_title
-
-    summaries = study.finished_summaries
-    if _is_sweep(study) and len(summaries) > 1:
-        words = name_swept(study.document, summaries[0].swept_values)
-        claim = render_title(judge_sweep(_select_finished(study), metrics), metrics, words)
-        return claim.text, _describe_conditions(study, claim)
-
-    title, remark = compose_design_title(summaries, _recommend(study), metrics)
-    return title, f"{remark} {study.sample.condition}".strip()
+    has_labels = options.list_curve_texts() or options.x_label or options.y_labels
+    if has_labels or options.metric or result.context.metrics or options.by or target.ax:
+        return "curve", options
+    sweep = SweptPoints.of(result)
+    values = collect_values(summary.design for summary in summaries)
+    for parameter in sweep.settings or sweep.names:
+        if parse_numeric_values(values[parameter]):
+            return "curve", replace(options, by=parameter)
+    return "nines", options
 
 
 def _draw_nines(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.nines import plot_nines
-    from sengu.experiments.figures.point_names import name_designs, name_sweep_points
 
-    study, metrics = _choose_panels(study, default=_choose_default_panels(study))
-    selected = _select_finished(study)
-    points = name_sweep_points(selected) if _is_sweep(study) else name_designs(selected.summaries)
-    title, subtitle = _title_comparison(study, metrics)
-    sample = _describe_sample(study)
+    study, metrics = _choose_panels(study, default=[])
+    if not metrics and study.choice.y_labels:  # The labels are those of three fixed panels.
+        metrics = [DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST]
+    shown = Alternatives(study, _select_finished(study), metrics)
+
+    title = shown.title
+    notes = define_metrics(shown.points, shown.metrics)
+    if shown.record:
+        notes += describe_total_risk(shown.record, shown.metrics)
     return plot_nines(
-        points,
+        shown.named,
         target.axes(),
-        metrics,
-        title=title,
-        subtitle=subtitle,
-        notes=[*define_metrics(selected, metrics), sample.size],
+        shown.metrics,
+        title=title.text,
+        subtitle=title.subtitle,
+        notes=[*notes, shown.sample.size],
         grow=target.is_resizable,
     )
 
@@ -256,12 +223,6 @@ def _measure_panels(study: StoredStudy, names: str) -> tuple[StoredStudy, list[M
     return study, metrics
 
 
-def _choose_default_panels(study: StoredStudy) -> list[Metric]:
-    """Return the metrics of ``nines``. A study that lacks the risk shows the split brain."""
-    has_risk = all(point.estimate(SPLIT_BRAIN_RISK) for point in study.finished_summaries)
-    return [DOWNTIME, SPLIT_BRAIN_RISK if has_risk else SPLIT_BRAIN, WRITES_LOST]
-
-
 def _draw_ccdf(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.ccdf import collect_downtime, plot_exceedance
 
@@ -283,21 +244,32 @@ def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
     except ResultsError as error:
         raise NotDrawable(str(error)) from None
 
-    rows = [(point, by_point[point.summary.point]) for point in _name_points(study)]
+    selected = [by_point.get(summary.point) for summary in study.finished_summaries]
+    if metric == SPLIT_BRAIN_RISK and not (
+        all(selected) and any(part.parts for part in selected if part)
+    ):
+        reason = "the study has no long split brain, or did not record its causes"
+        if study.choice.is_strict:
+            raise ArgumentError("metric", reason)
+        warn_ignored("metric", reason)
+        return _draw_waterfall(
+            StoredStudy(study.result, replace(study.choice, metric=None)), target
+        )
+
+    shown = Alternatives(study, _select_finished(study))
+    rows = [(point, by_point[point.summary.point]) for point in shown.named]
     return plot_waterfall(
         rows,
         target.axes(),
         metric=metric,
         by=by,
-        sample=_describe_sample(study),
+        sample=shown.sample,
         grow=target.is_resizable,
     )
 
 
 def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.curve import CurveText, plot_curve
-    from sengu.experiments.figures.parameter_names import name_swept
-    from sengu.experiments.figures.sweep_title import render_title
 
     choice = study.choice
     metric_names = _name_curve_metrics(study, target)
@@ -305,21 +277,21 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     parameters = _list_swept_parameters(study)
     x_parameter = read_choice("by", choice.by or parameters[0], parameters)
 
-    sweep = _select_points(study)
-    metrics = _find_curve_metrics(study, sweep, metric_names)
-    record = judge_sweep(sweep, metrics)
-    metrics = metrics or choose_default_metrics(record)
+    # Points without a finished run keep their place on the axis.
+    sweep = select_points(study, study.selected_summaries)
+    shown = Alternatives(study, sweep, _find_curve_metrics(study, sweep, metric_names))
+    record = shown.record or judge_sweep(sweep, shown.metrics)
+    metrics = shown.metrics
 
-    parameter_names = name_swept(study.document, parameters)
-    title = render_title(record, metrics, parameter_names, x_parameter)
-    conditions = [_describe_conditions(study, title), *describe_total_risk(record, metrics)]
-    subtitle = " ".join(conditions) if choice.subtitle is None else choice.subtitle
+    title = shown.title
+    subtitle = title.subtitle if choice.subtitle is None else choice.subtitle
+    definitions = define_metrics(sweep, metrics, brief=True)
     text = CurveText(
         title=title.text,
         named_points=title.points,
         subtitle=" ".join(part for part in (subtitle, choice.note) if part),
-        names=parameter_names,
-        definitions=define_metrics(sweep, metrics, brief=True),
+        names=name_swept(study.document, parameters),
+        definitions=[*definitions, *describe_total_risk(record, metrics)],
         sample=_describe_swept_sample(study),
         footnote=choice.footnote,
         legend=choice.legend,
@@ -330,21 +302,13 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
 
 
 def _name_curve_metrics(study: StoredStudy, target: PlotTarget) -> list[str]:
-    """Return the names of the metrics to draw; none if the sweep's effects should choose them."""
+    """Return the names of the metrics to draw; none for the default panels."""
     if study.choice.metric:
         return split_metrics(study.choice.metric)
     # Callers with their own axes or labels expect one panel, as in every release.
     if target.ax is not None or study.choice.y_labels:
         return [DOWNTIME.word]
     return list(study.result.context.metrics)
-
-
-def _select_points(study: StoredStudy) -> SweptPoints:
-    """Return the selected points, whether or not they have finished."""
-    sweep = SweptPoints.of(study.result)
-    selected = {summary.point for summary in study.selected_summaries}
-    summaries = [summary for summary in sweep.summaries if summary.point in selected]
-    return replace(sweep, summaries=summaries)
 
 
 def _find_curve_metrics(
@@ -403,8 +367,6 @@ def _find_shared_parameters(summaries: Sequence[DesignSummary]) -> tuple[str, ..
 
 def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.heat import plot_heat
-    from sengu.experiments.figures.parameter_names import name_swept
-    from sengu.experiments.figures.sweep_title import render_title
 
     summaries = study.finished_summaries
     number = _resolve_metric(study, "heat")
@@ -417,17 +379,15 @@ def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
         raise NotDrawable(f"a heat map needs a sweep over two parameters (swept here: {present})")
 
     metric = find_swept_metric(number, [number])
-    sweep = replace(SweptPoints.of(study.result), summaries=summaries)
-    record = judge_sweep(sweep, [metric])
-    names = name_swept(study.document, parameters)
-    title = render_title(record, [metric], names)
+    shown = Alternatives(study, _select_finished(study), [metric])
+    title = shown.title
     return plot_heat(
-        record,
+        shown.record or judge_sweep(shown.points, [metric]),
         target.axes(),
         metric,
         title=title.text,
-        subtitle=_describe_conditions(study, title),
-        names=names,
+        subtitle=title.subtitle,
+        names=name_swept(study.document, parameters),
         sample=_describe_swept_sample(study),
     )
 
@@ -460,29 +420,27 @@ def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
 
     study, metric = _choose_pareto_metric(study)
     hosts = count_hosts(study.document)
-    summaries = study.finished_summaries
-    recommendations = _recommend(study)
+    shown = Alternatives(study, _select_finished(study), [DOWNTIME, metric])
 
     # A design is dominated only by a better one that needs no more hosts.
     dominated = set()
-    for summary in summaries:
-        if summary.profile not in recommendations:
-            continue
-        better_designs = recommendations[summary.profile].list_dominating(summary.design)
+    for summary in study.finished_summaries:
+        advice = shown.find_advice(summary)
+        better_designs = advice.list_dominating(summary.design) if advice else []
         if any(hosts[better] <= hosts[summary.design] for better in better_designs):
             dominated.add(summary.point)
 
-    title, subtitle = _title_comparison(study, (DOWNTIME, metric))
-    sample = _describe_sample(study)
-    notes = [*define_metrics(_select_finished(study), [metric]), sample.size]
+    title = shown.title
+    sample = shown.sample
+    notes = [*define_metrics(shown.points, [metric]), sample.size]
     return plot_pareto(
-        _name_points(study),
+        shown.named,
         hosts,
         target.axes(),
         dominated,
-        title=title,
+        title=title.text,
         metric=metric,
-        sample=sample._replace(condition=subtitle, size=" ".join(notes)),
+        sample=sample._replace(condition=title.subtitle, size=" ".join(notes)),
     )
 
 
@@ -588,7 +546,8 @@ KINDS: Final[Mapping[str, FigureKind]] = {
     ),
     "ccdf": FigureKind("the distribution of yearly downtime", _draw_ccdf),
     "waterfall": FigureKind(
-        "downtime by stage or by cause; split brain or lost writes by cause", _draw_waterfall
+        "downtime by stage or by cause; split brain, its risk or lost writes by cause",
+        _draw_waterfall,
     ),
     "timeline": FigureKind(
         "one incident, second by second; by default the worst", plot_incident_timeline

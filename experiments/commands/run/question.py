@@ -55,7 +55,8 @@ def run(
     are simulated instead. All designs meet the same faults, with any number of workers.
 
     Args:
-        designs, profile: one or more names, paths or objects.
+        designs, profile: one or more names, paths or objects. ``designs`` may also be a mapping
+            from names to designs.
         years: any value, even 100, selects whole years instead of the annual model. With
             ``precision`` or ``decide``, it is the minimum.
         seed, workers, horizon, settings: random seed; processes; the length of a run; overrides.
@@ -189,7 +190,14 @@ def compare(
     faults = FaultContrast()
     simulate_faults = partial(faults.simulate, loaded)
     result, notes = simulate_designs(
-        designs, profile, request, execution, out, force=force, before_start=simulate_faults
+        designs,
+        profile,
+        request,
+        execution,
+        out,
+        force=force,
+        before_start=simulate_faults,
+        needs_outages=True,
     )
     results = Results(result, notes)
     return build_comparison(result, notes, faults, results, is_profile_guessed=is_guessed)

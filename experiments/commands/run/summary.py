@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from functools import cached_property
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.api.display import Renderable, format_notes
 from sengu.experiments.commands.run.data_frames import add_swept_columns
 from sengu.experiments.figures.metrics_table import metrics_table
@@ -31,6 +32,11 @@ if TYPE_CHECKING:
     import pandas as pd
     from rich.table import Table
 
+_FROM_WHOLE_YEARS: Final = (
+    "These numbers come from whole simulated years, which can miss rare faults. The estimates "
+    "that the results display are more precise; their .frame has them."
+)
+
 
 class Summary(Renderable):
     """All metrics of the designs, as `sengu run --all` prints them.
@@ -41,8 +47,15 @@ class Summary(Renderable):
         notes: the warnings of the results.
     """
 
-    def __init__(self, designs: list[DesignSummary], notes: Sequence[str] = ()) -> None:
+    def __init__(
+        self,
+        designs: list[DesignSummary],
+        notes: Sequence[str] = (),
+        *,
+        is_beside_model: bool = False,
+    ) -> None:
         self.designs = designs
+        self._is_beside_model = is_beside_model
         self.notes = tuple(notes)
 
     @property
@@ -63,10 +76,13 @@ class Summary(Renderable):
                 return summary
         names = ", ".join(dict.fromkeys(summary.design for summary in self.designs))
         profile_note = "" if profile is None else f" under '{str(profile)[:60]}'"
-        raise ValueError(f"no design '{str(design)[:60]}'{profile_note}; choose from {names}")
+        raise ArgumentError(
+            "", f"no design '{str(design)[:60]}'{profile_note}; choose from {names}"
+        )
 
     def parts(self) -> Iterable[Table | str]:
-        return [render_summary(self.designs), *format_notes(self.notes)]
+        source = [_FROM_WHOLE_YEARS] if self._is_beside_model else []
+        return [*source, render_summary(self.designs), *format_notes(self.notes)]
 
     def __repr__(self) -> str:
         return f"<summary of {', '.join(summary.design for summary in self.designs)}>"

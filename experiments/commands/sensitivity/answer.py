@@ -24,6 +24,7 @@ from sengu.experiments.api.planning import StudyRequest, build_varied_study, rea
 from sengu.experiments.api.progress import Notes
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.run.answer import Results
+from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.metrics import DOWNTIME, Metric, canonical_spelling
 from sengu.experiments.results.number_table import (
@@ -227,7 +228,13 @@ ORDER_BY: Final = ("ST", "mu_star")
 
 def build_effects_table(estimates: Sequence[Effect], metric: str) -> Table:
     """Return a table of one-at-a-time effects that fits in 100 columns."""
-    formatter = MEASURES[metric].format
+    ends = [end for effect in estimates for end in (effect.low, effect.high)]
+    amounts = AmountFormat.fit(MEASURES[metric], (end.mean.estimate for end in ends))
+
+    def formatter(value: float) -> str:
+        """Write a value as the tornado does: ``77 min``, which ``1 h 15 min`` would blur."""
+        return f"-{amounts.round(-value)}" if value < 0 else str(amounts.round(value))
+
     table = number_table(
         f"{metric} a year, one value at a time",
         ("a year", "change from baseline"),

@@ -57,8 +57,8 @@ def sensitivity(
         profile: the failure rates and repair times.
         vary: a setting and the two ends of its range: ``sentinel.foo.quorum=1,3``. For a setting
             of the profile, add a prefix: ``profile.people.crew=1,2``.
-        metric: the metric to analyse: downtime, split-brain, writes-lost, false-failovers,
-            missed-failovers, needless-failovers or pages.
+        metric: the metric to analyse: downtime, split-brain, split-brain-risk, writes-lost,
+            false-failovers, missed-failovers, needless-failovers or pages.
         method: one-at-a-time or, to vary all settings together, morris (few runs) or
             sobol (shares of the variance).
         samples: the number of samples for morris and sobol; a power of two for sobol.

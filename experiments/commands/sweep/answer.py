@@ -69,11 +69,13 @@ from sengu.experiments.study.result import StudyResult
 from sengu.experiments.study.stored_years import StoredYears
 from sengu.models.base.override import parse_override
 from sengu.sim.clock import YEAR_NS
+from sengu.sim.distributions import Exponential
 
 if TYPE_CHECKING:
     from rich.table import Table
 
     from sengu.experiments.figures.picture import Picture
+    from sengu.experiments.spec.profile import ProfileSpec
 
 
 def run_sweep(
@@ -171,7 +173,8 @@ def _find_current(
     def load(*changes: str) -> object:
         for_design, for_profile = split_overrides([*settings, *changes])
         try:
-            return Design.of(design, for_design).spec, Profile.of(profile, for_profile).spec
+            rates = _drop_evidence(Profile.of(profile, for_profile).spec)
+            return Design.of(design, for_design).spec, rates
         except SpecError:
             return object()  # The value is valid only together with another varied value.
 
@@ -182,6 +185,21 @@ def _find_current(
             if load(f"{variation.path}={value}") == unchanged:
                 current[variation.path] = value
     return current
+
+
+def _drop_evidence(profile: ProfileSpec) -> ProfileSpec:
+    """Return a profile without its sources and the ranges of its rates, which ``--set`` drops."""
+    unsourced = {"source": ""}
+    faults = {}
+    for cause, fault in profile.faults.items():
+        every = (
+            Exponential(fault.every.mean_s) if isinstance(fault.every, Exponential) else fault.every
+        )
+        faults[cause] = fault.model_copy(update={**unsourced, "every": every})
+
+    planned = {name: work.model_copy(update=unsourced) for name, work in profile.planned.items()}
+    people = profile.people and profile.people.model_copy(update=unsourced)
+    return profile.model_copy(update={"faults": faults, "planned": planned, "people": people})
 
 
 class Sweep(Results):
@@ -208,6 +226,14 @@ class Sweep(Results):
         self.base = base
         self.paths = paths
         self._profile_notes = profile_notes
+
+    @property
+    def best(self) -> str | None:
+        """The row that `sengu.compare` would recommend, at the current rates; None if none is."""
+        ranking = self._record.ranking
+        if ranking is None or self._record.changes_leader or self._stored.known_errors:
+            return None
+        return ranking.advice.design or None
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the tables, the conclusion, and explanatory notes."""
@@ -292,7 +318,7 @@ class Sweep(Results):
 
     def _draw(self) -> Picture:
         """Draw the figure of ``--figure``."""
-        return self.figure("curve")
+        return self.figure()
 
     def json(self) -> object:
         """Return each point's metrics from whole years; its annual estimate is under ``annual``.
@@ -305,9 +331,9 @@ class Sweep(Results):
         for point, estimated in zip(points, self._stored.estimates.to_json(), strict=False):
             point["annual"] = estimated
 
-        reference = sweep.find_reference(sweep.summaries)
         metrics = choose_columns(sweep, self._metrics)
         for point, summary in zip(points, sweep.summaries, strict=True):
+            reference = sweep.references[summary.design]
             differences = {}
             if summary is not reference:
                 for metric in metrics:

@@ -56,7 +56,7 @@ def format_main_table(record: SweepRecord, sweep: SweptPoints) -> Iterator[Table
         if record.varies(metric) or (metric in (OVERLOAD, WRITE_OUTAGE) and record.is_seen(metric)):
             side_metrics.append(metric)
 
-    heading = record.parameters[0]
+    heading = record.settings[0]
     if len(heading) > _MAX_HEADING:
         yield heading
         heading = ""
@@ -75,8 +75,8 @@ def has_intervals(record: SweepRecord) -> bool:
 
 
 def _group_points(record: SweepRecord) -> dict[str, list[SweepPoint]]:
-    """Group the points by the values of all parameters but the first."""
-    _, *others = record.parameters
+    """Group the points by the values of all parameters but the first setting."""
+    others = [name for name in record.parameters if name != record.settings[0]]
     groups: dict[str, list[SweepPoint]] = {}
     for point in record.points:
         condition = format_values({name: point.values[name] for name in others})
@@ -88,14 +88,18 @@ def _list_rows(record: SweepRecord, columns: Sequence[Metric]) -> Iterator[list[
     formats = [record.format_of(metric) for metric in columns]
     for condition, points in _group_points(record).items():
         if condition:
-            yield [f"with {condition}"]
+            rates = {name: points[0].values[name] for name in record.rates}
+            is_current = (
+                condition == format_values(rates) and rates.items() <= record.current.items()
+            )
+            yield [f"with {condition} (current)" if is_current else f"with {condition}"]
         for point in points:
             cells = [_format_cell(record, point, amounts) for amounts in formats]
             yield [_label_row(record, point), *cells]
 
 
 def _label_row(record: SweepRecord, point: SweepPoint) -> str:
-    label = point.values[record.parameters[0]]
+    label = point.values[record.settings[0]]
     if not record.is_current(point):
         return label
     return f"{label}\n(current)" if has_intervals(record) else f"{label} (current)"
@@ -160,7 +164,9 @@ def _describe_table(
     """Yield the sentences of the legend."""
     shown = [*columns, *side_metrics]
     if any(record.is_marked(point, metric) for point in record.points for metric in shown):
-        yield f"* Differs clearly from {record.reference.label}."
+        reference = format_values(record.read_settings(record.reference))
+        scope = f" with the same {join_words(record.rates)}" if record.rates else ""
+        yield f"* Differs clearly from {reference}{scope}."
         if missing := [name for name in record.parameters if name not in record.current]:
             yield f"The current {join_words(missing, 'or')} is another value or unset."
 

@@ -49,8 +49,9 @@ def sweep(
     """Simulate several values of a setting, all with the same fault sequence.
 
     Every combination is simulated. The output has the downtime, split brain, split-brain risk and
-    lost writes of each. The conclusion names the values that leave users down, and compares the row
-    that has the least weighted harm with the current one. A failure rate has only an effect.
+    lost writes of each. The conclusion names the values that leave users down, chooses a row as
+    ``sengu compare`` would, and compares it with the current one. A failure rate has only an
+    effect; sweep it together with a setting to see whether the choice holds at each rate.
 
     Args:
         design: a name from ``sengu list``, or a YAML file.
@@ -58,8 +59,8 @@ def sweep(
         vary: a setting and its values: ``sentinel.foo.quorum=1,2,3``. For a setting of the
             profile, add a prefix: ``profile.people.crew=1,2``.
         metric: the metric to draw, or two as A,B, named as for ``sengu plot curve``. The tables
-            then include them. Default: downtime, and the split-brain risk (of the swept store, if
-            there are several) or a metric that changes. For one data store, add its name to
+            then include them. Default: downtime, split-brain risk and lost writes, and the outage
+            per failover if it differs clearly. For one data store, add its name to
             split-brain, split-brain-risk or writes-lost, as in ``split-brain-risk:cache``.
         years: see :func:`run` for this and the remaining arguments, and for the errors.
     """

@@ -8,6 +8,7 @@ from functools import partial
 from math import isclose
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import is_unseen, write_probability
 from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.number_table import fit_number_table, stacked_cell
@@ -35,13 +36,16 @@ MAIN_METRICS: Final = (*HARM, SPLIT_BRAIN_RISK)
 """The metrics that have a column whether or not they change."""
 
 
+def _list_compared(sweep: SweptPoints) -> list[DesignSummary]:
+    """Return the points that are not their own reference."""
+    return [point for point in sweep.summaries if point is not sweep.references[point.design]]
+
+
 def _has_material_change(sweep: SweptPoints, metrics: Sequence[Metric]) -> bool:
     """Return whether some point differs from the reference enough to matter, in any metric."""
-    reference = sweep.find_reference(sweep.summaries)
-    others = [point for point in sweep.summaries if point is not reference]
     for metric in metrics:
-        for point in others:
-            change = sweep.compare(metric, reference, point)
+        for point in _list_compared(sweep):
+            change = sweep.compare(metric, sweep.references[point.design], point)
             if change and change.matters:
                 return True
     return False
@@ -80,7 +84,10 @@ def render_levels(sweep: SweptPoints, metrics: Sequence[Metric], title: str) -> 
 def render_differences(sweep: SweptPoints, metrics: Sequence[Metric]) -> Table:
     """Return each other point's differences from the current one, or else from the first."""
     reference = sweep.find_reference(sweep.summaries)
-    others = [point for point in sweep.summaries if point is not reference]
+    rates = sweep.read_rates(reference)
+    values = {
+        name: text for name, text in sweep.labels[reference.design].items() if name not in rates
+    }
 
     # The first metric always has a column; the others only if they are not 0 throughout.
     columns = list(metrics[:1])
@@ -89,13 +96,15 @@ def render_differences(sweep: SweptPoints, metrics: Sequence[Metric]) -> Table:
     notes = []
     if _has_material_change(sweep, columns):
         notes.append("(!) Significant, and large enough to matter.")
-    for name in reference.swept_values:
+    for name in values:
         if name not in sweep.current:
             notes.append(f"The current {name} is another value or unset, so the first is used.")
 
-    title = f"Paired difference from {format_values(sweep.labels[reference.design])}"
-    format_cell = partial(_format_difference, sweep, reference)
-    return _render(sweep, others, columns, format_cell, title, notes)
+    title = f"Paired difference from {format_values(values)}"
+    if rates:
+        title += f" with the same {join_words(list(rates))}"
+    format_cell = partial(_format_difference, sweep)
+    return _render(sweep, _list_compared(sweep), columns, format_cell, title, notes)
 
 
 def _is_seen(sweep: SweptPoints, metric: Metric) -> bool:
@@ -162,14 +171,13 @@ def _format_level(point: DesignSummary, metric: Metric, scale: Scale, width: int
 
 def _format_difference(
     sweep: SweptPoints,
-    reference: DesignSummary,
     point: DesignSummary,
     metric: Metric,
     scale: Scale,
     width: int,
 ) -> str:
     """Format a point's signed difference from the reference above its confidence interval."""
-    change = sweep.compare(metric, reference, point)
+    change = sweep.compare(metric, sweep.references[point.design], point)
     if change is None:
         return "-"
     if isclose(change.before.estimate, change.after.estimate):

@@ -10,8 +10,18 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
+from typing import Final
 
 from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.results.statistics.rates import poisson_rate
+
+_ROUGH_BELOW: Final = 16
+"""Fewer events have a relative standard error of over 25 %."""
+
+
+def count_events(count: int, periods: int) -> Interval:
+    """Return the mean count of a cause's events in a period, as `apportion_risk` takes it."""
+    return replace(poisson_rate(count, periods), thin=count < _ROUGH_BELOW)
 
 
 def apportion_risk(risk: Interval, events: Mapping[str, Interval]) -> dict[str, Interval]:

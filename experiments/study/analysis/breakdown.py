@@ -1,4 +1,4 @@
-"""Each point's downtime, split brain or lost writes, split into causes or stages."""
+"""Each point's downtime, split brain, risk or lost writes, split into causes or stages."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.results.downtime_breakdown import leads_all_others
-from sengu.experiments.results.metrics import DOWNTIME, Metric
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
 
 if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
@@ -39,11 +39,14 @@ class Breakdown(NamedTuple):
 
 
 def split_metric(estimates: AnnualEstimates, metric: Metric, by: str) -> dict[Point, Breakdown]:
-    """Split one of `HARM` by "cause", or the downtime by "stage", for each point that has it.
+    """Split one of `HARM` or the risk by "cause", or the downtime by "stage", at each point.
 
+    A point is omitted if it lacks the metric, or did not record the causes of its risk.
     Raises ResultsError if the study lacks the table.
     """
     summaries = [summary for summary in estimates.summaries if metric.number in summary.numbers]
+    if metric == SPLIT_BRAIN_RISK:
+        summaries = [summary for summary in summaries if _explains_risk(summary)]
     if metric != DOWNTIME:
         return {summary.point: _split_data_harm(summary, metric) for summary in summaries}
 
@@ -61,8 +64,12 @@ def split_metric(estimates: AnnualEstimates, metric: Metric, by: str) -> dict[Po
     }
 
 
+def _explains_risk(summary: DesignSummary) -> bool:
+    return bool(summary.risk_by_cause) or not summary.numbers[SPLIT_BRAIN_RISK.number].estimate
+
+
 def _split_data_harm(summary: DesignSummary, metric: Metric) -> Breakdown:
-    """Split the split brain or lost writes by cause; any remainder is `UNATTRIBUTED`."""
+    """Split a harm other than downtime by cause; any remainder is `UNATTRIBUTED`."""
     means = summary.by_origin(metric)
     parts = {
         cause: Part(mean.estimate, is_rough=mean.thin, is_largest=leads_all_others(cause, means))

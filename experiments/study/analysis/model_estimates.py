@@ -142,6 +142,8 @@ class ModelEstimates(AnnualEstimates):
         return sample / DOWNTIME.scale
 
     def mean_with_error(self, point: Point, metric: Metric) -> tuple[float, float]:
+        if metric == SPLIT_BRAIN_RISK:
+            return self.totals[point].risk_with_error(self._long_split_brain_s)
         estimate = self.totals[point].estimate_of(metric)
         return estimate.value / metric.scale, np.sqrt(estimate.variance) / metric.scale
 
@@ -259,6 +261,7 @@ class ModelEstimates(AnnualEstimates):
                 "numbers": _to_plain(summary.numbers),
                 "stores": stores,
                 "unserved_minutes_by_cause": _to_plain(downtime["cause"]),
+                "split_brain_risk_by_cause": _to_plain(summary.risk_by_cause),
                 "unserved_minutes_by_stage": _to_plain(downtime["stage"]),
             }
             entries.append(entry)

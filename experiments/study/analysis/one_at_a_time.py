@@ -19,10 +19,12 @@ from sengu.experiments.results.metrics import (
     FAILOVERS_NEEDLESS,
     PAGES,
     SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
     WRITES_LOST,
     Metric,
 )
 from sengu.experiments.results.schema import ResultsError
+from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.analysis.ranges import Range
 
@@ -39,6 +41,7 @@ SENSITIVITY: Final = "sensitivity.csv"
 MEASURES: Final[dict[str, Metric]] = {
     "downtime": DOWNTIME,
     "split-brain": SPLIT_BRAIN,
+    "split-brain-risk": SPLIT_BRAIN_RISK,
     "writes-lost": WRITES_LOST,
     "false-failovers": FAILOVERS_FALSE,
     "missed-failovers": FAILOVERS_MISSED,
@@ -109,6 +112,8 @@ def effects(result: StudyResult, ranges: Sequence[Range], metric: str) -> list[E
 
         mean = estimates.estimate(point, measure)
         difference = estimates.difference(measure, point, baseline)
+        if mean and difference is None and measure == SPLIT_BRAIN_RISK:
+            difference = difference_of_means(mean, baseline_mean)  # Equally many whole years.
         if mean is None or difference is None:
             return None
         return End(value=value, mean=mean, more=difference)

@@ -151,6 +151,9 @@ class WholeYears(AnnualEstimates):
         return np.sort(years_per_run * self._read_values(point, DOWNTIME))
 
     def mean_with_error(self, point: Point, metric: Metric) -> tuple[float, float]:
+        if metric == SPLIT_BRAIN_RISK and (risk := self.estimate(point, metric)):
+            return risk.estimate, (risk.estimate * (1 - risk.estimate) / risk.n) ** 0.5
+
         values = self._read_values(point, metric)
         mean = values.mean() if values.size else np.nan
         error = values.std(ddof=1) / values.size**0.5 if values.size > 1 else 0.0

@@ -74,7 +74,7 @@ def test_the_figure_has_the_numbers_of_the_table(capsys: pytest.CaptureFixture[s
     assert (now - fast, slow - now) == (1, 18)
     assert re.search(r"1min +-1\.0 +[^(]", differences)
     assert re.search(r"20min +\+18 \(!\)", differences)
-    assert "boot=1min and 120s (current) lead, and are tied in weighted harm" in screen
+    assert "A tie between boot=1min and 120s (current)." in screen
     cells = re.findall(r"(?m)^  \w+ +(\d+ min(?: \*)?)", screen)
     assert cells == [f"{fast} min", f"{now} min", f"{slow} min *"]
     assert len(screen.splitlines()) <= 18
@@ -91,7 +91,8 @@ def test_the_first_value_replaces_a_missing_current_one(capsys: pytest.CaptureFi
     assert "* Differs clearly from appendonly=no, boot=10min" in printed
     assert "The current boot is another value or unset" in printed
     assert "(current)" not in printed
-    assert {"yes", "no", "(current)"} <= {*read_texts("two.svg")}
+    lines = {"Redis appendonly: yes", "Redis appendonly: no (current)"}
+    assert {"1min", "10min", *lines} <= {*read_texts("two.svg")}
 
 
 def test_a_profile_has_a_current_value() -> None:
@@ -100,7 +101,7 @@ def test_a_profile_has_a_current_value() -> None:
     sweep = sengu.sweep(ALONE, POWER, vary, settings=["hosts.a.boot=1min"], workers=1)
     assert "With power.mtbf=180d instead of 1y (current): downtime from 1" in sweep.conclusion
     title = " ".join(sweep.figure().figure.axes[0].get_title("left").split())
-    assert title == "Reducing the MTBF of power to 180d raises downtime and lost writes"
+    assert title == "An MTBF of 180d for power raises downtime from 121 to 246 min a year"
 
 
 def test_a_timer_shows_the_outage_per_failover() -> None:
@@ -114,7 +115,7 @@ def test_a_timer_shows_the_outage_per_failover() -> None:
     assert f"outage per failover from {slow:.2g} to {fast:.2g} s" in sweep.conclusion
     assert "In every row, downtime changes by under 1 %." in sweep.conclusion
     labels = [ax.get_ylabel() for ax in sweep._draw().figure.axes]
-    assert labels == ["Downtime, minutes a year", "Outage per failover, seconds"]
+    assert labels == ["Downtime a year", "Lost writes a year", "Outage per failover"]
 
 
 PAUSE = {"fault": "hang", "on": ["b"], "mtbf": "100y", "mttr": "1s"}
@@ -133,7 +134,7 @@ def test_a_best_value_has_the_first_caveat_that_applies(faults, caveat) -> None:
     """If this fails, the shortest timer is recommended under a profile that cannot punish it."""
     vary = {"sentinel.shop.down-after-milliseconds": ["5s", "30s"]}
     conclusion = sengu.sweep(SHOP, {"faults": faults}, vary, workers=1).conclusion
-    assert conclusion.startswith("down-after-milliseconds=5s has the least weighted harm.")
+    assert conclusion.startswith("down-after-milliseconds=5s is best.")
     assert len(re.findall("Caution|The gain", conclusion)) == bool(caveat)
     assert (caveat or "") in conclusion
 
@@ -166,7 +167,7 @@ def test_a_value_that_prevents_the_failover_is_shown() -> None:
     assert sweep.frame["failover_outage_s"].isna().tolist() == [False, True]
     assert sweep.conclusion.startswith(
         "With quorum=3, users are still down after 30 min when host a dies. "
-        "quorum=2 (current) has the least weighted harm. The runner-up is 3: "
+        "quorum=2 (current) is best. The runner-up is 3: "
     )
     assert "over 30 min" in render_text(sweep.details())
 
@@ -180,7 +181,7 @@ def test_a_comparison_writes_its_figure(profiles: list[str]) -> None:
     options = [f"--profile={name}" for name in profiles]
     words = ["compare", "alone.yaml", "_$slow$<1>.yaml", *options, "--workers", "1"]
     assert main([*words, "--figure", "both.svg"]) == 0
-    expected = {"_$slow$<1>", "Downtime, minutes a year", "Split-brain risk, %"}
+    expected = {"_$slow$<1>", "Downtime a year", "Lost writes a year"}
     assert expected <= {*read_texts("both.svg")}
 
 
@@ -224,7 +225,7 @@ def test_enough_values_are_estimated_side_by_side(
 
     monkeypatch.setattr(studies, "worker_map", map_here)
     monkeypatch.setattr(studies, "read_workers", lambda count: count)
-    monkeypatch.setattr(studies, "measure_failover_outages", lambda *_: None)
+    monkeypatch.setattr(studies, "measure_failover_outages", lambda *_, **__: None)
     boots = [f"{minutes}min" for minutes in range(1, values + 1)]
     sengu.sweep(ALONE, POWER, {"hosts.a.boot": boots}, workers=workers)
     assert calls == [(workers, is_side_by_side)]
@@ -249,7 +250,7 @@ def test_the_profile_is_guessed(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 def test_a_percentile_is_computed_once_and_only_if_read(monkeypatch: pytest.MonkeyPatch) -> None:
-    """If this fails, a sweep waits for figures that it does not print."""
+    """If this fails, a sweep waits for figures that it does not use."""
     computed = []
     estimate = DrawnYears._estimate_quantile
 
@@ -259,8 +260,8 @@ def test_a_percentile_is_computed_once_and_only_if_read(monkeypatch: pytest.Monk
 
     monkeypatch.setattr(DrawnYears, "_estimate_quantile", record)
     sweep = sengu.sweep(ALONE, POWER, {"hosts.a.boot": ["1min", "20min"]}, workers=1)
-    assert "least weighted harm" in str(sweep)
-    assert not computed
+    assert "is best" in str(sweep)
+    assert computed == [0.95, 0.95]  # The rule of `compare` reads the bad year.
 
     assert sweep.frame["downtime_min_p95"].equals(sweep.compare().by_design["downtime_min_p95"])
     assert sorted(computed) == [0.5, 0.5, 0.95, 0.95]

@@ -13,6 +13,7 @@ from sengu.experiments.decisions.recommendation import (
     Recommendation,
     recommend,
 )
+from sengu.experiments.decisions.recommendation_reasons import WEIGHTS
 from sengu.experiments.results.metrics import (
     BOTH_WRITTEN,
     DOWNTIME,
@@ -67,12 +68,13 @@ def apply_rule(
         (
             {"a": (60, 0, 0, 215), "b": (50, 0, 0, 450)},
             "A trade-off between a and b. Better with b instead of a: downtime from 1 h to 50 min. "
-            "Worse: downtime in a bad year from 3 h 35 min to 7 h 30 min.",
+            "Worse: downtime in a bad year from 3 h 35 min to 7 h 30 min. "
+            f"b has less weighted harm. {WEIGHTS}",
         ),
         (
             {"a": (10, 9000, 0), "b": (50, 9, 0)},
             "A trade-off between a and b. Better with b instead of a: split brain from 2 h 30 min "
-            "to 9 s. Worse: downtime from 10 to 50 min.",
+            f"to 9 s. Worse: downtime from 10 to 50 min. b has less weighted harm. {WEIGHTS}",
         ),
         (
             {"a": (10, 0, 0), "b": (11, 0, 0), "c": (50, 0, 0)},
@@ -208,7 +210,11 @@ def test_the_runner_up_shows_the_choice_in_any_order() -> None:
     for order in permutations(means.items()):
         advice = apply_rule(dict(order))
         assert (advice.lead.leader, advice.lead.runner_up) == ("fast", "safe")
-        assert advice.remarks == ("Ruled out: bad.",)
+        assert advice.remarks == (
+            "fast and twin are tied for the least weighted harm.",
+            WEIGHTS,
+            "Ruled out: bad.",
+        )
 
 
 def test_a_disadvantage_against_a_third_design_is_named() -> None:

@@ -2,20 +2,20 @@
 
 import pytest
 
+from sengu.experiments.figures.alternatives import choose_default_panels
 from sengu.experiments.figures.curve import CurveText, plot_curve
 from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.figures.size import SIZES
-from sengu.experiments.figures.sweep_title import render_title
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
-from sengu.experiments.study.analysis.sweep.record import choose_default_metrics
 from tests.support.figure_texts import read_headings, read_texts, read_title, require_readable
-from tests.support.given_sweeps import given_sweep
+from tests.support.given_sweeps import given_sweep, title_of_sweep
 
 WORDS = {"x": "Sentinel quorum", "y": "check interval", "z": "東京の監視間隔"}
 GRID = [f"x={x}, y={y}" for x in "123" for y in ("5s", "30s")]
 EIGHT = ["1s", "2s", "3s", "5s", "10s", "30s", "2min", "10min"]
 LONG = ["east-primary-database", "west-secondary-database", "[a, b, c, d, e, f]", "none"]
+BOTH = [DOWNTIME, SPLIT_BRAIN_RISK]
 
 CASES = {
     "two values": (["x=2", "x=3"], [12, 21], [0.12, 0]),
@@ -31,16 +31,17 @@ CASES = {
 }
 
 
-def draw(case, size="slide", staying_down=(), metrics=()):
+def draw(case, size="slide", staying_down=(), metrics=(), **options):
     names, minutes, risks = CASES[case]
     means = {DOWNTIME: minutes, SPLIT_BRAIN_RISK: risks}
     current = {"x": "5s" if case == "eight values" else "2", "y": "30s"}
-    record = judge_sweep(given_sweep(names, means, staying_down=staying_down, current=current))
+    sweep = given_sweep(names, means, staying_down=staying_down, current=current, **options)
+    record = judge_sweep(sweep)
 
-    metrics = metrics or choose_default_metrics(record)
+    title = title_of_sweep(sweep, metrics, WORDS)
+    metrics = metrics or choose_default_panels(sweep, record)
     parameter = record.parameters[0]
-    title = render_title(record, metrics, WORDS, parameter)
-    text = CurveText(title.text, title.condition, WORDS, named_points=title.points)
+    text = CurveText(title.text, title.subtitle, WORDS, named_points=title.points)
     figure, ax = new_figure(SIZES[size])
     plot_curve(record, ax, metrics, parameter, text)
     return figure
@@ -58,9 +59,10 @@ def test_no_text_overlaps_or_leaves_the_figure(case, size):
 
 def test_downtime_and_risk_stand_side_by_side_with_the_numbers_of_the_table():
     """A slide would lack the risk, or recommend a value that never fails over."""
-    figure = draw("two values", staying_down=["x=3"])
+    figure = draw("two values", staying_down=["x=3"], metrics=BOTH, settings=["x"])
 
-    assert read_title(figure) == "Sentinel quorum 3 cuts split-brain risk, but raises downtime"
+    title = "Keep Sentinel quorum 2: with 3, downtime rises from 12 to 21 min a year"
+    assert read_title(figure) == title
     warning = "With x=3, users are still down after 30 min when host a dies."
     assert warning in " ".join(read_texts(figure))
     assert read_headings(figure) == ["Downtime, minutes a year", "Split-brain risk, %"]
@@ -93,7 +95,7 @@ def test_lines_are_named_even_if_they_are_close(size):
 
 def test_a_point_without_a_failover_is_labelled_if_its_tick_cannot_be():
     """A failover that never completes on only one line would go unnoticed."""
-    texts = read_texts(draw("two settings", staying_down=["x=1, y=5s"]))
+    texts = read_texts(draw("two settings", staying_down=["x=1, y=5s"], metrics=BOTH))
     assert "40 min, still down after 30 min" in texts
 
 
@@ -114,6 +116,6 @@ def test_two_panels_share_one_legend_and_its_colours():
 
 def test_a_line_that_leaves_users_down_is_marked_once():
     """The mark would cover the line at each of its points."""
-    texts = read_texts(draw("two settings", staying_down=GRID[::2]))
+    texts = read_texts(draw("two settings", staying_down=GRID[::2], metrics=BOTH))
     marks = [text for text in texts if text.endswith("still down after 30 min")]
     assert marks == ["check interval: 5s, still down after 30 min"]

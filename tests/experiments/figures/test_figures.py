@@ -336,7 +336,7 @@ def test_a_pareto_label_is_nearest_to_its_own_marker(minutes: tuple[int, int]) -
     plot = drawn(lambda ax: draw_pareto(table, dict.fromkeys(designs, 2), ax, dominated()))
     plot.figure.draw_without_rendering()
     centres = {
-        text.get_text().partition(",")[0]: text.get_window_extent().intervalx.mean()
+        text.get_text().partition("\n")[0]: text.get_window_extent().intervalx.mean()
         for text in plot.ax.texts
     }
     assert sorted(designs, key=centres.__getitem__) == sorted(designs, key=designs.__getitem__)
@@ -400,6 +400,22 @@ def test_a_parameter_matters_most_only_if_that_is_significant(
     assert drawn(lambda ax: plot_tornado(noisy, ax)).title.startswith("No parameter has")
 
 
+def test_pareto_fits_its_axes_and_labels_only_what_differs() -> None:
+    """If this fails, close designs huddle on logarithmic axes, each with the same host count."""
+
+    def plot_designs(*minutes: float) -> Axes:
+        designs = dict(zip("abc", minutes, strict=False))
+        rows = (row for item in designs.items() for row in make_harm_summaries(*item, 30))
+        table = metrics(*rows)
+        return drawn(lambda ax: draw_pareto(table, dict.fromkeys(designs, 5), ax, dominated())).ax
+
+    close = plot_designs(22, 23)
+    assert (close.get_xscale(), close.get_yscale()) == ("linear", "linear")
+    assert {"a\ndowntime 22 min", "b\ndowntime 23 min"} <= {text.get_text() for text in close.texts}
+    assert plot_designs(2, 23).get_xscale() == "log"
+    assert plot_designs(0, 2, 23).get_xticklabels()[-1].get_text() == "none"
+
+
 def test_pareto_draws_intervals_and_marks_what_was_never_seen() -> None:
     """If this fails, "none seen" is drawn at a number, or a dominated design is not marked."""
     table = metrics(*make_harm_summaries("good", 10, 100), *make_harm_summaries("calm", 40, 0))
@@ -418,7 +434,8 @@ def test_pareto_draws_intervals_and_marks_what_was_never_seen() -> None:
     assert crosses["good/split_brain"] == ([10.0, 10.0], [50.0, 200.0])
     assert not {"calm/split_brain", "clipped"} & {*crosses}
     ticks = {label.get_text(): label.get_position()[1] for label in plot.ax.get_yticklabels()}
-    assert crosses["calm"][1] == [ticks["none"]] == [min(ticks.values())]
+    assert crosses["calm"][1] == [ticks["0"]] == [min(ticks.values())]
+    assert "calm, 5 hosts\ndowntime 40 min\nsplit brain none seen" in plot.words
     wide = metrics(*make_harm_summaries("good", 10, 100), *make_harm_summaries("calm", 40, 0)[:1],
                    ("calm", SPLIT_BRAIN.number, 5.0, 1.0, 1e6, 3))  # fmt: skip
     assert "clipped" in drawn(lambda ax: draw_pareto(wide, hosts, ax, dominated())).lines()
@@ -509,7 +526,7 @@ def test_name_states_are_shown_in_minutes_a_year() -> None:
     """If this fails, a wrong name is confused with an empty one, or a year with a run."""
     plot = drawn(FIGURES["names"])
     assert plot.widths()["a wrong master/1"] == 300.0
-    assert {"0.5 min", "0.25 to 1 min", "none seen", "at most 0.1 min"} <= set(plot.words)
+    assert {"30 s", "15 s to 1 min", "none seen", "at most 6 s"} <= set(plot.words)
     assert plot.title == "With b, DNS has a wrong master for 5 min a year"
     silent = metrics(*(("a", name, 0.0, 0.0, 6.0, 0) for name in named()[0].numbers))
     with pytest.raises(NotDrawable, match="no design publishes"):

@@ -9,9 +9,8 @@ import pytest
 from matplotlib.colors import to_hex
 from matplotlib.figure import Figure
 
-from sengu.experiments.decisions.recommendation import recommend
 from sengu.experiments.figures import palette
-from sengu.experiments.figures.design_title import DesignTitle, compose_design_title
+from sengu.experiments.figures.choice_title import Panels, Title, title_designs
 from sengu.experiments.figures.nines import plot_nines
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
 from sengu.experiments.figures.point_names import (
@@ -23,6 +22,9 @@ from sengu.experiments.figures.size import parse_size
 from sengu.experiments.results.metrics import DOWNTIME, PAGES, SPLIT_BRAIN_RISK, WRITES_LOST, Metric
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.study.analysis.design_choice import choose_designs
+from sengu.experiments.study.analysis.sweep.changes import SweptPoints
+from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from tests.support.figure_texts import read_headings, read_texts, require_readable
 from tests.support.given_sweeps import GivenEstimates, given_sweep
 
@@ -48,20 +50,20 @@ def draw(
     return ax.get_figure(root=True)  # type: ignore[return-value]
 
 
+def name_points(sweep: SweptPoints) -> list[NamedPoint]:
+    return name_sweep_points(sweep, judge_sweep(sweep), {name: name for name in sweep.names})
+
+
 def read_colours(figure: Figure) -> list[list[str]]:
     """Return the colour of each bar of each panel."""
     return [[to_hex(bar.get_facecolor()).upper() for bar in ax.patches] for ax in figure.axes]
 
 
 def test_each_panel_has_one_unit_and_the_colour_of_its_harm() -> None:
-    """If this fails, "1 h 46 min" stands above "30 s", or a bar belongs to another value."""
+    """If this fails, half a minute is "0.5 min", or a bar belongs to another value."""
     figure = draw(name_designs(summarise({"a": (106.0, 0.46, 77_000), "b": (0.5, 0.2, 1100)})))
-    assert read_headings(figure) == [
-        "Downtime, minutes a year",
-        "Split-brain risk, %",
-        "Lost writes a year",
-    ]
-    assert {"106 min", "0.5 min", "46 %", "77,000"} <= set(read_texts(figure))
+    assert read_headings(figure) == ["Downtime a year", "Split-brain risk", "Lost writes a year"]
+    assert {"106 min", "30 s", "46 %", "77,000"} <= set(read_texts(figure))
     widths = [[bar.get_width() for bar in ax.patches] for ax in figure.axes]
     assert widths == [[106.0, 0.5], [0.46, 0.2], [77_000, 1100]]
     harms = (palette.DOWN, palette.SPLIT_BRAIN, palette.LOST_WRITES)
@@ -97,14 +99,14 @@ def test_a_sweep_marks_its_current_point_and_one_that_stays_down() -> None:
     names = [f"quorum={quorum}" for quorum in "123"]
     means = {DOWNTIME: [40.0, 38.0, 27.0]}
     sweep = given_sweep(names, means, staying_down=names[2:], current={"quorum": "2"})
-    figure = draw(name_sweep_points(sweep), [DOWNTIME])
+    figure = draw(name_points(sweep), [DOWNTIME])
     assert {"quorum 1", "quorum 2 (current)", "quorum 3 (still down after 30 min)"} <= set(
         read_texts(figure)
     )
     assert read_colours(figure) == [[palette.DOWN, palette.BASELINE, palette.DOWN]]
 
     all_down = given_sweep(names, means, staying_down=names)
-    assert not any(point.stays_down for point in name_sweep_points(all_down))
+    assert not any(point.stays_down for point in name_points(all_down))
 
 
 def test_rows_are_grouped_by_profile() -> None:
@@ -115,6 +117,25 @@ def test_rows_are_grouped_by_profile() -> None:
     labels = [label.get_text() for label in ax.get_yticklabels()]
     assert labels == ["cloud", "manual", "repaired", "lab", "manual", "repaired"]
     assert [bar.get_width() for bar in ax.patches] == [179, 205, 88, 45]
+
+
+def test_swept_rates_are_groups_like_profiles() -> None:
+    """If this fails, a rate looks like another design, or the profile's own rate has no mark."""
+    names = [f"x={x}, mtbf={mtbf}" for x in "ab" for mtbf in ("1y", "4y")]
+    current = {"x": "a", "mtbf": "4y"}
+    sweep = given_sweep(names, {DOWNTIME: [40, 10, 30, 9]}, settings=["x"], current=current)
+    labels = draw(name_points(sweep), [DOWNTIME]).axes[0].get_yticklabels()
+    rows = ["x a (current)", "x b"]
+    assert [label.get_text() for label in labels] == ["mtbf 1y", *rows, "mtbf 4y (current)", *rows]
+
+
+def test_an_interval_lies_on_its_bar_and_few_rows_shorten_the_slide() -> None:
+    """If this fails, an interval looks like an axis, or half of the figure is blank."""
+    figure = draw(name_designs(summarise({"a": (106.0, 0.46, 77_000)})))
+    (bar,) = figure.axes[0].patches
+    (interval,) = (line for line in figure.axes[0].lines if line.get_gid() == "a/interval")
+    assert interval.get_ydata()[0] == pytest.approx(bar.get_center()[1])
+    assert figure.get_figheight() < 0.6 * parse_size("slide").height_inches
 
 
 def test_a_metric_that_no_point_has_is_refused() -> None:
@@ -134,67 +155,82 @@ def test_long_names_and_bounds_fit(count: int, size: str) -> None:
     require_readable(draw(name_designs(summarise(means)), size=size), size)
 
 
-def title_of(*profiles: Means, metrics: Sequence[Metric] = PANELS) -> DesignTitle:
+def title_of(*profiles: Means, metrics: Sequence[Metric] = ()) -> Title:
     """Return the title for some designs under each of some profiles."""
     groups = [summarise(means, f"p{number}") for number, means in enumerate(profiles)]
-    recommendations = {
-        group[0].profile: recommend(GivenEstimates(group), [each.point for each in group])
-        for group in groups
-        if len(group) > 1
-    }
     summaries = [summary for group in groups for summary in group]
-    return compose_design_title(summaries, recommendations, metrics)
+    choices = choose_designs(SweptPoints(GivenEstimates(summaries), summaries))
+    return title_designs(summaries, choices, Panels(metrics or PANELS, are_chosen=bool(metrics)))
 
 
 @pytest.mark.parametrize(
-    ("means", "title"),
+    ("means", "title", "subtitle"),
     [
-        ({"a": (106, 0.5, 9)}, "“a” is down 106 min a year"),
-        ({"a": (100, 0.5, 9), "b": (60, 0.5, 9)}, "“b” has 40 % less downtime than “a”"),
+        ({"a": (106, 0.5, 9)}, "“a” is down 106 min a year", ""),
         (
-            {"a": (100, 0.5, 900), "b": (60, 0.5, 9)},
-            "“b” has less downtime and fewer lost writes than “a”",
+            {"a": (100, 0.5, 9), "b": (60, 0.5, 9)},
+            "“b” cuts downtime from 100 to 60 min a year",
+            "It has no clear cost. Compared with “a”.",
         ),
         (
-            {"a": (100, 0.01, 9), "b": (60, 0.5, 9)},
-            "“a” has a lower split-brain risk than “b”, but more downtime",
+            {"a": (22, 0.2, 45_000), "b": (19, 0.38, 6000)},
+            "“b” cuts lost writes from 45,000 to 6,000 a year",
+            "Cost: split-brain risk rises from 20 to 38 %. Compared with “a”.",
         ),
         (
-            {"a" * 40: (100, 0.01, 9), "b" * 40: (60, 0.5, 9)},
-            "Trade-off: a lower split-brain risk or less downtime",
+            {"a" * 50: (100, 0.5, 9), "b" * 50: (60, 0.5, 9)},
+            f"“{'b' * 50}” cuts downtime",
+            f"It has no clear cost. Compared with “{'a' * 50}”.",
         ),
         (
             {"a": (100, 0.5, 9), "b": (102, 0.5, 9)},
             "No clear difference in downtime, split-brain risk or lost writes",
+            "",
         ),
         (
             {"a": (100, 0.01, 9), "b": (60, 0.5, 9), "c": (61, 0.5, 9)},
-            "“a” has the lowest split-brain risk, but not the least downtime",
+            "“b” cuts downtime from 100 to 60 min a year",
+            "Cost: split-brain risk rises from 1 to 50 %. Compared with “a”. "
+            "Overall, it is tied with “c”.",
         ),
         (
             {"a": (100, 0.5, 9), "b": (60, 0.5, 9), "c": (61, 0.5, 9)},
-            "Downtime, split-brain risk and lost writes by design",
+            "A tie between “b” and “c”",
+            "Ruled out: “a”.",
         ),
     ],
 )
-def test_a_title_is_one_claim_that_the_figure_shows(means: Means, title: str) -> None:
+def test_a_title_is_one_claim_that_the_figure_shows(
+    means: Means, title: str, subtitle: str
+) -> None:
     """If this fails, a title calls a design best by chance, or hides one side of a trade-off."""
-    assert title_of(means) == DesignTitle(title)
-    assert title_of(dict(reversed(means.items()))) == DesignTitle(title)
+    assert title_of(means) == Title(title, subtitle)
+    assert title_of(dict(reversed(means.items()))) == Title(title, subtitle)
 
 
 def test_a_drawback_that_is_not_drawn_is_in_the_subtitle() -> None:
     """If this fails, a figure of the downtime alone sells a design that loses more writes."""
     title = title_of({"a": (100, 0.5, 9), "b": (60, 0.5, 900)}, metrics=[DOWNTIME])
-    assert title == (
-        "“b” has 40 % less downtime than “a”",
-        "But it does not have the fewest lost writes.",
-    )
+    assert title.text == "“b” cuts downtime from 100 to 60 min a year"
+    assert title.subtitle.startswith("Cost: lost writes rise from 9 to 900 a year.")
 
 
 def test_a_claim_holds_under_every_profile() -> None:
     """If this fails, a title names the winner of one profile, which loses under the other."""
     first = {"a": (100, 0.5, 9), "b": (60, 0.5, 9)}
     second = {"a": (40, 0.5, 9), "b": (90, 0.5, 9)}
-    assert title_of(first, first).text == "“b” has the least downtime"
-    assert title_of(first, second).text.endswith("by design and profile")
+    assert title_of(first, first).text == "“b” cuts downtime under every profile"
+    assert title_of(first, second) == Title(
+        "The best design depends on the profile", "Leading: “b” with p0; “a” with p1."
+    )
+
+
+def test_a_longer_failover_is_a_cost_in_the_text_and_the_title() -> None:
+    """If this fails, a comparison recommends a design without saying that it never fails over."""
+    points = given_sweep(["a", "b"], {DOWNTIME: [100, 60]}, staying_down=["b"])
+    choices = choose_designs(points)
+    assert choices["p"].advice.fields["Cost"] == ["outage per failover from 7 s to over 30 min"]
+
+    title = title_designs(points.summaries, choices, Panels(PANELS, are_chosen=False))
+    assert title.text == "“b” cuts downtime, but can leave users down"
+    assert title.subtitle.startswith("Cost: the outage per failover rises from 7 s to over 30 min.")

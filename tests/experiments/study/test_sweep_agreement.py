@@ -10,7 +10,7 @@ from random import Random
 import pytest
 
 from sengu.experiments.commands.sweep.main_table import format_main_table
-from sengu.experiments.figures.sweep_title import render_title
+from sengu.experiments.decisions.recommendation import recommend
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     FAILOVERS_FALSE,
@@ -22,8 +22,7 @@ from sengu.experiments.results.swept_values import parse_swept_values
 from sengu.experiments.study.analysis.sweep.conclusion import conclude
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE, name_briefly
-from sengu.experiments.study.analysis.sweep.record import choose_default_metrics
-from tests.support.given_sweeps import given_sweep
+from tests.support.given_sweeps import given_sweep, title_of_sweep
 
 LEVELS = {
     DOWNTIME: 10.0,
@@ -81,6 +80,7 @@ class PrintedTable:
     def __init__(self, record, sweep):
         table, *lines = format_main_table(record, sweep)
         self.reference = record.reference.name
+        self.has_rates = sweep.settings == ["x"] and len(sweep.names) > 1
         self.rows = []
         cells = {}
 
@@ -102,11 +102,18 @@ class PrintedTable:
         self.marked = {key for key, text in cells.items() if text.endswith(" *")}
         self.cells = {key: text.removesuffix(" *") for key, text in cells.items()}
 
+    def reference_of(self, row):
+        """Return the row with which the legend says that a row is compared."""
+        if not self.has_rates:
+            return self.reference
+        return f"{self.reference.partition(',')[0]},{row.partition(',')[2]}"
+
     def split_marks(self, row):
         """Return the metrics in which a row is marked as lower, and as higher."""
         lower, higher = set(), set()
         for name in {name for own, name in self.marked if own == row}:
-            before, after = (read_amount(self.cells[each, name]) for each in (self.reference, row))
+            rows = (self.reference_of(row), row)
+            before, after = (read_amount(self.cells[each, name]) for each in rows)
             assert before != after, "a mark between equal numbers"
             (higher if after > before else lower).add(name)
         return lower, higher
@@ -115,7 +122,7 @@ class PrintedTable:
         """Check the numbers of each clause, and return the metrics that they are about."""
         quotes = re.findall(r"([a-z][a-z -]+) from (.+?) to ([^;]+)", text.removesuffix("."))
         for name, before, after in quotes:
-            assert self.cells[self.reference, name].startswith(before)
+            assert self.cells[self.reference_of(row), name].startswith(before)
             assert self.cells[row, name] == after
         return {name for name, _, _ in quotes}
 
@@ -133,7 +140,7 @@ def test_the_conclusion_follows_from_the_table(names):
 
         check_fatal_hosts(text, table, sweep)
         check_bound(text, table, sweep)
-        if "Weights:" in text:
+        if re.search("is best|trade-off|A tie|ahead", text):
             check_ranking(text, table, sweep)
         elif table.marked:
             subject, clauses = re.search(r"(.* instead of .*?): (.*)", text).groups()
@@ -142,7 +149,7 @@ def test_the_conclusion_follows_from_the_table(names):
             assert table.check_quotes(row, clauses) == set.union(*table.split_marks(row))
         assert not (table.marked and "No row differs" in text)
 
-    for kind in ("the least", "lead, and", "All values", "runner-up", "instead of", "No row"):
+    for kind in ("is best", "weighted harm", "A tie", "ahead", "runner-up", "instead of", "No row"):
         assert any(kind in text for text in texts), kind
 
 
@@ -169,42 +176,44 @@ def check_bound(text, table, sweep):
     if bound := re.search(r"downtime changes by under ([\d,]+) %", text):
         assert not any(name == "downtime" for _, name in table.marked)
         downtimes = {each.design: each.numbers[DOWNTIME.number] for each in sweep.summaries}
-        level = downtimes[table.reference].estimate
-        for downtime in downtimes.values():
+        for row, downtime in downtimes.items():
+            level = downtimes[table.reference_of(row)].estimate
             assert abs(downtime.estimate - level) <= level * read_amount(bound[1]) / 100
 
 
 def check_ranking(text, table, sweep):
-    """Check the leading row, and that the compared row has all its gains and costs."""
+    """Check the outcome against a comparison, and that the compared row has all its marks."""
     rate = re.search(r"\(with (y=\d)\)", text)
-    assert bool(rate) == (sweep.settings != sweep.names)
-    harms_s = {
-        each.design: sum(
-            w * each.numbers[metric.number].estimate for metric, w in WEIGHTS_S.items()
-        )
-        for each in sweep.summaries
-        if not rate or rate[1] in each.design
-    }
+    assert bool(rate) == table.has_rates
 
-    leaders = re.search(r"(.*?)(?: and \d more)? (has the least|lead,)", text)
-    lowest = read_rows(leaders[1]) if leaders else list(harms_s)
-    if leaders:
-        least_s = sorted(harms_s.values())[: len(lowest)]
-        assert [harms_s[row] for row in lowest] == pytest.approx(least_s), text
+    def read_full_rows(phrase):
+        return [f"{row}, {rate[1]}" if rate else row for row in read_rows(phrase)]
 
-        unnamed = re.search(r" and (\d) more lead,", text)
-        count = len(lowest) + (int(unnamed[1]) if unnamed else 0)
-        others = sorted((row for row in harms_s if row not in lowest), key=harms_s.get)
-        lowest = [*lowest, *others][:count]
-        fatal = {row: set(sweep.outages.list_fatal_hosts(row)) for row in table.rows}
-        is_fatal = any(fatal[row] - set.intersection(*fatal.values()) for row in lowest)
-        assert ("leave users down" in text) == is_fatal, text
+    points = [each.point for each in sweep.summaries if not rate or rate[1] in each.design]
+    advice = recommend(sweep.estimates, points)
+    best = re.search(r"(?m)^(.*) is best", text)
+    assert (read_full_rows(best[1]) if best else [""]) == [advice.design], text
+    assert ("A trade-off" in text) == advice.headline.startswith("A trade-off"), text
+    assert ("A tie" in text) == advice.headline.startswith("A tie"), text
 
-    marked_s = {row: harm_s for row, harm_s in harms_s.items() if any(table.split_marks(row))}
-    least = [row for row in marked_s if marked_s[row] == pytest.approx(min(marked_s.values()))]
+    if lighter := re.search(r"\. (.*) has (less|the least) weighted harm", text):
+        harms_s = {
+            each.design: sum(
+                w * each.numbers[metric.number].estimate for metric, w in WEIGHTS_S.items()
+            )
+            for each in sweep.summaries
+        }
+        assert read_full_rows(lighter[1]) == [min(advice.contenders, key=harms_s.get)], text
+        assert "Weights:" in text
+
+    fatal = {row: set(sweep.outages.list_fatal_hosts(row)) for row in table.rows}
+    is_fatal = any(fatal[row] - set.intersection(*fatal.values()) for row in advice.leaders)
+    assert ("leave users down" in text) == is_fatal, text
+
     heading = re.search(r"(?m)^(Compared with|The runner-up is|With) (.*):$", text)
-    row = lowest[0] if heading[1] == "Compared with" else read_rows(heading[2])[0]
-    assert row in marked_s and row in (*lowest, *least), text
+    row = advice.leaders[0] if heading[1] == "Compared with" else read_full_rows(heading[2])[0]
+    marked_leaders = [leader for leader in advice.leaders if any(table.split_marks(leader))]
+    assert any(table.split_marks(row)) and row in (marked_leaders or [row]), text
     sides = dict(re.findall(r"(Better|Worse): (.*)", text))
     quoted = tuple(table.check_quotes(row, sides.get(side, "")) for side in ("Better", "Worse"))
     assert quoted == table.split_marks(row), text
@@ -212,23 +221,21 @@ def check_ranking(text, table, sweep):
 
 @one_or_two_settings
 def test_the_title_follows_from_the_table(names):
-    """A title would claim what a line does not show, or speak of a metric that is not drawn."""
+    """A title would claim what the table does not mark, or speak of a metric that is not drawn."""
     claims = 0
     for seed in SEEDS:
         sweep = generate(seed, names)
-        record = judge_sweep(sweep)
-        table = PrintedTable(record, sweep)
+        table = PrintedTable(judge_sweep(sweep), sweep)
 
-        for metrics in (choose_default_metrics(record), [DOWNTIME], [WRITES_LOST, SPLIT_BRAIN]):
-            title = render_title(record, metrics, {"x": "x", "y": "y"}, "x")
-            assert len(title.text.split()) <= 14
-            assert read_metrics(title.text) <= set(map(name_briefly, metrics)), title
-            assert re.fullmatch(r"(Compared with (the current value, )?\d\.)?", title.condition)
+        for metrics in ([], [DOWNTIME], [WRITES_LOST, SPLIT_BRAIN]):
+            title = title_of_sweep(sweep, metrics)
+            assert len(title.text) <= 76
+            assert not metrics or read_metrics(title.text) <= set(map(name_briefly, metrics)), title
 
-            if re.search("cuts|raises", title.text):
+            if title.points:
                 claims += 1
                 check_claim(title, table)
-            elif not names and not any(map(record.leaves_users_down, record.points)):
+            elif metrics and "depends" not in title.text:
                 assert not any(name == name_briefly(metrics[0]) for _, name in table.marked), title
 
     assert claims > len(SEEDS) / 2
@@ -238,12 +245,15 @@ def test_the_default_title_names_the_row_of_the_conclusion():
     """A slide would praise one value, and the text beside it another."""
     claims = 0
     for seed in SEEDS:
-        record = judge_sweep(generate(seed, None))
-        title = render_title(record, choose_default_metrics(record), {"x": "x"}, "x")
-        if value := re.search(r"x(?: to | |=)(\d) ", title.text):
+        sweep = generate(seed, None)
+        text = " ".join(conclude(judge_sweep(sweep)))
+        title = title_of_sweep(sweep).text
+        if value := re.search(r"(?:x to|with) (\d)", title):
             claims += 1
-            described = rf"With (x=)?{value[1]} instead|runner-up is {value[1]}|{value[1]} has the"
-            assert re.search(described, " ".join(conclude(record))), title
+            row = rf"(x=)?{value[1]}"
+            assert re.search(rf"With {row} instead|runner-up is {row}|{row} (has|is) ", text), title
+        if sole_leader := re.search(r"x=(\d)( \(current\))? (is best|has (less|the least))", text):
+            assert not value or re.search(rf"x (to )?{sole_leader[1]}", title), (title, text)
 
     assert claims > len(SEEDS) / 2
 
@@ -254,15 +264,14 @@ def read_metrics(text):
 
 
 def check_claim(title, table):
-    """Check each clause on every line, and on the reference's line against the marks too."""
-    parameter, value = re.search(r"([xy])(?: to | |=)(\d) ", title.text).groups()
-    old = f"{parameter}={title.condition[-2]}"
-    starts = [row for row in table.rows if old in row]
-    assert table.reference in starts
+    """Check the direction of the title and of its subtitle against the marks of their row."""
+    (row,) = (name for name in title.points if table.reference_of(name) != name)
+    assert title.points == {row, table.reference_of(row)}
+    lower, higher = table.split_marks(row)
 
-    for start, clause in product(starts, title.text.split(", but ")):
-        end = start.replace(old, f"{parameter}={value}")
-        for name in read_metrics(clause):
-            before, after = (read_amount(table.cells[row, name]) for row in (start, end))
-            assert after < before if "cuts" in clause else after > before, title
-            assert start != table.reference or (end, name) in table.marked, title
+    is_fall = bool(re.search("cuts|fall", title.text))
+    same, opposite = (lower, higher) if is_fall else (higher, lower)
+    assert read_metrics(title.text) <= same, title
+    if read_metrics(title.text):
+        assert read_metrics(title.subtitle) <= opposite, title
+        assert bool(read_metrics(title.subtitle)) == bool(opposite), title

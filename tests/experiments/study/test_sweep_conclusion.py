@@ -15,8 +15,8 @@ import pytest
 import sengu
 from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.sweep.main_table import format_main_table
+from sengu.experiments.decisions.recommendation_reasons import WEIGHTS
 from sengu.experiments.figures.picture import new_figure
-from sengu.experiments.figures.sweep_title import render_title
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
@@ -27,7 +27,7 @@ from sengu.experiments.study.analysis.sweep.conclusion import conclude
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.sim.clock import YEAR_S
 from tests.support.figure_texts import read_headings
-from tests.support.given_sweeps import given_sweep
+from tests.support.given_sweeps import given_sweep, title_of_sweep
 from tests.support.given_years import given_years
 
 PINGS = "mysqlfailover.monitor.pings"
@@ -68,8 +68,8 @@ def build_sweep(
     return SweptPoints(given_years(runs.assign(writes_lost=0.0), summaries), summaries)
 
 
-def title_of(sweep: SweptPoints, metrics: Sequence[Any], axis: str = "") -> str:
-    return render_title(judge_sweep(sweep, metrics), metrics, {"x": "x", "y": "y"}, axis).text
+def title_of(sweep: SweptPoints, metrics: Sequence[Any]) -> str:
+    return title_of_sweep(sweep, metrics).text
 
 
 def conclude_on(sweep: SweptPoints) -> list[str]:
@@ -88,17 +88,17 @@ def conclusion(
         (
             [15, 20, 60],
             ["With x=3 instead of 2 (current): downtime from 20 to 60 min."],
-            "Increasing the x to 3 raises downtime 3-fold",
+            "Increasing the x to 3 raises downtime from 20 to 60 min a year",
         ),
         (
             [20, 20, 40, 60],
             ["With x=4 instead of 2 (current): downtime from 20 to 60 min."],
-            "Increasing the x to 4 raises downtime 3-fold",
+            "Increasing the x to 4 raises downtime from 20 to 60 min a year",
         ),
         (
             [5, 20, 25],
             ["With x=1 instead of 2 (current): downtime from 20 to 5 min."],
-            "Reducing the x to 1 cuts downtime by 75 %",
+            "Reducing the x to 1 cuts downtime from 20 to 5 min a year",
         ),
     ],
 )
@@ -116,52 +116,52 @@ def test_a_rate_has_only_effects(downtimes, sentences, title) -> None:
             [1, 3, 15],
             [400, 10, 5],
             [
-                "x=2 has the least weighted harm.",
+                "A trade-off between x=2 and 1. x=2 has less weighted harm.",
                 "Compared with 3 (current):",
                 "  Better: downtime from 15 to 3 min.",
                 "  Worse: split brain from 5 to 10 s.",
             ],
-            "Reducing the x to 2 cuts downtime, but raises split brain",
+            "Reducing the x to 2 cuts downtime from 15 to 3 min a year",
         ),
         (
             [1, 3, 15],
             [400, 5, 5],
             [
-                "x=2 has the least weighted harm.",
+                "A trade-off between x=2 and 1. x=2 has less weighted harm.",
                 "Compared with 3 (current):",
                 "  Better: downtime from 15 to 3 min.",
             ],
-            "Reducing the x to 2 cuts downtime by 80 %",
+            "Reducing the x to 2 cuts downtime from 15 to 3 min a year",
         ),
         (
             [9, 2, 15],
             [5, 5, 5],
             [
-                "x=2 has the least weighted harm.",
+                "x=2 is best.",
                 "Compared with 3 (current):",
                 "  Better: downtime from 15 to 2 min.",
             ],
-            "Reducing the x to 2 cuts downtime by 87 %",
+            "Reducing the x to 2 cuts downtime from 15 to 2 min a year",
         ),
         (
             [9, 20, 2],
             [5, 5, 5],
             [
-                "x=3 (current) has the least weighted harm.",
+                "x=3 (current) is best.",
                 "The runner-up is 1:",
                 "  Worse: downtime from 2 to 9 min.",
             ],
-            "Reducing the x to 1 raises downtime 4.5-fold",
+            "Keep x 3: with 1, downtime rises from 2 to 9 min a year",
         ),
         (
             [2, 2.01, 15],
             [5, 5, 5],
             [
-                "x=1 and 2 lead, and are tied in weighted harm.",
+                "A tie between x=1 and 2.",
                 "With 1 instead of 3 (current):",
                 "  Better: downtime from 15 to 2 min.",
             ],
-            "Reducing the x to 1 cuts downtime by 87 %",
+            "Reducing the x to 1 cuts downtime from 15 to 2 min a year",
         ),
     ],
 )
@@ -169,8 +169,7 @@ def test_a_setting_has_a_best_value(downtimes, split_brains, opening, title) -> 
     """If this fails, the most extreme value is named for the best, or a trade-off has no cost."""
     sweep = replace(build_sweep(downtimes, split_brains), current={"x": "3"}, settings=["x"])
     paragraphs = conclude_on(sweep)
-    assert paragraphs[:-1] == opening
-    assert paragraphs[-1].startswith("Weights:")
+    assert paragraphs == ([*opening, WEIGHTS] if "weighted" in opening[0] else opening)
     assert title_of(sweep, [DOWNTIME, SPLIT_BRAIN]) == title
 
 
@@ -181,15 +180,15 @@ def test_a_tie_names_every_row_that_leaves_users_down(staying_down, subject) -> 
     """If this fails, a tied row seems safe because only the other one has the warning."""
     names = ["x=1", "x=2", "x=3"]
     sweep = given_sweep(names, {DOWNTIME: [9, 2, 2.01]}, settings=["x"], staying_down=staying_down)
-    assert conclude_on(sweep)[1].endswith(f"harm, but {subject} can leave users down.")
+    assert conclude_on(sweep)[1].endswith(f"3, but {subject} can leave users down.")
 
 
 def test_a_value_without_a_failover_is_never_simply_best() -> None:
     """If this fails, a slide recommends a quorum that leaves a dead host to an operator."""
     sweep = given_sweep(["x=1", "x=2"], {DOWNTIME: [9, 2]}, settings=["x"], staying_down=["x=2"])
-    assert conclude_on(sweep)[:-1] == [
+    assert conclude_on(sweep) == [
         "With x=2, users are still down after 30 min when host a dies.",
-        "x=2 has the least weighted harm, but it can leave users down.",
+        "x=2 is best, but it can leave users down.",
         "Compared with 1:",
         "  Better: downtime from 9 to 2 min.",
         "  Worse: outage per failover from 7 s to over 30 min.",
@@ -208,10 +207,12 @@ def test_a_tie_describes_the_row_of_the_title_and_a_common_fatal_host_last() -> 
     sweep = given_sweep(names, means, error=0.2, settings=["x"], other_fatal_hosts=fatal)
 
     opening, heading, *_, last = conclude_on(sweep)
-    assert opening == "All values of x are tied in weighted harm."
+    assert opening == "A tie between x=3 and 2."
     assert heading == "With 2 instead of 1:"
     assert last == "With any of these values, users are still down after 30 min when host d dies."
-    assert title_of(sweep, [DOWNTIME]) == "Increasing the x to 2 cuts downtime by 20 %"
+    assert (
+        title_of(sweep, [DOWNTIME]) == "Increasing the x to 2 cuts downtime from 10 to 8 min a year"
+    )
 
 
 GRID = ["x=1, y=1", "x=2, y=1", "x=1, y=2", "x=2, y=2"]
@@ -220,8 +221,8 @@ GRID = ["x=1, y=1", "x=2, y=1", "x=1, y=2", "x=2, y=2"]
 def test_two_settings_are_ranked_as_combinations() -> None:
     """If this fails, a gain that needs both settings is denied by the bound of one line."""
     sweep = given_sweep(GRID, {DOWNTIME: [60, 60, 60, 5]}, settings=["x", "y"])
-    assert conclude_on(sweep)[:-1] == [
-        "[x=2, y=2] has the least weighted harm.",
+    assert conclude_on(sweep) == [
+        "[x=2, y=2] is best.",
         "Compared with [x=1, y=1]:",
         "  Better: downtime from 60 to 5 min.",
     ]
@@ -230,29 +231,52 @@ def test_two_settings_are_ranked_as_combinations() -> None:
 def test_a_setting_is_ranked_at_the_current_rate() -> None:
     """If this fails, the advice is to have fewer faults."""
     sweep = given_sweep(GRID, {DOWNTIME: [60, 30, 5, 9]}, settings=["x"])
-    assert conclude_on(sweep)[0] == "[x=2, y=1] has the least weighted harm (with y=1)."
+    assert conclude_on(sweep)[0] == "x=2 is best (with y=1)."
 
 
 @pytest.mark.parametrize(
-    ("downtimes", "title"),
+    ("downtimes", "ending", "title"),
     [
-        ([60, 45, 5, 3], "Increasing the x to 2 cuts downtime"),
-        ([60, 45, 5, 9], "Increasing the y to 2 cuts downtime"),
-        ([60, 5, 5, 60], "Downtime by x"),
+        (
+            [60, 45, 5, 3],
+            ["The choice holds: x=2 leads with every y of the table."],
+            "Increasing the x to 2 cuts downtime at every y",
+        ),
+        (
+            [60, 45, 5, 5],
+            [
+                "The choice holds:",
+                "  With y=1, x=2 leads.",
+                "  With y=2, x=1 and 2 are tied.",
+            ],
+            "Increasing the x to 2 cuts downtime from 60 to 45 min a year",
+        ),
+        (
+            [60, 45, 5, 9],
+            ["The leader changes with y:", "  With y=1, x=2 leads.", "  With y=2, x=1 leads."],
+            "The best x depends on the y",
+        ),
     ],
 )
-def test_a_title_holds_on_every_line(downtimes, title) -> None:
-    """If this fails, a title says "cuts" above a line that rises."""
-    assert title_of(build_sweep(downtimes, [5] * 4, names=GRID), [DOWNTIME], "x") == title
+def test_a_swept_rate_says_whether_the_choice_holds(downtimes, ending, title) -> None:
+    """If this fails, the advice for one failure rate is given for all of them."""
+    sweep = given_sweep(GRID, {DOWNTIME: downtimes}, settings=["x"])
+    assert conclude_on(sweep)[-len(ending) :] == ending
+    assert title_of(sweep, []) == title
+
+
+def test_a_title_names_both_values_of_a_combination() -> None:
+    """If this fails, a title says that one setting cuts the downtime, which needs both."""
+    sweep = given_sweep(GRID, {DOWNTIME: [60, 60, 60, 5]}, settings=["x", "y"])
+    assert title_of(sweep, []) == "X 2 and y 2 cuts downtime from 60 to 5 min a year"
 
 
 def test_a_title_speaks_only_of_what_is_drawn() -> None:
     """If this fails, a slide of the downtime ties 45 with 57 min, because of other harms."""
     means = {DOWNTIME: [45, 51, 57], SPLIT_BRAIN: [800, 900, 80]}
-    record = judge_sweep(given_sweep(["x=1", "x=3", "x=10"], means, settings=["x"]))
-    title = render_title(record, [DOWNTIME], {"x": "x"})
-    assert title.text == "Increasing the x to 10 raises downtime by 27 %"
-    assert title.condition == "Compared with 1."
+    title = title_of_sweep(given_sweep(["x=1", "x=3", "x=10"], means, settings=["x"]), [DOWNTIME])
+    assert title.text == "Prefer x 1: with 10, downtime rises from 45 to 57 min a year"
+    assert title.subtitle.startswith("But split brain falls from 13 to 1.3 min a year.")
 
 
 def test_gains_and_costs_are_both_named() -> None:
@@ -286,7 +310,7 @@ def test_noise_gives_no_conclusion() -> None:
     assert conclusion([30, 30.3, 29.8], [5, 5.05, 5]) == []
 
 
-def test_a_bound_for_one_parameter_holds_the_others_constant() -> None:
+def test_a_bound_names_every_parameter_that_it_covers() -> None:
     """If this fails, a title blames one parameter for the effect of another."""
     minutes = {"x=1, y=1": 100.0, "x=2, y=1": 101.5, "x=1, y=2": 104.0, "x=2, y=2": 104.0}
     summaries = [
@@ -302,11 +326,7 @@ def test_a_bound_for_one_parameter_holds_the_others_constant() -> None:
         ),
     )
     sweep = SweptPoints(figures, summaries)
-    titles = [title_of(sweep, [DOWNTIME], name) for name in "xy"]
-    assert titles == [
-        "Downtime changes by under 2 % with the x",
-        "Downtime changes by under 4 % with the y",
-    ]
+    assert title_of(sweep, [DOWNTIME]) == "Downtime changes by under 4 % with the x or the y"
 
 
 def test_a_trivial_change_gives_no_conclusion() -> None:
@@ -344,7 +364,10 @@ def test_an_effect_in_every_year_outweighs_the_allowance_for_unseen_outages() ->
     assert conclude_on(sweep) == [
         "With x=30s instead of 1s: downtime from 1.5 to 5 min (in 20 of 20 paired years)."
     ]
-    assert title_of(sweep, [DOWNTIME]) == "Increasing the x to 30s raises downtime about 3-fold"
+    assert (
+        title_of(sweep, [DOWNTIME])
+        == "Increasing the x to 30s raises downtime from 1.5 to 5 min a year"
+    )
 
 
 def wide_interval(estimate: float) -> Interval:
@@ -398,7 +421,7 @@ def test_a_curve_has_one_line_per_value_of_the_second_parameter(pings: sengu.Res
 
 def test_own_axes_or_labels_keep_the_single_panel(pings: sengu.Results) -> None:
     """If this fails, a released call gets a second panel that it has no room or label for."""
-    assert len(pings.figure().figure.axes) == 2
+    assert len(pings.figure().figure.axes) > 2
     assert read_headings(pings.figure(ylabel="lost").figure) == ["lost"]
     (heading,) = read_headings(pings.figure(ax=new_figure()[1]).figure)
     assert heading.startswith("Downtime")

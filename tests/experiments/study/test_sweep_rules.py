@@ -5,6 +5,8 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
+from sengu.experiments.decisions.recommendation import recommend
+from sengu.experiments.figures.alternatives import choose_default_panels
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     FAILOVERS_TRUE,
@@ -13,14 +15,12 @@ from sengu.experiments.results.metrics import (
     WORST_YEAR,
     WRITES_LOST,
 )
-from sengu.experiments.study.analysis.sweep.best_value import is_tied
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE
 from sengu.experiments.study.analysis.sweep.record import (
     FOUR_HARMS,
     Shift,
     bound_share,
-    choose_default_metrics,
 )
 from tests.support.given_sweeps import given_sweep
 
@@ -34,12 +34,16 @@ def sweep_of(means, **options):
 
 
 def set_bounds(sweep, bounded_metric, low, high):
-    """Give every difference in one metric these bounds."""
+    """Give a later point minus an earlier one these bounds; the reverse has their negatives."""
     subtract = sweep.estimates.difference
 
-    def difference(metric, *arguments):
-        interval = subtract(metric, *arguments)
-        return replace(interval, low=low, high=high) if metric == bounded_metric else interval
+    def difference(metric, first, second, *arguments):
+        interval = subtract(metric, first, second, *arguments)
+        if metric != bounded_metric:
+            return interval
+        if first > second:
+            return replace(interval, low=low, high=high)
+        return replace(interval, low=high and -high, high=low and -low)
 
     sweep.estimates.difference = difference
 
@@ -61,7 +65,7 @@ def names_of(points):
         ([20, 5], [5000, 18000], 0.3, ["x=2", "x=1"]),
         ([20, 5], [5000, 19500], 0.001, ["x=2", "x=1"]),
         # A gain that is too small to matter cannot outweigh a clear cost.
-        ([100, 96], [0, 100], 0.001, ["x=2", "x=1"]),
+        ([100, 96], [0, 100], 0.001, ["x=1"]),
     ],
 )
 def test_the_lowest_points_include_ties(downtime_min, writes_lost, error, lowest):
@@ -69,16 +73,19 @@ def test_the_lowest_points_include_ties(downtime_min, writes_lost, error, lowest
     sweep = sweep_of({DOWNTIME: downtime_min, WRITES_LOST: writes_lost}, error=error)
     assert names_of(judge_sweep(sweep).ranking.lowest) == lowest
 
+    advice = recommend(sweep.estimates, [point.point for point in sweep.summaries])
+    assert list(advice.leaders) == lowest
+
 
 @pytest.mark.parametrize(("split_brain_s", "tied"), [(30, False), (60, True), (90, True)])
 def test_a_harm_without_a_lower_bound_may_vanish(split_brain_s, tied):
     """A harm that may cancel the leader's gain of at least a minute would count in its favour."""
     means = {DOWNTIME: [20, 5], WRITES_LOST: [0, 1000], SPLIT_BRAIN: [split_brain_s] * 2}
     sweep = sweep_of(means)
-    set_bounds(sweep, WRITES_LOST, -1000, -1000)
-    set_bounds(sweep, DOWNTIME, 2, 28)
+    set_bounds(sweep, WRITES_LOST, 1000, 1000)
+    set_bounds(sweep, DOWNTIME, -28, -2)
     set_bounds(sweep, SPLIT_BRAIN, None, None)
-    assert is_tied(sweep, *sweep.summaries) == tied
+    assert (len(judge_sweep(sweep).ranking.lowest) == 2) == tied
 
 
 @pytest.mark.parametrize(
@@ -162,7 +169,7 @@ def test_a_value_is_blamed_only_if_another_recovers(staying_down, direction, bla
         ([10, 9.9], [60, 20], True),
         ([10, 5], [60, 20], False),
         ([10, 9.9], [60, 60], False),
-        ([9.9, 10], [20, 60], False),
+        ([9.9, 10], [20, 60], True),
     ],
 )
 def test_the_bad_year_is_shown_if_it_alone_decides(downtime_min, bad_year_min, is_shown):
@@ -172,33 +179,42 @@ def test_the_bad_year_is_shown_if_it_alone_decides(downtime_min, bad_year_min, i
 
 
 @pytest.mark.parametrize(
-    ("risk", "writes_lost", "further"),
+    ("risk", "writes_lost", "staying_down", "further"),
     [
-        ([0, 0], [0, 0], []),
-        ([0, 0], [50, 50], []),
-        ([0.2, 0.2], [50, 50], [SPLIT_BRAIN_RISK]),
-        ([0.2, 0.2, 0.2], [0, 0, 50], [WRITES_LOST]),
-        ([0.2, 0.6], [0, 50], [SPLIT_BRAIN_RISK]),
+        ([0, 0], [0, 0], [], []),
+        ([0, 0], [50, 50], [], [WRITES_LOST]),
+        ([0.2, 0.2], [0, 0], [], [SPLIT_BRAIN_RISK]),
+        ([0.2, 0.6], [0, 50], [], [SPLIT_BRAIN_RISK, WRITES_LOST]),
+        ([0.2, 0.2], [50, 50], ["x=2"], [SPLIT_BRAIN_RISK, WRITES_LOST, FAILOVER_OUTAGE]),
     ],
 )
-def test_the_second_curve_is_one_that_changes(risk, writes_lost, further):
-    """A figure would show a flat line, and omit the cost of a value."""
-    downtime_min = [20, 10, 5][: len(risk)]
-    sweep = sweep_of({DOWNTIME: downtime_min, SPLIT_BRAIN_RISK: risk, WRITES_LOST: writes_lost})
-    assert choose_default_metrics(judge_sweep(sweep)) == [DOWNTIME, *further]
+def test_only_an_empty_panel_is_omitted(risk, writes_lost, staying_down, further):
+    """A figure would omit the gain or the cost that its conclusion names."""
+    means = {DOWNTIME: [20, 10], SPLIT_BRAIN_RISK: risk, WRITES_LOST: writes_lost}
+    sweep = sweep_of(means, staying_down=staying_down)
+    assert choose_default_panels(sweep, judge_sweep(sweep)) == [DOWNTIME, *further]
+    assert choose_default_panels(sweep, None) == [DOWNTIME, *further]
 
 
 def test_points_are_compared_under_the_same_rates():
-    """A sweep would recommend a failure rate, or compare different steps of two lines."""
+    """A sweep would recommend a failure rate, or mark a row because its rate is another."""
     names = [f"x={x}, mtbf={mtbf}" for mtbf in ("1y", "9y") for x in (1, 2, 3)]
-    means = {metric: [30, 10, 20, 3, 1, 2] for metric in (DOWNTIME, WRITES_LOST)}
+    means = {metric: [30, 10, 20, 3, 1, 3] for metric in (DOWNTIME, WRITES_LOST)}
     record = judge_sweep(given_sweep(names, means, settings=["x"]))
     assert names_of(record.ranking.points) == ["x=2, mtbf=1y", "x=3, mtbf=1y", "x=1, mtbf=1y"]
 
-    line = record.lines["x"][0]
-    parallel = record.list_parallel(line, line.pairs[0])
-    assert line.conditions == {"mtbf": "1y"}
-    assert names_of(pair.end for pair in parallel) == ["x=2, mtbf=1y", "x=2, mtbf=9y"]
+    marked = [point for point in record.points if record.is_marked(point, DOWNTIME)]
+    assert names_of(marked) == ["x=2, mtbf=1y", "x=3, mtbf=1y", "x=2, mtbf=9y"]
+
+
+def test_the_current_value_is_ranked_among_many():
+    """A long sweep would compare every two rows, or forget the row that users have today."""
+    sweep = sweep_of({DOWNTIME: [90 - 2 * number for number in range(30)]}, error=0.001)
+    ranking = judge_sweep(sweep).ranking
+    compared = {design for design, _ in ranking.advice.better}
+    assert len(compared) == 10
+    assert "x=1" in compared
+    assert names_of(ranking.lowest) == ["x=30"]
 
 
 @pytest.mark.parametrize(("downtime_min", "is_ranked"), [([20, 5, 20], True), ([5, 5, 20], False)])
@@ -209,12 +225,12 @@ def test_few_years_must_separate_the_best_alternative(downtime_min, is_ranked):
     assert (judge_sweep(sweep).ranking is not None) == is_ranked
 
 
-@pytest.mark.parametrize(("current", "lowest"), [("1", ["x=2", "x=3"]), ("3", ["x=2"])])
-def test_a_sign_test_breaks_a_tie_only_with_the_reference(current, lowest):
+@pytest.mark.parametrize("current", ["1", "3"])
+def test_a_sign_test_breaks_no_tie(current):
     """A value would seem to have the least mean harm because most of its years are better."""
     names = ["x=1", "x=2", "x=3"]
     means = [106, 32, 39]
     sweep = given_sweep(names, {DOWNTIME: means}, error=0.5, settings=["x"], current={"x": current})
     years = {name: np.full(50, float(mean)) for name, mean in zip(names, means, strict=True)}
     sweep.estimates.paired_years = lambda points, metric: years
-    assert names_of(judge_sweep(sweep).ranking.lowest) == lowest
+    assert names_of(judge_sweep(sweep).ranking.lowest) == ["x=2", "x=3"]

@@ -7,10 +7,10 @@ import pytest
 
 import sengu
 from sengu.experiments.commands.sweep.main_table import format_main_table
+from sengu.experiments.figures.alternatives import choose_default_panels
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK
 from sengu.experiments.study.analysis.sweep.conclusion import describe_total_risk
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
-from sengu.experiments.study.analysis.sweep.record import choose_default_metrics
 from sengu.experiments.study.swept_parts import find_first_hosts, find_swept_stores
 from tests.support.given_sweeps import given_sweep
 
@@ -53,14 +53,14 @@ def test_the_risk_of_the_swept_store_stands_beside_the_total(stores):
 
     table, *_ = format_main_table(record, sweep)
     risks = [column.header for column in table.columns[2:]]
-    drawn = choose_default_metrics(record)
+    drawn = choose_default_panels(sweep, record)
     if len(stores) == 1:
         assert risks == ["split-brain risk"]
         assert drawn == [DOWNTIME, SPLIT_BRAIN_RISK]
     else:
         assert risks == ["split-brain risk", "split-brain risk in cache"]
         assert drawn == [DOWNTIME, own]
-        assert describe_total_risk(record, drawn) == ["Risk in all stores: 90 %."]
+        assert describe_total_risk(record, drawn) == ["The risk in all stores together is 90 %."]
 
 
 def test_a_proxy_belongs_to_the_stores_of_its_sections():

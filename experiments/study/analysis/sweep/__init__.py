@@ -6,7 +6,7 @@ metrics.py      the metrics of a sweep, with detection time and load
 changes.py      the measured change of each metric between two points
 record.py       the record that a sweep's table, conclusion and title render
 judging.py      the decisions that fill that record
-best_value.py   a sweep's ranking by weighted harm; caveats.py: reasons to doubt it
+best_value.py   the choice among a sweep's points; caveats.py: reasons to doubt it
 conclusion.py   the record in words
 no_effect.py    varied values that change nothing, and the reason
 """

@@ -131,6 +131,34 @@ class SweptPoints:
 
         return max(points, key=count_current)
 
+    def read_rates(self, point: DesignSummary) -> dict[str, str]:
+        """Return the labels of a point's values that nobody chooses; none if only those vary."""
+        values = self.labels[point.design] if self.settings else {}
+        return {name: value for name, value in values.items() if name not in self.settings}
+
+    @cached_property
+    def groups(self) -> list[list[DesignSummary]]:
+        """The points with the same rates, which are compared like designs under one profile."""
+        groups: dict[tuple[str, ...], list[DesignSummary]] = {}
+        for point in self.summaries:
+            groups.setdefault(tuple(self.read_rates(point).values()), []).append(point)
+        return list(groups.values())
+
+    @cached_property
+    def references(self) -> dict[str, DesignSummary]:
+        """The point with which each one is compared, by name: the reference of its group."""
+        references: dict[str, DesignSummary] = {}
+        for group in self.groups:
+            references |= dict.fromkeys([each.design for each in group], self.find_reference(group))
+        return references
+
+    def leaves_users_down(self, design: str) -> bool:
+        """Return whether users stay down after the death of a host that another design survives."""
+        if self.outages is None:
+            return False
+        list_fatal = self.outages.list_fatal_hosts
+        return any({*list_fatal(design)} - {*list_fatal(other.design)} for other in self.summaries)
+
     def list_lines(self, name: str) -> list[list[DesignSummary]]:
         """Return the finished points of each line of a parameter, the reference's line first."""
         lines = group_into_lines([point for point in self.summaries if point.runs], name)

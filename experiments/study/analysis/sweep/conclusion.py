@@ -10,14 +10,17 @@ from collections.abc import Iterator, Sequence
 from math import ceil
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.decisions.materiality import MANY_WRITES
+from sengu.experiments.decisions.recommendation_reasons import WEIGHTS, state_weighing
 from sengu.experiments.phrases import join_first, join_words
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
+from sengu.experiments.study.analysis.sweep.best_value import MAX_CANDIDATES
 from sengu.experiments.study.analysis.sweep.labels import format_values
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_LIMIT, STILL_DOWN, name_briefly
 from sengu.experiments.study.analysis.sweep.record import bound_share
 
 if TYPE_CHECKING:
+    from sengu.experiments.results.amounts import AmountFormat
+    from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.study.analysis.sweep.record import (
         Caveat,
         PointPair,
@@ -26,10 +29,7 @@ if TYPE_CHECKING:
         SweepPoint,
         SweepRecord,
     )
-
-_WEIGHTS: Final = (
-    f"Weights: 1 min of downtime = 1 min of split brain = {MANY_WRITES:,} lost writes."
-)
+    from sengu.experiments.study.analysis.verdict import SignTestCounts
 
 _MAX_TIED_NAMES: Final = 4
 """Heuristic: further tied rows are only counted."""
@@ -56,16 +56,17 @@ def describe_fatal_values(record: SweepRecord) -> list[str]:
         affected = [point for point in record.points if host in point.fatal_hosts]
         if len(affected) < len(record.points):
             hosts_by_values.setdefault(_name_by_values(record, affected), []).append(host)
-    return [_describe_deaths(values, hosts) for values, hosts in hosts_by_values.items()]
+    return [describe_deaths(values, hosts) for values, hosts in hosts_by_values.items()]
 
 
 def describe_always_fatal(record: SweepRecord) -> list[str]:
     """Name the hosts whose death leaves users down in every row, in at most one sentence."""
     hosts = sorted(set.intersection(*(set(point.fatal_hosts) for point in record.points)))
-    return [_describe_deaths("any of these values", hosts)] if hosts else []
+    return [describe_deaths("any of these values", hosts)] if hosts else []
 
 
-def _describe_deaths(values: str, hosts: Sequence[str]) -> str:
+def describe_deaths(values: str, hosts: Sequence[str]) -> str:
+    """Say that users stay down when one of these hosts dies."""
     return f"With {values}, users are {STILL_DOWN} when host {join_words(hosts, 'or')} dies."
 
 
@@ -79,14 +80,17 @@ def describe_effect(record: SweepRecord) -> list[str]:
     if not is_downtime_marked and (bound := format_bound(pairs, DOWNTIME)):
         bounds.append(f"In every row, downtime changes by {bound}.")
     if focus is None:
-        reference = _name_row(record, record.reference)
-        return [f"No row differs clearly from {reference}.", *bounds] if bounds else []
+        reference = _name_choice(record, record.reference)
+        scope = f", with any {join_words(record.rates)}" if record.rates else ""
+        return [f"No row differs clearly from {reference}{scope}.", *bounds] if bounds else []
 
     ranking = record.ranking
     if ranking and focus.end in ranking.points:
-        return [*_describe_ranking(record, ranking, focus), *bounds, _WEIGHTS]
+        weights = [WEIGHTS] if _is_weighed(record, ranking) else []
+        choice = _describe_ranking(record, ranking, focus)
+        return [*choice, *_describe_other_rates(record), *bounds, *weights]
 
-    reference = _name_again(record, record.reference)
+    reference = _name_row(record, focus.start).removeprefix(f"{record.parameters[0]}=")
     shifts = _describe_shifts(record, focus, focus.clear)
     return [f"With {_name_row(record, focus.end)} instead of {reference}: {shifts}.", *bounds]
 
@@ -99,7 +103,8 @@ def describe_total_risk(record: SweepRecord, drawn: Sequence[Metric]) -> list[st
     amounts = record.format_of(SPLIT_BRAIN_RISK)
     risks = sorted((point.estimates[SPLIT_BRAIN_RISK] for point in record.points), key=float)
     ends = dict.fromkeys(str(amounts.estimate(risk)) for risk in (risks[0], risks[-1]))
-    return [f"Risk in all stores: {' to '.join(ends)}."]
+    amount = f"between {join_words(list(ends))}" if len(ends) > 1 else next(iter(ends))
+    return [f"The risk in all stores together is {amount}."]
 
 
 def format_bound(pairs: Sequence[PointPair], metric: Metric) -> str:
@@ -114,9 +119,24 @@ def _name_row(record: SweepRecord, point: SweepPoint) -> str:
     return f"{name} (current)" if record.is_current(point) else name
 
 
+def _name_choice(record: SweepRecord, point: SweepPoint) -> str:
+    """Name a row like `_name_row`, but without the rates under which it is compared."""
+    values = record.read_settings(point)
+    name = format_values(values) if len(values) == 1 else f"[{format_values(values)}]"
+    return f"{name} (current)" if values.items() <= record.current.items() else name
+
+
 def _name_again(record: SweepRecord, point: SweepPoint) -> str:
-    """Name a further row, without repeating the name of a single parameter."""
-    return _name_row(record, point).removeprefix(f"{record.parameters[0]}=")
+    """Name a further choice, without repeating the name of a single setting."""
+    return _name_choice(record, point).removeprefix(f"{record.settings[0]}=")
+
+
+def _name_choices(record: SweepRecord, points: Sequence[SweepPoint]) -> str:
+    """Name the first few of some choices."""
+    first, *others = points
+    names = [_name_choice(record, first), *(_name_again(record, point) for point in others)]
+    is_long = len(names) > _MAX_TIED_NAMES
+    return join_first(names, _MAX_TIED_NAMES - 1) if is_long else join_words(names)
 
 
 def _name_by_values(record: SweepRecord, points: Sequence[SweepPoint]) -> str:
@@ -142,16 +162,19 @@ def _name_fatal_rows(record: SweepRecord, points: Sequence[SweepPoint]) -> str:
 
 
 def _describe_ranking(record: SweepRecord, ranking: Ranking, pair: PointPair) -> Iterator[str]:
-    """Name the lowest rows, and compare the focus with the reference."""
-    condition = f" (with {format_values(ranking.rates)})" if ranking.rates else ""
-    statement = _state_lowest(record, ranking) + condition
+    """State the outcome, and compare the focus with its reference."""
+    statement = _state_outcome(record, ranking)
     if subject := _name_fatal_rows(record, ranking.lowest):
         statement += f", but {subject} can leave users down"
-    yield f"{statement}."
+    yield (
+        f"{statement} (with {format_values(ranking.rates)})." if ranking.rates else f"{statement}."
+    )
+    if len(ranking.points) > MAX_CANDIDATES:
+        yield f"Only the {MAX_CANDIDATES - 1} least harmful alternatives were ranked."
 
     if pair.gains or pair.costs:
         row = _name_again(record, pair.end)
-        reference = _name_again(record, record.reference)
+        reference = _name_again(record, pair.start)
         if list(ranking.lowest) == [pair.end]:
             yield f"Compared with {reference}:"
         elif list(ranking.lowest) == [pair.start] and pair.end is ranking.points[1]:
@@ -166,18 +189,52 @@ def _describe_ranking(record: SweepRecord, ranking: Ranking, pair: PointPair) ->
         yield _describe_caveat(record, ranking.caveat)
 
 
-def _state_lowest(record: SweepRecord, ranking: Ranking) -> str:
-    leader, *tied = ranking.lowest
-    names = [_name_row(record, leader), *(_name_again(record, point) for point in tied)]
-    if len(names) == 1:
-        return f"{names[0]} has the least weighted harm"
-    if len(names) == len(ranking.points):
-        settings = [name for name in record.parameters if name not in ranking.rates]
-        return f"All values of {join_words(settings)} are tied in weighted harm"
+def _state_outcome(record: SweepRecord, ranking: Ranking) -> str:
+    """Word the outcome like the headline of a comparison."""
+    contenders = _name_choices(record, ranking.contenders)
+    if ranking.advice.design:
+        return f"{contenders} is best"
+    if _is_trade_off(ranking):
+        leaders = [_name_choice(record, point) for point in ranking.lowest]
+        weighing = state_weighing(leaders, len(ranking.contenders))
+        return f"A trade-off between {contenders}. {weighing}"
+    if len(ranking.lowest) < len(ranking.contenders):
+        verb = "is" if len(ranking.lowest) == 1 else "are"
+        return f"{_name_choices(record, ranking.lowest)} {verb} ahead, though not clearly best"
+    if len(ranking.contenders) == len(ranking.points):
+        return f"A tie between all values of {join_words(record.settings)}"
+    return f"A tie between {contenders}"
 
-    is_long = len(names) > _MAX_TIED_NAMES
-    subject = join_first(names, _MAX_TIED_NAMES - 1) if is_long else join_words(names)
-    return f"{subject} lead, and are tied in weighted harm"
+
+def _is_trade_off(ranking: Ranking) -> bool:
+    return not ranking.advice.design and ranking.advice.lead.is_trade_off
+
+
+def _is_weighed(record: SweepRecord, ranking: Ranking) -> bool:
+    """Return whether the conclusion rests on weighted harm, or mentions it."""
+    is_small = ranking.caveat is not None and ranking.caveat.kind == "small"
+    return is_small or any(map(_is_trade_off, record.rankings))
+
+
+def _describe_other_rates(record: SweepRecord) -> Iterator[str]:
+    """Say whether the leader changes with the swept rates."""
+    rates_by_leaders: dict[str, list[str]] = {}
+    for ranking in record.rankings:
+        in_order = [point for point in record.points if point in ranking.lowest]
+        verb = "leads" if len(in_order) == 1 else "are tied"
+        leaders = f"{_name_choices(record, in_order)} {verb}"
+        rates_by_leaders.setdefault(leaders, []).append(format_values(ranking.rates))
+
+    if len(record.rankings) < 2:
+        return
+    rates = join_words(record.rates)
+    if len(rates_by_leaders) == 1:
+        yield f"The choice holds: {next(iter(rates_by_leaders))} with every {rates} of the table."
+        return
+
+    yield f"The leader changes with {rates}:" if record.changes_leader else "The choice holds:"
+    for leaders, conditions in rates_by_leaders.items():
+        yield f"  With {join_words(conditions, 'or')}, {leaders}."
 
 
 def _describe_caveat(record: SweepRecord, caveat: Caveat) -> str:
@@ -191,15 +248,24 @@ def _describe_caveat(record: SweepRecord, caveat: Caveat) -> str:
 
 def _describe_shifts(record: SweepRecord, pair: PointPair, shifts: Sequence[Shift]) -> str:
     return "; ".join(
-        f"{name_briefly(shift.metric)} {_describe_levels(record, pair, shift)}" for shift in shifts
+        f"{name_briefly(shift.metric)} {_describe_shift(record, pair, shift)}" for shift in shifts
     )
 
 
-def _describe_levels(record: SweepRecord, pair: PointPair, shift: Shift) -> str:
-    """Describe one difference with the table's numbers: ``from 12 to 21 min``."""
-    amounts = record.format_of(shift.metric)
+def _describe_shift(record: SweepRecord, pair: PointPair, shift: Shift) -> str:
+    """Describe one difference with the table's numbers."""
     before = pair.start.estimates.get(shift.metric)
     after = pair.end.estimates.get(shift.metric)
+    return describe_levels(record.format_of(shift.metric), before, after, shift.years)
+
+
+def describe_levels(
+    amounts: AmountFormat,
+    before: Interval | None,
+    after: Interval | None,
+    counts: SignTestCounts | None = None,
+) -> str:
+    """Describe a clear difference: ``from 12 to 21 min``; ``counts`` is its sign test, if any."""
     if before is None or after is None:
         # Only an outage that outlasts its trials has a clear shift, but no estimate.
         start, end = (
@@ -209,12 +275,12 @@ def _describe_levels(record: SweepRecord, pair: PointPair, shift: Shift) -> str:
         return f"from {start} to {end}"
 
     years = ""
-    if shift.years is not None:
-        count = max(shift.years.less, shift.years.more)
+    if counts is not None:
         period = "run" if after.period == "run" else "year"
-        years = f"in {count} of {shift.years.years} paired {period}s"
+        years = f"in {max(counts.less, counts.more)} of {counts.years} paired {period}s"
     if before.needed or after.needed:
-        return f"{shift.direction} {years}"
+        direction = "higher" if after.estimate > before.estimate else "lower"
+        return f"{direction} {years}".rstrip()
 
     first = amounts.estimate(before)
     last = amounts.estimate(after)

@@ -4,16 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from itertools import takewhile
 from typing import TYPE_CHECKING
 
 from sengu.experiments.results.metrics import WORST_YEAR, Metric
-from sengu.experiments.study.analysis.sweep.best_value import (
-    can_rank,
-    has_gain,
-    is_tied,
-    weigh_point,
-)
+from sengu.experiments.study.analysis.sweep.best_value import recommend_point, weigh_point
 from sengu.experiments.study.analysis.sweep.caveats import find_caveat
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
@@ -32,6 +26,7 @@ from sengu.experiments.study.analysis.sweep.record import (
 )
 
 if TYPE_CHECKING:
+    from sengu.experiments.decisions.recommendation import Recommendation
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.analysis.sweep.changes import MetricChange, SweptPoints
 
@@ -41,11 +36,10 @@ _Points = Mapping[str, SweepPoint]
 
 def judge_sweep(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> SweepRecord:
     """Return the record of a sweep, for the usual metrics and the ``asked`` ones."""
-    reference = sweep.find_reference(sweep.summaries)
-    ranked = _rank_choices(sweep, reference)
+    choices = [(group, recommend_point(sweep, group)) for group in sweep.groups]
 
     metrics = list(dict.fromkeys((*FOUR_HARMS, *sweep.store_metrics, *asked, *SIDE_METRICS)))
-    if ranked and WORST_YEAR not in metrics and _wins_by_bad_year(sweep, reference, ranked[0]):
+    if WORST_YEAR not in metrics and any(_wins_by_bad_year(advice) for _, advice in choices):
         metrics.append(WORST_YEAR)
 
     points = {each.design: _read_point(sweep, each, metrics) for each in sweep.summaries}
@@ -54,29 +48,43 @@ def judge_sweep(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> SweepRecord
         for name in sweep.names
     }
 
-    marks = _compare_with(sweep, points, reference, sweep.summaries, metrics)
-    ranking = _build_ranking(sweep, points, reference, ranked) if ranked else None
+    marks = []
+    rankings = []
+    for group, advice in choices:
+        marks += _compare_with(sweep, points, sweep.find_reference(group), group, metrics)
+        if advice:
+            rankings.append(_build_ranking(sweep, points, group, advice))
+
+    # The conclusion is about the current rates, unless the rows differ only at others.
+    reference = points[sweep.find_reference(sweep.summaries).design]
+    marked = [pair for pair in marks if pair.clear]
+    marked.sort(key=lambda pair: pair.start is not reference)
+    start = marked[0].start if marked else reference
+    ranking = next((each for each in rankings if start in each.points), None)
+
     return SweepRecord(
         points=list(points.values()),
         current=_label_current(sweep),
-        reference=points[reference.design],
+        reference=reference,
         marks={pair.end: pair for pair in marks},
         lines=lines,
         metrics=metrics,
         asked=asked,
         dead_host=sweep.outages.host if sweep.outages else "",
         ranking=ranking,
-        focus=_choose_focus(marks, ranking),
+        rankings=rankings,
+        rates=list(sweep.read_rates(sweep.summaries[0])),
+        focus=_choose_focus([pair for pair in marked if pair.start is start], ranking),
         store_risks=sweep.store_risks,
     )
 
 
 def _choose_focus(marks: Sequence[PointPair], ranking: Ranking | None) -> PointPair | None:
-    """Return the row to describe: the best one that differs clearly from the reference.
+    """Return the row to describe: the best of those that differ clearly from the reference.
 
     The order of tied rows is noise, and rates have none, so there the largest difference decides.
     """
-    marked = {pair.end: pair for pair in marks if pair.clear}
+    marked = {pair.end: pair for pair in marks}
     candidates = list(marked.values())
     if ranking:
         lowest = [marked[point] for point in ranking.lowest if point in marked]
@@ -94,43 +102,31 @@ def _label_current(sweep: SweptPoints) -> dict[str, str]:
     return current
 
 
-def _read_rates(sweep: SweptPoints, point: DesignSummary) -> dict[str, str]:
-    """Return a point's values of the parameters that nobody chooses."""
-    values = sweep.labels[point.design]
-    return {name: value for name, value in values.items() if name not in sweep.settings}
-
-
-def _rank_choices(sweep: SweptPoints, reference: DesignSummary) -> list[DesignSummary]:
-    """Sort the points with the reference's rates by weighted harm; none if they have no ranking."""
-    rates = _read_rates(sweep, reference)
-    finished = [point for point in sweep.summaries if point.runs and point is not reference]
-    others = [point for point in finished if _read_rates(sweep, point) == rates]
-    if not others or not reference.runs:
-        return []
-    if not can_rank(sweep, [reference, min(others, key=weigh_point)]):
-        return []
-    return sorted([reference, *others], key=weigh_point)
-
-
-def _wins_by_bad_year(sweep: SweptPoints, reference: DesignSummary, leader: DesignSummary) -> bool:
-    """Return whether only the downtime of a bad year can show why a point beats the reference."""
-    if leader is reference or is_tied(sweep, reference, leader):
+def _wins_by_bad_year(advice: Recommendation | None) -> bool:
+    """Return whether only the downtime of a bad year can show why a contender beats another row."""
+    if advice is None:
         return False
-    return not has_gain(sweep, reference, leader, FOUR_HARMS)
+    wins = (
+        metrics for (design, _), metrics in advice.decisive.items() if design in advice.contenders
+    )
+    return (WORST_YEAR,) in wins
 
 
 def _build_ranking(
-    sweep: SweptPoints, points: _Points, reference: DesignSummary, ranked: Sequence[DesignSummary]
+    sweep: SweptPoints, points: _Points, group: Sequence[DesignSummary], advice: Recommendation
 ) -> Ranking:
-    leader, *followers = ranked
-    tied = takewhile(lambda summary: is_tied(sweep, summary, leader), followers)
-    in_order = [points[summary.design] for summary in ranked]
-    lowest = [points[summary.design] for summary in (leader, *tied)]
+    by_harm = [point.design for point in sorted(group, key=weigh_point) if point.runs]
+    contenders = [name for name in by_harm if name in advice.contenders]
+    ranked = [points[name] for name in dict.fromkeys((*advice.leaders, *contenders, *by_harm))]
+    lowest = ranked[: len(advice.leaders)]
+    reference = sweep.find_reference(group)
     return Ranking(
-        points=in_order,
+        points=ranked,
         lowest=lowest,
-        rates=_read_rates(sweep, reference),
-        caveat=find_caveat(sweep, in_order, lowest, points[reference.design]),
+        contenders=ranked[: len(contenders)],
+        advice=advice,
+        rates=sweep.read_rates(reference),
+        caveat=find_caveat(sweep, ranked, lowest, points[reference.design]),
     )
 
 
@@ -188,13 +184,13 @@ def _compare_with(
 
         shifts = {}
         for metric in metrics:
-            if shift := _judge_metric(sweep, metric, reference, summary):
+            if shift := judge_metric(sweep, metric, reference, summary):
                 shifts[metric] = shift
         pairs.append(PointPair(start=start, end=points[summary.design], shifts=shifts))
     return pairs
 
 
-def _judge_metric(
+def judge_metric(
     sweep: SweptPoints, metric: Metric, start: DesignSummary, end: DesignSummary
 ) -> Shift | None:
     """Return the shift of a metric; None if it is unknown."""

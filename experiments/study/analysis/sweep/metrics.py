@@ -239,7 +239,13 @@ def describe_slow_trials(sweep: SweptPoints) -> list[str]:
 def read_sweep_points(result: StudyResult) -> list[DesignSummary]:
     """Return the headline summaries with the load and the outage per failover, if measured."""
     summaries = add_sweep_metrics(result, result.estimates.summaries)
-    outages = result.context.outages
+    return add_failover_outages(summaries, result.context.outages)
+
+
+def add_failover_outages(
+    summaries: list[DesignSummary], outages: FailoverOutages | None
+) -> list[DesignSummary]:
+    """Return the summaries with the outage per failover, where that was measured."""
     if outages is None:
         return summaries
     added = {name: {FAILOVER_OUTAGE.number: outages.median(name)} for name in outages.seconds}

@@ -1,8 +1,8 @@
 """The record of a sweep: everything that its table, its conclusion and its title say.
 
-The table and the conclusion compare each point with the sweep's *reference*, which has the current
-values or else the first ones. A figure varies a parameter along a *line*, on which the others are
-constant, and each line has a reference of its own.
+The table and the conclusion compare each point with its *reference*, which has the current values
+or else the first ones. If settings and rates are swept together, each rate has its own. A figure
+varies a parameter along a *line*, on which the others are constant.
 `judging.py` makes these decisions once. The renderings only word them, so they agree.
 """
 
@@ -12,6 +12,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
+from sengu.experiments.decisions.lead import weigh_risk
 from sengu.experiments.decisions.materiality import weigh
 from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.metrics import (
@@ -26,6 +27,7 @@ from sengu.experiments.study.analysis.sweep.labels import format_values
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE, SWEPT, WRITE_OUTAGE
 
 if TYPE_CHECKING:
+    from sengu.experiments.decisions.recommendation import Recommendation
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.study.analysis.verdict import SignTestCounts
 
@@ -135,6 +137,21 @@ class PointPair:
         weighted_s = sum(shift.weighted_s for shift in self.clear)
         return weighted_s, sum(shift.share for shift in self.clear)
 
+    def rank(self, shifts: Sequence[Shift]) -> list[Shift]:
+        """Sort shifts as a comparison does: the most harmful first, and then by their shares."""
+
+        def read_level(metric: Metric) -> float:
+            return max(float(point.estimates.get(metric, 0.0)) for point in (self.start, self.end))
+
+        def measure(shift: Shift) -> tuple[float, float]:
+            harm_s = shift.weighted_s
+            if shift.metric.total == SPLIT_BRAIN_RISK:
+                risk = read_level(SPLIT_BRAIN_RISK)
+                harm_s = weigh_risk(shift.amount, risk, read_level(SPLIT_BRAIN))
+            return harm_s, shift.share
+
+        return sorted(shifts, key=measure, reverse=True)
+
     def direction_of(self, metric: Metric) -> Direction:
         """Return the direction of a metric; it is unclear if a point lacks the metric."""
         return self.shifts[metric].direction if metric in self.shifts else "unclear"
@@ -158,17 +175,21 @@ class Caveat(NamedTuple):
 
 
 class Ranking(NamedTuple):
-    """The points between which a designer can choose, by weighted harm.
+    """The points with the same rates, between which a designer can choose.
 
     Attributes:
-        points: those with the reference's rates, the one with the least weighted harm first.
-        lowest: the first point, and the next ones as long as they are tied with it.
+        points: the leaders, the other contenders and the rest, each by weighted harm.
+        lowest: the leaders of ``advice``.
+        contenders: its contenders.
+        advice: what ``sengu compare`` says of these points.
         rates: the values of the parameters that nobody chooses.
         caveat: the first reason not to rely on the lowest points, if any.
     """
 
     points: Sequence[SweepPoint]
     lowest: Sequence[SweepPoint]
+    contenders: Sequence[SweepPoint]
+    advice: Recommendation
     rates: Mapping[str, str]
     caveat: Caveat | None = None
 
@@ -206,11 +227,13 @@ class SweepRecord:
         points: in the order of the sweep.
         current: each parameter's unchanged value, if that is among the swept values.
         reference: the first point with the most current values.
-        marks: the pair from the reference to each other point.
+        marks: the pair from its reference to each other point.
         lines: those of each parameter, the one through the reference first.
         metrics: the metrics that were compared; ``asked`` are those that the user named.
         dead_host: the host whose loss the outage per failover describes, if that was measured.
-        ranking: None if only rates vary, or if the sample is too small to rank the points.
+        ranking: that of the focus; None if only rates vary, or if the sample is too small.
+        rankings: one for each value of ``rates``, in the order of the sweep.
+        rates: the parameters that nobody chooses, if settings are swept too.
         focus: the pair that the conclusion and the title describe; None if no point has a mark.
         store_risks: the split-brain risks of the swept stores, if the design has several stores.
     """
@@ -224,6 +247,8 @@ class SweepRecord:
     asked: Sequence[Metric] = ()
     dead_host: str = ""
     ranking: Ranking | None = None
+    rankings: Sequence[Ranking] = ()
+    rates: Sequence[str] = ()
     focus: PointPair | None = None
     store_risks: Sequence[Metric] = ()
 
@@ -238,15 +263,23 @@ class SweepRecord:
         lines = [line for lines in self.lines.values() for line in lines]
         return [*self.marks.values(), *(pair for line in lines for pair in line.pairs)]
 
-    def list_parallel(self, line: SweepLine, pair: PointPair) -> list[PointPair]:
-        """Return the pair between the same two values on each line of a parameter."""
-        step = line.value_of(pair.start), line.value_of(pair.end)
-        return [
-            candidate
-            for other in self.lines[line.parameter]
-            for candidate in other.pairs
-            if (line.value_of(candidate.start), line.value_of(candidate.end)) == step
+    @property
+    def settings(self) -> list[str]:
+        """The parameters that differ between a row and its reference."""
+        return [name for name in self.parameters if name not in self.rates]
+
+    def read_settings(self, point: SweepPoint) -> dict[str, str]:
+        """Return a point's values, without the rates under which it is compared."""
+        return {name: point.values[name] for name in self.settings}
+
+    @property
+    def changes_leader(self) -> bool:
+        """Whether no values of the settings are among the leaders at every rate."""
+        leaders = [
+            {format_values(self.read_settings(point)) for point in ranking.lowest}
+            for ranking in self.rankings
         ]
+        return bool(leaders) and not set.intersection(*leaders)
 
     def is_current(self, point: SweepPoint) -> bool:
         """Return whether a point is the unchanged design under the unchanged profile."""
@@ -305,25 +338,3 @@ def bound_share(pairs: Sequence[PointPair], metric: Metric) -> float | None:
             return None
         shares.append(shift.max_share)
     return max(shares, default=None)
-
-
-def choose_default_metrics(record: SweepRecord) -> list[Metric]:
-    """Return the two or three metrics to draw.
-
-    These are downtime, and the risk of a swept store; without one, the total risk or else another
-    metric that changes. A third is added if they hide what the setting or the focus changes.
-    """
-    others = [SPLIT_BRAIN_RISK, *(metric for metric in record.metrics if metric != DOWNTIME)]
-    changing = [metric for metric in others if record.varies(metric) and record.is_seen(metric)]
-    risks = [SPLIT_BRAIN_RISK] if record.is_seen(SPLIT_BRAIN_RISK) else []
-
-    drawn = [DOWNTIME, *(changing or risks)[:1]]
-    if record.store_risks and risks:
-        drawn = [DOWNTIME, max(record.store_risks, key=record.varies)]
-
-    in_focus = [shift.metric for shift in record.focus.clear] if record.focus else []
-    if in_focus and set(in_focus).isdisjoint(drawn):
-        return [*drawn, in_focus[0]]
-    if changing and set(changing).isdisjoint(drawn):
-        return [*drawn, changing[0]]
-    return drawn

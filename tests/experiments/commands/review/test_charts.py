@@ -62,6 +62,25 @@ def test_values_that_hardly_differ_are_equally_good(values: tuple[float], best: 
     assert [design_table.is_best(rows, row, 0) for row in rows] == best
 
 
+def test_the_sources_show_the_causes_of_the_risk() -> None:
+    """If this fails, the page blames the fault with the most minutes of split brain."""
+
+    def estimate_all(**amounts: float) -> dict[str, Interval]:
+        return {cause: Interval(value, None, None, "", 1, 1) for cause, value in amounts.items()}
+
+    year: Any = SimpleNamespace(
+        by_origin=lambda harm: estimate_all(cut=20.0) if harm == DOWNTIME else {},
+        risk_by_cause=lambda long_s: estimate_all(crash=0.24, cut=0.12, hang=0.04),
+    )
+    bars = charts.list_source_bars([year])
+    assert {label: [cell[0].text for cell in row.values()] for label, row in bars.items()} == {
+        "cut": ["100 %", "30 %"],
+        "crash": ["-", "60 %"],
+        "all other faults": ["-", "10 %"],
+    }
+    assert list(bars["cut"]) == ["downtime", "split-brain risk"]
+
+
 def test_designs_without_harm_have_no_charts() -> None:
     """If this fails, a profile without faults would end in a division by zero."""
     years = {"a": make_year(0), "b": make_year(0)}

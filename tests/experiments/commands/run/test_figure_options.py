@@ -35,7 +35,8 @@ def test_metric_takes_a_list(study: Any, kind: str) -> None:
     figure = study.figure(kind, metric=["writes_lost", "split-brain:foo"]).figure
     first, second = read_headings(figure)
     assert first == "Lost writes a year"
-    assert second.startswith("Split brain in foo, ")
+    unit = ", minutes" if kind == "curve" else ""  # Each bar has its unit.
+    assert second == f"Split brain in foo{unit} a year"
 
 
 def test_a_kind_with_one_metric_takes_a_list_of_one(study: Any) -> None:
@@ -49,7 +50,7 @@ def test_a_kind_with_one_metric_takes_a_list_of_one(study: Any) -> None:
 def test_nines_marks_the_current_point_and_takes_headings(study: Any) -> None:
     """If this fails, a slide does not show which row is today's design."""
     figure = study.figure("nines", ylabel=["Ours", "", "Theirs"]).figure
-    assert read_headings(figure) == ["Ours", "Split-brain risk, %", "Theirs"]
+    assert read_headings(figure) == ["Ours", "Split-brain risk", "Theirs"]
     assert sum(text.endswith("(current)") for text in read_texts(figure)) == 1
     require_readable(figure)
     with pytest.raises(ValueError, match="no x-axis"):
@@ -163,6 +164,7 @@ def test_pareto_draws_the_risk(study: Any) -> None:
 
 
 def test_the_command_compare_draws_downtime_and_risk(study: Any) -> None:
-    """If this fails, the figure of a comparison hides a large change in the risk."""
-    downtime, risk = read_headings(study.compare()._draw().figure)
-    assert downtime.startswith("Downtime") and risk == "Split-brain risk, %"
+    """If this fails, ``compare --figure`` omits a harm that the default figure has."""
+    headings = read_headings(study.compare()._draw().figure)
+    assert headings[:3] == ["Downtime a year", "Split-brain risk", "Lost writes a year"]
+    assert headings == read_headings(study.compare().figure().figure)
