@@ -50,7 +50,7 @@ _MODULES: Final = {
 
 _HINTS: Final = {
     "load open read from_yaml": (
-        "design(path) loads a design, profile(path) a profile, and open_study(directory) a study"
+        "design(path) loads a design, profile(path) a profile; open_study(directory) opens a study"
     ),
     "simulate": "run(design, profile) estimates a year, and inject(design, fault) tries one fault",
 }
