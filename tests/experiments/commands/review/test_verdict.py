@@ -18,6 +18,7 @@ from sengu.experiments.commands.review.annual_figures import list_annual_rows
 from sengu.experiments.commands.review.design_table import build_rows, is_best
 from sengu.experiments.commands.review.review import DesignReview
 from sengu.experiments.commands.review.verdict import build_verdict
+from sengu.experiments.decisions.recommendation_reasons import WEIGHTS
 from sengu.experiments.fmea.annual_effect import recommend_by_year
 from sengu.experiments.fmea.counterparts import MatchedFault
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
@@ -65,8 +66,9 @@ def test_a_comparison_has_its_reasons() -> None:
     """If this fails, the title would differ from the recommendation of `compare`."""
     title, lines = build_verdict(make_review())
     assert title == "A trade-off: “fast” has less downtime, “safe” fewer lost writes"
+    weighing = f"“fast” has less weighted harm. {WEIGHTS}"
     assert lines == [
-        ("Result", "A trade-off between “fast” and “safe”."),
+        ("Result", f"A trade-off between “fast” and “safe”. {weighing}"),
         ("Compared", "“fast” instead of “safe”"),
         ("Better", "downtime from 5 to 1.7 min"),
         ("Worse", "lost writes from 50 to 500"),
