@@ -35,7 +35,7 @@ class LastingLoss(NamedTuple):
 
     Attributes:
         per_year: its frequency; 0 without a rate.
-        step: the number of the step that makes it fatal, or worse; 0 if it stays as it was.
+        step: the number of the step that makes it fatal; 0 if it already was.
     """
 
     fault: Fault
@@ -80,17 +80,17 @@ class BeforeAfter:
         def rank(candidate: tuple[Row, Cell]) -> tuple[object, ...]:
             row, cell = candidate
             has_alternative = row.fault.target in alternative_sites
-            return row.gets_worse, has_alternative, cell.worst.is_usual(Harm.DOWN)
+            return _becomes_fatal(row), has_alternative, cell.worst.is_usual(Harm.DOWN)
 
         row, cell = max(candidates, key=rank)
         fault = cell.initial.outcome.mode.fault
         per_year, _ = FaultRates(design, self._evaluator.profile).explain([fault])
-        step = self._find_cause(cell, plan) if row.gets_worse else 0
+        step = self._find_cause(cell, plan) if _becomes_fatal(row) else 0
         return LastingLoss(fault=fault, per_year=per_year, step=step)
 
     def _find_cause(self, cell: Cell, plan: Plan) -> int:
         """Return the number of the step from which on a loss has all its usual harms."""
-        is_fatal_at_once = any(map(cell.initial.is_usual, FATAL))
+        is_fatal_at_once = cell.initial.is_usually_fatal
         trials = cell.initial if is_fatal_at_once else cell.worst
         placement = INITIAL if is_fatal_at_once else cell.placement
         harms = [harm for harm in FATAL if trials.is_usual(harm)]
@@ -103,3 +103,11 @@ class BeforeAfter:
                 break
             number -= 1
         return number
+
+
+def _becomes_fatal(row: Row) -> bool:
+    """Return whether a loss was survived before the steps, at least until a master had moved."""
+    before, after = row.cells
+    if before is None or not before.is_usually_fatal:
+        return True
+    return bool(after and after.initial.is_usually_fatal and not before.initial.is_usually_fatal)

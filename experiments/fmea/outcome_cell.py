@@ -70,7 +70,7 @@ class Cell(NamedTuple):
     @property
     def is_usually_fatal(self) -> bool:
         """Whether most trials have such a harm, in some placement."""
-        return any(trials.is_usual(harm) for trials in (self.initial, self.worst) for harm in FATAL)
+        return self.initial.is_usually_fatal or self.worst.is_usually_fatal
 
     @property
     def varies(self) -> bool:
@@ -114,16 +114,14 @@ def _adds_failover(moved: TrialSummary, initial: TrialSummary) -> bool:
         return False
 
     is_longer = judge_trials(initial.wait_s, moved.wait_s, NOTABLE_S) == "worse"
-    return is_longer and not any(map(initial.is_usual, FATAL))
+    return is_longer and not initial.is_usually_fatal
 
 
 def describe_trials(trials: TrialSummary, *, names_store: bool = True) -> str:
     """Describe the usual outcome, and the worse ones: ``26 s; 7 % over 5 min, 3 % down``."""
-    is_usually_fatal = any(map(trials.is_usual, FATAL))
-
     worse = []
     for harm in (Harm.SLOW, *_IN_ORDER_OF_TIME):
-        is_stated = harm is Harm.SLOW and (trials.wait_s > SLOW_S or is_usually_fatal)
+        is_stated = harm is Harm.SLOW and (trials.wait_s > SLOW_S or trials.is_usually_fatal)
         if trials.select(harm) and not trials.is_usual(harm) and not is_stated:
             worse.append(f"{_format_share(trials, harm)} {_name_harm(trials, harm, names_store)}")
 
@@ -152,7 +150,7 @@ def _describe_usual(trials: TrialSummary, names_store: bool) -> str:
 
 def _list_passing_harms(trials: TrialSummary) -> Iterator[str]:
     """Yield the usual harm to the data of a fault that is survived, if it is notable."""
-    if any(map(trials.is_usual, FATAL)):
+    if trials.is_usually_fatal:
         return
 
     split_s = median(trial.split_brain_s for trial in trials.outcome.trials)

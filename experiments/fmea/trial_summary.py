@@ -96,6 +96,11 @@ class TrialSummary:
         return any(harm in FATAL for harm in self.harms)
 
     @property
+    def is_usually_fatal(self) -> bool:
+        """Whether at least half of the trials have the same such harm."""
+        return any(map(self.is_usual, FATAL))
+
+    @property
     def varies(self) -> bool:
         """Whether a harm occurs in only some trials, so that few trials say little."""
         return any(self.share_of(harm) < 1 for harm in self.harms)
@@ -128,7 +133,7 @@ class TrialSummary:
         """Return whether it `has_more_harm`, or else a much longer wait or a much larger loss."""
         if self.has_more_harm(other):
             return True
-        if any(map(other.is_usual, FATAL)):
+        if other.is_usually_fatal:
             return False
 
         wait = judge_trials(other.wait_s, self.wait_s, LARGE_S)

@@ -13,6 +13,7 @@ from sengu.experiments.fmea.clauses import build_label, describe_fault
 from sengu.experiments.fmea.finding_wording import list_store_causes
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.formatting import format_rate, format_seconds
+from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK
 from sengu.experiments.spec.fault_names import is_named_by_user
 from sengu.sim.clock import to_seconds
 
@@ -105,8 +106,12 @@ def _describe_share(finding: Finding) -> Iterator[str]:
     # "100 %" would deny the other lost writes in the table.
     if finding.loses_all_data and finding.annual.share_of(finding.harm) > 0.99:
         yield "Over 99 % of the lost writes."
-    else:
-        yield f"{capitalise_first(describe_main_share(finding.shares))}."
+        return
+
+    share = describe_main_share(finding.shares)
+    if finding.harm == "split brain":
+        share = share.replace(SPLIT_BRAIN_RISK.name, "risk")
+    yield f"{capitalise_first(share)}."
 
 
 def _describe_example(finding: Finding, design: DesignSpec) -> str:

@@ -1,12 +1,14 @@
 """What the outcome table and the verdict say of made-up trials."""
 
 import pickle
+from types import SimpleNamespace
 
 import pytest
 
 import sengu
 from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.compare.survival import Resilience
+from sengu.experiments.fixes.before_after import BeforeAfter
 from sengu.experiments.fmea.consequences import UnservedUsers
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.outcome_rows import DesignTrials
@@ -115,7 +117,7 @@ def test_a_cell_adds_a_worse_placement(fault, initial, moved, label, text):
     """A fault that is fatal after a failover would seem harmless."""
     verdict = judge({fault: [initial]}, {fault: [moved]})
 
-    assert read(verdict)[label] == (text,)
+    assert read(verdict, examples=[modes_of(TWO, fault)[0].fault])[label] == (text,)
     assert pickle.loads(pickle.dumps(verdict.survival)).losses == verdict.survival.losses
 
 
@@ -149,6 +151,20 @@ def test_a_fault_that_no_longer_needs_a_failover_to_be_fatal_is_worse():
     before = judge({"down west": [NONE]}, {"down west": [DOWN]})
     after = judge({"down west": [DOWN]}, {"down west": [DOWN]})
     assert read(before, after)["site west is lost"] == ("down if b is master", "down (worse)")
+
+
+@pytest.mark.parametrize(
+    ("initial", "moved", "step"), [(QUICK, QUICK, 1), (QUICK, DOWN, 1), (DOWN, DOWN, 0)]
+)
+def test_a_step_is_blamed_only_for_a_loss_that_was_survived(initial, moved, step):
+    """ "Step 1 makes it fatal" would stand below a row that says "down" for today."""
+    before = judge({"down west": [initial]}, {"down west": [moved]})
+    after = judge({"down west": [SPLIT]}, {"down west": [SPLIT]})
+    evaluator = FixEvaluator(TWO, map, profile=HOST_CRASHES)
+    plan = SimpleNamespace(settings=(), steps=[None], alternative=None)
+
+    loss = BeforeAfter(evaluator, before, []).find_lasting_loss(tabulate(before, after), plan)
+    assert (loss.fault.target, loss.step) == ("west", step)
 
 
 @pytest.mark.parametrize(
