@@ -17,7 +17,7 @@ from sengu.experiments.commands.review import appendix
 from sengu.experiments.fixes import remedies, search
 from sengu.experiments.fmea.annual_effect import recommend_by_year
 from sengu.experiments.results.formatting import format_seconds, short_number
-from sengu.experiments.results.metrics import HARM
+from sengu.experiments.results.metrics import DOWNTIME, HARM, WRITES_LOST
 from sengu.experiments.study.workers import InlineExecutor
 from sengu.sim.process_lock import PROCESS_LOCK
 
@@ -51,12 +51,15 @@ def test_every_output_prints_the_same_annual_figures(
 
     main([str(design), "--profile", str(profile), "--workers", "1"])
     terminal = " ".join(capsys.readouterr().out.split())
-    for harm in HARM:
-        label = harm.name
+    for harm in (DOWNTIME, WRITES_LOST):
         interval = year.interval_of(harm)
-        unit, printed = read_row(terminal, label)
+        unit, printed = read_row(terminal, harm.name)
         values = (interval.estimate, interval.low, interval.high)
         assert printed == [short_number(value / unit) for value in values], terminal
+
+    main([str(design), "--profile", str(profile), "--workers", "1", "--all"])
+    report = " ".join(capsys.readouterr().out.split())
+    assert f"split brain {expected['split brain'].partition(' (')[0]}" in report
 
     other = sengu.design(design).set("sentinel.shop.quorum", 3, name="other")
     swept = sengu.sweep(design, profile, {"sentinel.shop.quorum": [2, 3]}, workers=1).frame
@@ -101,7 +104,7 @@ def test_annual_differences_are_weighed_in_the_unit_of_their_metric(tmp_path: Pa
 
 def read_row(screen: str, label: str) -> tuple[int, list[str]]:
     """Return the unit of a row of the first screen, in seconds or writes, and its three numbers."""
-    row = re.search(rf"{label} (\S+) (?:(s|min|h) )?(?:rough, )?(\S+) to (\S+)", screen)
+    row = re.search(rf"{label} (\S+) (?:(s|min|h) )?\((?:rough, )?(\S+) to (\S+)\)", screen)
     estimate, unit, low, high = row.groups()
     return {"min": 60, "h": 3600}.get(unit, 1), [estimate, low, high]
 
