@@ -128,7 +128,7 @@ def _find_spread(evaluator: ChangedEvaluator, is_allowed: _Filter) -> ProposedCh
 
     ranks = {}
     for change in (*proposed_changes(design), *list_monitor_moves(design)):
-        if not change.changes_topology or change.against == "hosts" or not is_allowed(change):
+        if change.against != "outage" or not is_allowed(change):
             continue
         left = _count_weak_parts(evaluator.require(Scenario(change.settings)))
         if left < weak_parts:

@@ -102,3 +102,20 @@ def test_a_pass_pays_for_its_new_steps(steps, after_s, is_worth):
     """Steps would be advised although the year does not improve, or by less than they cost."""
     effect = AnnualEffect(year_with(down_s=100), year_with(down_s=after_s))
     assert is_worth_making(steps, effect, original_s=1000) == is_worth
+
+
+@pytest.mark.parametrize(
+    ("new_steps", "has_cost"), [((SAFEGUARD,), True), ((SITE, SAFEGUARD), False)]
+)
+def test_a_single_later_step_gets_its_annual_cost(monkeypatch, new_steps, has_cost):
+    """A step that trades downtime for split brain would hide that, or be blamed for another's."""
+    before = year_with(down_s=100, split_brain_s=1000)
+    effect = AnnualEffect(before, year_with(down_s=300))
+    monkeypatch.setattr(confirmation, "estimate_effect", lambda *_: effect)
+    search = SimpleNamespace(
+        evaluator=None,
+        sample=SimpleNamespace(cases=[], year=before),
+        history=SimpleNamespace(original_s=1100),
+    )
+    *_, last = confirmation.confirm_first(search, (SETTING,), [(SETTING, *new_steps)])
+    assert ("downtime rises" in last.annual_cost) == has_cost

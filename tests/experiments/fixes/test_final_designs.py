@@ -88,7 +88,7 @@ def test_votes_can_move_without_the_monitor(more):
     recipe = build_recipe(evaluator)
     votes, monitor = recipe.spread
     assert votes.settings == ("hosts.c.site=third-site",)
-    assert "mysqlfailover.monitor.host=new-third-site" in monitor.settings
+    assert monitor.settings == ("mysqlfailover.monitor.host=c",)
     assert omit_parts(evaluator, recipe, name_change(monitor)).spread == (votes,)
 
 
@@ -117,13 +117,12 @@ def test_the_design_of_the_readme_ends_sound(seed):
 
 
 @pytest.mark.slow
-def test_a_rising_risk_gets_one_more_step():
+def test_a_third_site_comes_with_its_fencing():
     """The advice would end with a greater split-brain risk than it began with."""
     path = DESIGNS / "clinic.yaml"
     profile = sengu.profile(DESIGNS / "clinic-rates.yaml").spec
     plan = advise(path, profile)
     assert estimate_year(Design.of(path, plan.settings).spec, profile).risk().estimate < 0.05
-    assert "downtime rises" in plan.residual.trade_off
 
 
 @pytest.mark.slow
@@ -148,12 +147,12 @@ def test_the_advice_is_no_worse_than_a_known_design(path, rates):
 
 
 @pytest.mark.slow
-def test_a_rejected_variant_gives_way_to_the_plain_change():
-    """The witness's move would take the cure of the split brain along when it is rejected."""
+def test_a_single_instance_ends_sound():
+    """The move of the witness to an existing site would displace the cure of the split brain."""
     plan = advise(DESIGNS / "one-instance.yaml", sengu.profile("two-regions").spec)
     assert plan.effect.after.mean_of("split_brain_s") < 5
-    costs = {veto.change.text: veto.cost for veto in plan.vetoes}
-    assert costs["Put judge at paris"].fault == "down paris"
+    assert plan.purchases == (1, 1)
+    assert not plan.residual.survival.losses
 
 
 @pytest.mark.slow

@@ -69,6 +69,18 @@ def test_the_recipe_spreads_before_it_sets_options():
     assert final.applications["worker"].readiness_check
 
 
+def test_a_monitor_moves_to_a_host_that_exists():
+    """The price of surviving a site would include a needless host."""
+    design = parse_design("""
+        hosts: {x: [db1, web1], y: [db2, web2], z: [ops]}
+        mysql: {db: [db1, db2]}
+        mysqlfailover: {monitor: db1}
+        applications: {web: [web1, web2]}
+    """)
+    (move,) = build_recipe(make_search(design).evaluator).spread
+    assert move.settings == ("mysqlfailover.monitor.host=ops",)
+
+
 def test_the_recipe_buys_no_second_site():
     """A design on one site would be pruned from a topology that nobody has asked for."""
     recipe = build_recipe(make_search(ONE_SITE).evaluator)

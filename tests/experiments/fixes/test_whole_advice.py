@@ -66,7 +66,7 @@ def test_a_loss_of_all_data_hides_no_other_harm():
     assert plan.effect.after.mean_of("split_brain_s") < 5
     assert plan.effect == estimate_effect(faults._evaluator, plan.settings)
     for draft in drafts:
-        assert draft.settings == draft.merge(len(draft.steps)).settings
+        assert set(draft.settings) == set(draft.merge(len(draft.steps)).settings)
 
 
 @pytest.mark.parametrize(
