@@ -213,10 +213,12 @@ def _claim_lead(choices: Mapping[str, DesignChoice], profile: str) -> _Claim:
     wins = (each.advice.clear.get((lead.leader, lead.runner_up), ()) for each in choices.values())
     equals = [f"“{name}”" for name in advice.leaders if name != lead.leader]
     condition = f", under {profile}" if len(choices) > 1 else ""
+    has_third = len({design for design, _ in advice.better}) > 2
+    role = "the runner-up, " if has_third and not equals else ""
     return _Claim(
         subjects=[f"“{lead.leader}”"],
         changes=changes,
-        comparison=f"Compared with “{lead.runner_up}”{condition}.{_state_tie(equals)}",
+        comparison=f"Compared with {role}“{lead.runner_up}”{condition}.{_state_tie(equals)}",
         is_fatal=is_fatal,
         scope="under every profile",
         general=set.intersection(*map(set, wins)) if condition else (),
@@ -265,7 +267,7 @@ def title_sweep(record: SweepRecord, panels: Panels, words: Mapping[str, str]) -
 
     pairs = list(record.marks.values())
     for pair in sorted(pairs, key=lambda pair: (pair is record.focus, pair.size), reverse=True):
-        if pair.clear and (title := _word_claim(_claim_step(record, pair, words), panels)):
+        if pair.clear and (title := _title_step(record, pair, panels, words)):
             return title._replace(points=frozenset((pair.start.name, pair.end.name)))
 
     varied = join_words([as_noun(words[name]) for name in record.settings], "or")
@@ -280,6 +282,19 @@ def title_sweep(record: SweepRecord, panels: Panels, words: Mapping[str, str]) -
         return description
     bound = f"{capitalise_first(name_briefly(first))} changes by {format_bound(pairs, first)}"
     return Title(choose_title(f"{bound} with {varied}", description.text))
+
+
+def _title_step(
+    record: SweepRecord, pair: PointPair, panels: Panels, words: Mapping[str, str]
+) -> Title | None:
+    """Return the title of a row. A gain at every rate gets its cost where it changes most."""
+    if record.rates:
+        largest = max(_list_same_steps(record, pair.end), key=lambda other: other.size)
+        claim = _claim_step(record, largest, words)
+        title = _word_claim(claim, panels)
+        if title and title.text.endswith(claim.scope):
+            return title
+    return _word_claim(_claim_step(record, pair, words), panels)
 
 
 def _claim_step(record: SweepRecord, pair: PointPair, words: Mapping[str, str]) -> _Claim:
@@ -331,13 +346,18 @@ def _claim_step(record: SweepRecord, pair: PointPair, words: Mapping[str, str]) 
 
 def _list_general(record: SweepRecord, point: SweepPoint) -> list[Metric]:
     """Return the metrics that a row's settings change in the same direction at every rate."""
-    settings = record.read_settings(point)
-    pairs = [pair for end, pair in record.marks.items() if record.read_settings(end) == settings]
+    pairs = _list_same_steps(record, point)
     return [
         metric
         for metric in record.metrics
         if len({pair.direction_of(metric) for pair in pairs}) == 1
     ]
+
+
+def _list_same_steps(record: SweepRecord, point: SweepPoint) -> list[PointPair]:
+    """Return the step to a row's settings at each rate."""
+    settings = record.read_settings(point)
+    return [pair for end, pair in record.marks.items() if record.read_settings(end) == settings]
 
 
 def _join_values(values: Mapping[str, str]) -> str:

@@ -91,7 +91,18 @@ class LabelPlacer:
         x, y = point
         gaps_px = [other_y - y for other_y in self._list_other_heights(line, x)]
         nearest_px = min(gaps_px, key=abs, default=0.0)
-        return sorted(_BESIDE, key=lambda side: side.up_ems * nearest_px > 0)
+        places = [*_BESIDE, *self._list_bar_ends(point)]
+        return sorted(places, key=lambda side: side.up_ems * nearest_px > 0)
+
+    def _list_bar_ends(self, point: np.ndarray) -> Iterator[_Side]:
+        """Yield the places above and below a point's interval, if no other line can claim them."""
+        x, y = point
+        for bar in self._bars:
+            if len(self._curves) == 1 and bar.contains(x, y):
+                above_ems = (bar.y1 - y) / self._em_px + 0.1
+                yield _Side(0.0, above_ems, "center", "bottom")
+                yield _Side(-0.8, above_ems, "left", "bottom")
+                yield _Side(0.0, (bar.y0 - y) / self._em_px - 0.1, "center", "top")
 
     def _list_other_heights(self, line: Line2D, x: float) -> list[float]:
         """Return the height of each other line at a horizontal position, in pixels."""

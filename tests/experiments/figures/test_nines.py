@@ -194,6 +194,11 @@ def title_of(*profiles: Means, metrics: Sequence[Metric] = ()) -> Title:
             "Overall, it is tied with “c”.",
         ),
         (
+            {"a": (100, 0.5, 9), "b": (30, 0.5, 9), "c": (60, 0.5, 9)},
+            "“b” cuts downtime from 60 to 30 min a year",
+            "It has no clear cost. Compared with the runner-up, “c”.",
+        ),
+        (
             {"a": (100, 0.5, 9), "b": (60, 0.5, 9), "c": (61, 0.5, 9)},
             "A tie between “b” and “c”",
             "Ruled out: “a”.",
