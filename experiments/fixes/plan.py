@@ -23,7 +23,12 @@ from sengu.experiments.fixes.ordering import order_steps
 from sengu.experiments.fixes.pruning import drop_step
 from sengu.experiments.fixes.ranking import MIN_GAIN_S
 from sengu.experiments.fixes.recipe import NEW_SITE, Recipe, build_recipe, name_change, omit_parts
-from sengu.experiments.fixes.recipe_pruning import check_recipe, prune_options, prune_recipe
+from sengu.experiments.fixes.recipe_pruning import (
+    check_recipe,
+    prune_options,
+    prune_recipe,
+    prune_site,
+)
 from sengu.experiments.fixes.required_steps import add_required_steps
 from sengu.experiments.fixes.residual import Residual
 from sengu.experiments.fixes.search import SearchHistory, StepSearch
@@ -172,7 +177,8 @@ def _sample_recipe(search: StepSearch, recipe: Recipe) -> Recipe:
 def _list_recipe_attempts(search: StepSearch, recipe: Recipe) -> Iterator[PlanSteps]:
     """Yield the steps of the pruned and checked recipe; if it adds a site, then those without."""
     while True:
-        recipe, steps = check_recipe(search, prune_recipe(search, recipe))
+        recipe = prune_site(search, prune_recipe(search, recipe))
+        recipe, steps = check_recipe(search, recipe)
         if not steps:
             return
 
@@ -180,7 +186,7 @@ def _list_recipe_attempts(search: StepSearch, recipe: Recipe) -> Iterator[PlanSt
         search.on_step(steps)
         yield steps
 
-        # Only the annual estimate counts the new site's own faults against it.
+        # The full estimate has rejected the steps.
         if not recipe.adds_site:
             return
         recipe = omit_parts(search.evaluator, recipe, NEW_SITE)

@@ -11,6 +11,7 @@ from sengu.experiments.fixes.recipe import NEW_SITE, Recipe, list_parts, name_ch
 from sengu.experiments.fixes.search import StepSearch
 from sengu.experiments.fixes.steps import PlanSteps, check_step, get_settings
 from sengu.experiments.fixes.vetoes import Veto, find_veto, keep_remaining_costs
+from sengu.experiments.fmea.annual_effect import weigh_year
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 
 
@@ -24,6 +25,24 @@ def prune_recipe(search: StepSearch, recipe: Recipe) -> Recipe:
     while (smaller := _prune(search, recipe, _list_part_names)) != recipe:
         recipe = smaller
     return recipe
+
+
+def prune_site(search: StepSearch, recipe: Recipe) -> Recipe:
+    """Return a pruned recipe without its new site, unless rough annual estimates show that it pays.
+
+    The samples have few of the new site's own faults, and so overrate it.
+    """
+    if not recipe.adds_site:
+        return recipe
+
+    evaluator = search.evaluator
+    smaller = prune_recipe(search, omit_parts(evaluator, recipe, NEW_SITE))
+    with show_phase("price of a new site"):
+        with_site, without = evaluator.estimate_years(recipe.settings, smaller.settings, rough=True)
+
+    purchases = _count_purchases(evaluator, recipe) - _count_purchases(evaluator, smaller)
+    gain_s = weigh_year(without) - weigh_year(with_site)
+    return recipe if gain_s >= purchases * search.history.host_price_s else smaller
 
 
 def check_recipe(search: StepSearch, recipe: Recipe) -> tuple[Recipe, PlanSteps]:

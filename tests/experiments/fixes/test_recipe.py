@@ -10,7 +10,7 @@ import sengu
 from sengu.experiments.annual.sampling import Injection
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.faults.answer import analyse_design
-from sengu.experiments.fixes import plan
+from sengu.experiments.fixes import plan, recipe_pruning
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.alternative import find_alternative
 from sengu.experiments.fixes.candidates import candidate_fixes, proposed_changes
@@ -102,6 +102,18 @@ def test_changes_that_help_only_together_stay_if_they_pay(gain_s, is_kept):
     search = make_search(SHOP, lambda made: 100 - gain_s * ({MOVE, PERSIST} <= set(made)))
     pruned = prune_recipe(search, build_recipe(search.evaluator))
     assert pruned.settings == ((MOVE, PERSIST) if is_kept else ())
+
+
+@pytest.mark.parametrize(("harm_s", "is_kept"), [(100, True), (480, False), (900, False)])
+def test_annual_estimates_decide_on_a_new_site(harm_s, is_kept, monkeypatch):
+    """A site would be bought although its own faults cost more than it saves."""
+    search = make_search(SHOP, lambda settings: 100 if MOVE in settings else 500)
+    monkeypatch.setattr(search.evaluator, "estimate_years", lambda *_, rough: [harm_s, 500])
+    monkeypatch.setattr(recipe_pruning, "weigh_year", float)
+
+    recipe = prune_recipe(search, build_recipe(search.evaluator))
+    assert recipe.adds_site
+    assert recipe_pruning.prune_site(search, recipe).adds_site is is_kept
 
 
 def test_a_recipe_without_a_gain_gets_no_annual_estimate(monkeypatch):
