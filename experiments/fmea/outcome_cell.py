@@ -149,8 +149,8 @@ def _describe_usual(trials: TrialSummary, names_store: bool) -> str:
 
 
 def _list_passing_harms(trials: TrialSummary) -> Iterator[str]:
-    """Yield the usual harm to the data of a fault that is survived, if it is notable."""
-    if trials.is_usually_fatal:
+    """Yield the usual harm to the data of a fault that is never fatal, if it is notable."""
+    if trials.is_fatal:
         return
 
     split_s = median(trial.split_brain_s for trial in trials.outcome.trials)

@@ -8,7 +8,7 @@ from statistics import median
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.decisions.materiality import LARGE_S, SERIOUS_WRITES, judge_trials
-from sengu.experiments.fmea.consequences import LASTING_RETURNS
+from sengu.experiments.fmea.consequences import LASTING_RETURNS, LONG_S
 from sengu.experiments.fmea.wording import ALL_USERS
 from sengu.experiments.results.statistics.rates import proportion
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
@@ -138,7 +138,10 @@ class TrialSummary:
 
         wait = judge_trials(other.wait_s, self.wait_s, LARGE_S)
         loss = judge_trials(other.writes_lost, self.writes_lost, SERIOUS_WRITES)
-        return "worse" in (wait, loss)
+
+        # A brief wait in place of many lost writes is what a safeguard is for.
+        is_traded = loss == "better" and self.wait_s < LONG_S
+        return loss == "worse" or (wait == "worse" and not is_traded)
 
     @property
     def affects_all_users(self) -> bool:

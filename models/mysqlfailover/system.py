@@ -45,13 +45,15 @@ def propose_tcp_timeouts(design: DesignSpec, system: System) -> Iterator[Propose
         settings = []
         for key, count in _TCP_RETRIES.items():
             if getattr(monitor, key) > count:
-                sysctls.append(f"net.ipv4.{key} to {count}")
+                sysctls.append(f"{key} to {count}")
                 settings.append(f"mysqlfailover.{name}.{key.replace('_', '-')}={count}")
 
         if settings:
+            in_full = [f"net.ipv4.{sysctl}" for sysctl in sysctls]
             yield ProposedChange(
                 # Another change may move the tool, so only the steps name the host.
-                text=f"Set {' and '.join(sysctls)} on the host of mysqlfailover",
+                text=f"Set {' and '.join(in_full)} on the host of mysqlfailover",
+                brief=f"Set {' and '.join(sysctls)} on mysqlfailover's host",
                 settings=tuple(settings),
                 labels=("shorter TCP timeouts",),
             )

@@ -41,8 +41,13 @@ def name_findings(numbers: Iterable[int]) -> list[str]:
 
 def format_brief_findings(findings: Sequence[Finding], design: DesignSpec) -> Iterator[str]:
     """Yield a lettered entry for each finding: its cause, and then its share and an example."""
+    previous = ""
     for letter, finding in zip(ascii_uppercase, findings, strict=False):
-        evidence = " ".join([*_describe_share(finding), _describe_example(finding, design)])
+        example = _describe_example(finding, design)
+        shown = "Example: the same." if example == previous else example
+        previous = example
+
+        evidence = " ".join([*_describe_share(finding), shown])
         yield from format_fields([Field(letter, [_describe_cause(finding)])])
         yield from format_fields([Field(" ", [evidence])])
 

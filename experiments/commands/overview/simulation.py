@@ -60,6 +60,9 @@ _IGNORED: Final = ("_workers", "violations")
 
 _SEARCHING: Final = "searching for changes; Ctrl-C stops the search, and --no-fixes skips it"
 
+_MAX_HINT: Final = 72
+"""The room for the next steps beside their label, at 80 columns."""
+
 
 class FirstLook:
     """Simulates one design under one profile, and prints the results.
@@ -223,6 +226,9 @@ class FirstLook:
             review += ["--profile", self._profile.word]
 
         lines = [", ".join(options), join(review), *commands]
+        one_line = ", or ".join(lines)
+        if options and not commands and len(one_line) <= _MAX_HINT:
+            lines = [one_line]
         return format_fields([Field("More:", [Verbatim(line) for line in lines if line])])
 
     def _suggest_commands(self, faults: Faults, search_command: str) -> Iterator[str]:

@@ -117,7 +117,7 @@ def test_a_design_is_simulated_as_it_is(
     assert "error: No failover once one host is lost" in out
     parts = "an average year has", "\nA  ", "\nC  ", "Changes, in", "with the changes", "One fault"
     assert sorted(parts, key=out.index) == [*parts]
-    assert "  sengu review sentinel-2-hosts" in out
+    assert out.endswith(" sengu review sentinel-2-hosts\n")
     assert not [line for line in out.splitlines() if line.startswith(" " * 5 + "#")]
     assert count_text_lines(out) <= 45
     assert "with the changes" in "".join(out.splitlines()[-24:])

@@ -134,6 +134,8 @@ def test_a_cell_adds_a_worse_placement(fault, initial, moved, label, text):
         ([QUICK] * 97 + [DOWN] * 3, [QUICK] * 93 + [DOWN] * 7, False),
         ([QUICK] * 97 + [DOWN] * 3, [QUICK] * 60 + [DOWN] * 40, True),
         ([QUICK], [outage(25)], False),
+        ([outage(6, writes_lost=5900)], [outage(31)], False),
+        ([outage(6, writes_lost=5900)], [outage(200)], True),
         ([DOWN], [SLOW], False),
         ([DOWN], [DOWN], False),
     ],
