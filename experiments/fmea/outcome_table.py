@@ -82,7 +82,8 @@ class OutcomeTable(NamedTuple):
         if not annual:
             return compact_table([self.heading, *names], *lines, text_columns=None)
 
-        heading = [Section(self.heading)]
+        has_shares = any("%" in text for line in self.lines for text in line.texts)
+        heading = [Section(self.heading + (" (% of its trials)" if has_shares else ""))]
         return compact_table([ANNUAL_HEADING, *names], *annual, heading, *lines, text_columns=None)
 
 

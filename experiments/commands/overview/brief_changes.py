@@ -63,7 +63,7 @@ def _format_proposal(label: str, proposal: Proposal) -> Iterator[str]:
 
     remarks = list_purchases(remedy)
     if proposal.completed_by:
-        remarks.append(f"with step {proposal.completed_by}")
+        remarks.append(f"needs step {proposal.completed_by}")
     if remarks:
         text += f" ({'; '.join(remarks)})"
     if proposal.findings:

@@ -144,7 +144,8 @@ class FirstScreen(Report):
         ]
 
         profile = self.profile.name + (" (guessed)" if self.is_profile_guessed else "")
-        yield f"Under {profile}, an average year has {brief_remarks.summarise_year(year)}."
+        harms = brief_remarks.summarise_year(year)
+        yield f"Under the profile {profile}, an average year has {harms}."
         yield from brief_remarks.describe_soundness(verdict)
         if findings:
             yield ""

@@ -226,7 +226,7 @@ class FirstLook:
             review += ["--profile", self._profile.word]
 
         lines = [", ".join(options), join(review), *commands]
-        one_line = ", or ".join(lines)
+        one_line = ", ".join(lines)
         if options and not commands and len(one_line) <= _MAX_HINT:
             lines = [one_line]
         return format_fields([Field("More:", [Verbatim(line) for line in lines if line])])

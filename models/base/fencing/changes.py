@@ -42,7 +42,7 @@ def propose_power_off(store: str, hook: HookSetting, spec: FencingSpec) -> Itera
             "split brain",
             note="this needs a management network (IPMI) or a cloud API that works during a "
             "partition. An operator must power the host on again, with its server read-only",
-            precaution="start it again read-only",
+            precaution="restart that server read-only",
             labels=("fencing",),
             brief=f"Power off the old master of {store} in {hook.key}",
             needs_power_control=True,

@@ -267,7 +267,7 @@ def test_ctrl_c_keeps_the_findings(
     monkeypatch.setattr(remedies, "find_remedy", interrupt)
     assert main(["sentinel-2-hosts", "--profile", "no-faults", "--workers", "1"]) == 130
     out, err = capsys.readouterr()
-    assert "\nOne fault of 30 min\n" in out and "with the changes" not in out
+    assert "\nOne fault of 30 min" in out and "with the changes" not in out
     assert [out.count(f"\n{letter}  ") for letter in "ABC"] == [1, 1, 1]
     assert "Change" not in out
     assert "Ctrl-C stops the search, and --no-fixes skips it" in err

@@ -186,21 +186,25 @@ def test_a_quick_restart_has_the_rate_of_a_supervised_crash(restart, kind):
 
 
 @pytest.mark.parametrize(
-    ("trial", "ending"),
+    ("trial", "verb", "ending"),
     [
-        (wait(1320, failover_s=1300), "site, but a failover from db1 takes 22 min."),
-        (wait(1320), "site, but users wait 22 min without db1."),
-        (wait(240, failover_s=200), "site."),
+        (
+            wait(1320, failover_s=1300),
+            "recovers from",
+            "site, but a failover from db1 takes 22 min.",
+        ),
+        (wait(1320), "recovers from", "site, but users wait 22 min without db1."),
+        (wait(240, failover_s=200), "survives", "site."),
     ],
 )
-def test_a_slow_failover_qualifies_the_survival(trial, ending):
+def test_a_slow_failover_qualifies_the_survival(trial, verb, ending):
     """A design would be said to survive a loss, and its users would wait 22 minutes."""
     outcome = make_outcome("down db1", trial)
     slowest = select_slowest([Failover(outcome)])
     (survival,) = NOTHING_LEFT._replace(
         survival=Survival(TWO_SITES.spec, slowest=slowest)
     ).describe()
-    assert survival == f"Then it recovers from the loss of any host or {ending}"
+    assert survival == f"Then it {verb} the loss of any host or {ending}"
 
 
 @pytest.mark.parametrize(

@@ -87,7 +87,7 @@ def test_a_step_keeps_its_purchase_and_its_precaution():
     risks = (caution("minor"), warn("in full", "take care"), warn_of_side_effect("aside"))
 
     advice = print_advice(risks)
-    assert "1  Do it (1 more host; with step 2)\n   Take care.\n2  " in advice
+    assert "1  Do it (1 more host; needs step 2)\n   Take care.\n2  " in advice
     assert "minor" not in advice and "aside" not in advice
 
     comments = list(list_warning_comments(make_plan(risks)))
