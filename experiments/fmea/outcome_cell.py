@@ -119,14 +119,22 @@ def _adds_failover(moved: TrialSummary, initial: TrialSummary) -> bool:
 
 def describe_trials(trials: TrialSummary, *, names_store: bool = True) -> str:
     """Describe the usual outcome, and the worse ones: ``26 s; 7 % over 5 min, 3 % down``."""
+    # Slow trials matter only beside a short wait, which they would contradict.
+    has_short_wait = _has_wait(trials) and trials.wait_s <= SLOW_S
     worse = []
-    for harm in (Harm.SLOW, *_IN_ORDER_OF_TIME):
-        is_stated = harm is Harm.SLOW and (trials.wait_s > SLOW_S or trials.is_usually_fatal)
-        if trials.select(harm) and not trials.is_usual(harm) and not is_stated:
+    for harm in (Harm.SLOW, *_IN_ORDER_OF_TIME) if has_short_wait else _IN_ORDER_OF_TIME:
+        if trials.select(harm) and not trials.is_usual(harm):
             worse.append(f"{_format_share(trials, harm)} {_name_harm(trials, harm, names_store)}")
 
     usual = _describe_usual(trials, names_store)
     return f"{usual}; {', '.join(worse)}" if worse else usual
+
+
+def _has_wait(trials: TrialSummary) -> bool:
+    """Return whether the usual outcome begins with the length of an outage."""
+    if trials.is_usual(Harm.DOWN):
+        return False
+    return trials.outcome.mode.is_loss or trials.wait_s > SLOW_S or not trials.is_usually_fatal
 
 
 def _describe_usual(trials: TrialSummary, names_store: bool) -> str:
@@ -136,8 +144,7 @@ def _describe_usual(trials: TrialSummary, names_store: bool) -> str:
         harms.sort(key=trials.share_of, reverse=True)
     phrases = [_name_usual_harm(trials, harm, names_store) for harm in harms]
 
-    has_wait = is_loss or trials.wait_s > SLOW_S or not phrases
-    if has_wait and not trials.is_usual(Harm.DOWN):
+    if _has_wait(trials):
         phrases.insert(0, _format_wait(trials.wait_s))
 
     # A master that is lost is a second one only when it runs again.

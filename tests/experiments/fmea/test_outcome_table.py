@@ -80,6 +80,7 @@ def read(*verdicts, **options):
         ([QUICK] * 97 + [DOWN] * 3, "20 s; 3 % down"),
         ([QUICK] * 90 + [SLOW] * 7 + [DOWN] * 3, "20 s; 7 % over 5 min, 3 % down"),
         ([HALF_DOWN], "partly down"),
+        ([SPLIT] * 3 + [SLOW], "20 s, then two masters in 75 %; 25 % over 5 min"),
         ([outage(620, "by a person", first_outage_s=20)], "down after the repair"),
         ([outage(620, "by a person", mended=True)], "down until an operator acts"),
         ([SPLIT], "20 s, then two masters"),
