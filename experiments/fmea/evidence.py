@@ -14,7 +14,7 @@ from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.failovers import choose_failover_seeds, list_failovers
 from sengu.experiments.fmea.fault import lose_host
 from sengu.experiments.fmea.placements import INITIAL, Placement, reached_placements
-from sengu.experiments.fmea.trial_summary import TrialSummary
+from sengu.experiments.fmea.trial_summary import Harm, TrialSummary
 from sengu.experiments.fmea.weaknesses import MAX_PLACEMENTS, Tables, screen_placements
 
 if TYPE_CHECKING:
@@ -142,6 +142,6 @@ def _extend_moved(
     table = extend_trials(evaluator, scenario, suspects, evaluator.seeds)
 
     deaths = [outcome for mode, outcome in table.items() if mode.faults == (death,)]
-    failovers = [outcome for outcome in deaths if not TrialSummary(outcome).is_fatal]
+    failovers = [outcome for outcome in deaths if not TrialSummary(outcome).is_usual(Harm.DOWN)]
     table |= extend_trials(evaluator, scenario, failovers, choose_failover_seeds(evaluator))
     return [table.get(outcome.mode, outcome) for outcome in outcomes]

@@ -247,9 +247,13 @@ def _list_losses(design: DesignSpec, tables: Tables) -> Iterator[Failover]:
 
 
 def _select_fatal(design: DesignSpec, losses: Sequence[Failover]) -> tuple[FatalFault, ...]:
-    """Return each fatal loss once, with the first placement in which it is fatal."""
+    """Return each fatal loss once: as designed, or else where it is usually fatal, if anywhere."""
+
+    def rank(loss: Failover) -> tuple[bool, bool]:
+        return loss.placement != INITIAL, not TrialSummary(loss.outcome).is_usually_fatal
+
     by_target: dict[str, FatalFault] = {}
-    for loss in losses:
+    for loss in sorted(losses, key=rank):
         if fault_row(loss.outcome).is_lasting:
             by_target.setdefault(loss.fault.target, FatalFault(loss.outcome, loss.placement))
 

@@ -170,6 +170,16 @@ def test_a_step_is_blamed_only_for_a_loss_that_was_survived(initial, moved, step
     assert (loss.fault.target, loss.step) == ("west", step)
 
 
+def test_the_verdict_names_the_placement_in_which_a_loss_is_usually_fatal():
+    """It would say "in 1 of 30 trials" beside a row that says "down"."""
+    temporary = MOVED._replace(is_temporary=True)
+    trials = {INITIAL: [NONE], MOVED: [QUICK] * 29 + [DOWN], temporary: [DOWN]}
+    tables = {key: outcomes_of(TWO, {"down b": trials[key]}) for key in trials}
+
+    (loss,) = design_verdict(TWO.spec, tables[INITIAL], [], evidence=tables).survival.losses
+    assert loss.placement == temporary
+
+
 @pytest.mark.parametrize(
     ("others", "label", "bound"),
     [
