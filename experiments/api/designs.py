@@ -196,7 +196,8 @@ class Loaded(Exclusive, Generic[M]):
         if self._document.is_shipped:
             return True
         if self._document.deployment is not None:
-            return not self._document.draft_arguments and Path(self.word).exists()
+            # The command line has said how to save a draft of several arguments under that word.
+            return bool(self._document.draft_arguments) or Path(self.word).exists()
         return self.file is not None and self.file.is_file()
 
     @property
