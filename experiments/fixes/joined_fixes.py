@@ -14,9 +14,22 @@ from sengu.experiments.fixes.remedies import RemedySearch, add_fixes
 from sengu.experiments.fixes.steps import PlanSteps, check_step, get_settings
 from sengu.experiments.fixes.tiebreakers import find_witness_move
 from sengu.experiments.fmea.changes import is_reduced
+from sengu.experiments.fmea.clauses import list_stores_by_master
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.findings import SHOWN, Finding
+from sengu.experiments.fmea.trial_summary import Harm, TrialSummary
 from sengu.models.base.system import ProposedChange
+
+
+def lacks_failover(evaluator: FixEvaluator, steps: PlanSteps) -> bool:
+    """Return whether, after some steps, the loss of a master's host usually keeps users down."""
+    scenario = Scenario(get_settings(steps))
+    masters = list_stores_by_master(evaluator.require(scenario))
+    losses = [mode for fault, mode in evaluator.faults(scenario).items() if fault.is_loss]
+    deaths = [mode for mode in losses if mode.fault.host in masters]
+
+    outcomes = evaluator.replay(scenario, deaths).values()
+    return any(TrialSummary(outcome).is_usual(Harm.DOWN) for outcome in outcomes)
 
 
 def list_joined_fixes(

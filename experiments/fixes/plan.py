@@ -18,7 +18,7 @@ from sengu.experiments.fixes.confirmation import confirm_first, estimate_effect
 from sengu.experiments.fixes.credit import Credit
 from sengu.experiments.fixes.errors import RemainingError
 from sengu.experiments.fixes.incident_sample import IncidentSample
-from sengu.experiments.fixes.joined_fixes import list_joined_fixes
+from sengu.experiments.fixes.joined_fixes import lacks_failover, list_joined_fixes
 from sengu.experiments.fixes.ordering import order_steps
 from sengu.experiments.fixes.pruning import drop_step
 from sengu.experiments.fixes.ranking import MIN_GAIN_S
@@ -229,7 +229,8 @@ def _list_attempts(
             steps = _improve(search, start, with_sites=False)
         yield from _shorten(search, steps, start)
 
-    if not search.sample.cases or not start:
+    # The recipe adds no first failover manager, and a race cannot join one with its replica.
+    if not search.sample.cases or not start or lacks_failover(search.evaluator, start):
         for steps in list_joined_fixes(search.evaluator, start, search.findings):
             yield from _shorten(search, steps, start)
 

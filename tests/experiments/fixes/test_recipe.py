@@ -16,6 +16,7 @@ from sengu.experiments.fixes.alternative import find_alternative
 from sengu.experiments.fixes.candidates import candidate_fixes, proposed_changes
 from sengu.experiments.fixes.costs import mark_dependencies
 from sengu.experiments.fixes.incident_sample import Case
+from sengu.experiments.fixes.joined_fixes import lacks_failover
 from sengu.experiments.fixes.ordering import order_steps
 from sengu.experiments.fixes.recipe import NEW_SITE, Recipe, build_recipe, omit_parts
 from sengu.experiments.fixes.recipe_pruning import check_recipe, prune_recipe
@@ -114,6 +115,13 @@ def test_annual_estimates_decide_on_a_new_site(harm_s, is_kept, monkeypatch):
     recipe = prune_recipe(search, build_recipe(search.evaluator))
     assert recipe.adds_site
     assert recipe_pruning.prune_site(search, recipe).adds_site is is_kept
+
+
+def test_a_store_without_a_failover_gets_the_fixes_of_its_findings():
+    """A lone Redis would get only `appendonly`, and stay a single point of failure."""
+    alone = parse_design("hosts: [a, b]\nredis: {kv: [a]}\napplications: {web: [b]}")
+    assert lacks_failover(make_search(alone).evaluator, ())
+    assert not lacks_failover(make_search(SHOP).evaluator, ())
 
 
 def test_a_recipe_without_a_gain_gets_no_annual_estimate(monkeypatch):
