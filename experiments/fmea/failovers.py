@@ -73,12 +73,13 @@ class Failover(NamedTuple):
 
     @property
     def cause(self) -> str:
-        """The cause of the median outage if that is slow, or else of the slowest slow trial."""
+        """The cause of the median outage if that is slow, or else of the median slow trial."""
         if self.row.is_slow or not self.slow_trials:
             return explain_slow_failover(self.outcome.before_repair)
 
-        slowest = max(self.outcome.trials, key=lambda trial: trial.before_repair_s)
-        return slowest.reasons.get("outage", NO_CAUSE).summary
+        slow = TrialSummary(self.outcome).select(Harm.SLOW)
+        typical = sorted(slow, key=lambda trial: trial.before_repair_s)[len(slow) // 2]
+        return typical.reasons.get("outage", NO_CAUSE).summary
 
     @property
     def remark(self) -> str:
