@@ -268,7 +268,7 @@ def title_sweep(record: SweepRecord, panels: Panels, words: Mapping[str, str]) -
     pairs = list(record.marks.values())
     for pair in sorted(pairs, key=lambda pair: (pair is record.focus, pair.size), reverse=True):
         if pair.clear and (title := _title_step(record, pair, panels, words)):
-            return title._replace(points=frozenset((pair.start.name, pair.end.name)))
+            return title
 
     varied = join_words([as_noun(words[name]) for name in record.settings], "or")
     if len(record.parameters) == 1 and all(map(record.leaves_users_down, record.points)):
@@ -287,14 +287,20 @@ def title_sweep(record: SweepRecord, panels: Panels, words: Mapping[str, str]) -
 def _title_step(
     record: SweepRecord, pair: PointPair, panels: Panels, words: Mapping[str, str]
 ) -> Title | None:
-    """Return the title of a row. A gain at every rate gets its cost where it changes most."""
-    if record.rates:
-        largest = max(_list_same_steps(record, pair.end), key=lambda other: other.size)
-        claim = _claim_step(record, largest, words)
+    """Return the title of a row. A gain at every rate gets the cost of the largest change."""
+
+    def rank(step: PointPair) -> tuple[bool, tuple[float, float]]:
+        has_cost = any(shift.direction == "higher" for shift in step.clear)
+        return has_cost, step.size
+
+    largest = max(_list_same_steps(record, pair.end), key=rank)
+    for step in (largest, pair):
+        claim = _claim_step(record, step, words)
         title = _word_claim(claim, panels)
-        if title and title.text.endswith(claim.scope):
-            return title
-    return _word_claim(_claim_step(record, pair, words), panels)
+        is_general = bool(title and claim.scope and title.text.endswith(claim.scope))
+        if title and (is_general or step is pair):
+            return title._replace(points=frozenset((step.start.name, step.end.name)))
+    return None
 
 
 def _claim_step(record: SweepRecord, pair: PointPair, words: Mapping[str, str]) -> _Claim:
