@@ -214,7 +214,7 @@ def test_a_design_that_never_failed_has_an_interval() -> None:
 
 def test_the_manual_quotes_the_printed_forms() -> None:
     """If this fails, users could not look up the table's wording in the manual."""
-    page = (ROOT / "docs" / "concepts.md").read_text()
+    page = (ROOT / "docs/reference/statistics.md").read_text()
     quoted = {_without_numbers(words) for words in re.findall(r"`([^`\n]+)`", page)}
     printed = [
         cell for column in render_summary(summarise(study())).columns for cell in column.cells
