@@ -185,6 +185,8 @@ def test_any_part_may_be_left_out(seeds: range) -> None:
     """If this fails, an incomplete design would cause a traceback, or resolve to YAML that does not
     load.
     """
+    # Only about one design in five loads, so a small sample could fall short by chance.
+    seeds = range(4 * seeds.start, 4 * seeds.stop)
     loaded = 0
     for seed in seeds:
         random = Random(seed)
