@@ -121,8 +121,12 @@ def describe_trials(trials: TrialSummary, *, names_store: bool = True) -> str:
     """Describe the usual outcome, and the worse ones: ``26 s; 7 % over 5 min, 3 % down``."""
     # Slow trials matter only beside a short wait, which they would contradict.
     has_short_wait = _has_wait(trials) and trials.wait_s <= SLOW_S
+    harms = list(_IN_ORDER_OF_TIME)
+    if has_short_wait:
+        harms.insert(0, Harm.SLOW)
+
     worse = []
-    for harm in (Harm.SLOW, *_IN_ORDER_OF_TIME) if has_short_wait else _IN_ORDER_OF_TIME:
+    for harm in harms:
         if trials.select(harm) and not trials.is_usual(harm):
             worse.append(f"{_format_share(trials, harm)} {_name_harm(trials, harm, names_store)}")
 

@@ -1,4 +1,4 @@
-"""What the outcome table and the verdict say of made-up trials."""
+"""What the outcome table and the verdict say of synthetic trials."""
 
 import pickle
 from types import SimpleNamespace
