@@ -68,8 +68,9 @@ def merge_sections(parent: Directive | None, section: Directive) -> Directive:
     """
     has_request = section.last(*_HTTP_CHECK) or section.last("http-check", "send")
 
+    defaults = parent.inside if parent else ()
     inherited = []
-    for line in parent.inside if parent else ():
+    for line in defaults:
         if has_request and line.words[:2] == _HTTP_CHECK:
             inherited.append(replace(line, words=_HTTP_CHECK))
         elif not (has_request and line.words[:2] in _HTTP_RULES):
