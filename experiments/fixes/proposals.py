@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.api.designs import apply_change
 from sengu.experiments.fixes.error_line import describe_errors
 from sengu.experiments.fmea.annual_effect import OBJECTIONS
+from sengu.experiments.fmea.annual_rows import write_downtime
 from sengu.experiments.fmea.evaluator import Settings
 from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.regressions import list_costs
@@ -20,6 +21,7 @@ from sengu.models.base import local_shell
 
 if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design
+    from sengu.experiments.fixes.alternative import Alternative
     from sengu.experiments.fixes.plan import Plan
     from sengu.experiments.fixes.steps import PlanStep
     from sengu.experiments.fmea.remedy import Remedy
@@ -144,6 +146,13 @@ def count_purchases(*, hosts: int, sites: int) -> str:
     """Count some further hosts and sites; empty for none."""
     counts = {"more host": hosts, "more site": sites}
     return join_words([pluralise(count, noun) for noun, count in counts.items() if count > 0])
+
+
+def describe_price(alternative: Alternative) -> str:
+    """Return the purchases and the downtime of an alternative, as the object of "takes"."""
+    purchases = count_purchases(hosts=alternative.added_hosts, sites=alternative.added_sites)
+    downtime = write_downtime(alternative.year).estimate
+    return f"{purchases or 'other changes'}, with {downtime} of downtime a year"
 
 
 def describe_steps(plan: Plan) -> list[Proposal]:

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from sengu.experiments.fixes.error_line import list_error_needs
-from sengu.experiments.fixes.proposals import count_purchases
+from sengu.experiments.fixes.proposals import describe_price
 from sengu.experiments.fmea.annual_rows import format_rate_range, write_downtime
 from sengu.experiments.fmea.safeguards import try_without_safeguards
 from sengu.experiments.fmea.verdict import is_partly_invented
@@ -52,10 +52,7 @@ def describe_lasting_loss(loss: LastingLoss, plan: Plan) -> Iterator[str]:
 
     alternative = plan.alternative
     if alternative and target in alternative.sites:
-        purchases = count_purchases(hosts=alternative.added_hosts, sites=alternative.added_sites)
-        means = f"takes {purchases}" if purchases else "takes other changes"
-        downtime = write_downtime(alternative.year).estimate
-        yield f"Surviving it {means}, with {downtime} of downtime a year (--all)."
+        yield f"Surviving it takes {describe_price(alternative)} (--all)."
 
 
 def describe_errors_left(plan: Plan, verdict: DesignVerdict) -> Iterator[str]:

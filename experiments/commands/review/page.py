@@ -31,6 +31,7 @@ from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.fixes.proposals import (
+    describe_price,
     describe_separate_fixes,
     describe_steps,
     describe_unchanged_errors,
@@ -40,6 +41,7 @@ from sengu.experiments.fixes.proposals import (
 from sengu.experiments.fmea.annual_rows import ANNUAL_HEADING
 from sengu.experiments.fmea.survival_wording import describe_survival
 from sengu.experiments.fmea.table import finding_command
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_odds, format_seconds
 from sengu.experiments.results.wrapping import keep_units_attached
 from sengu.experiments.spec.blocking_errors import (
@@ -68,6 +70,7 @@ _HELPERS: Final = {
     "list_own_options": list_own_options,
     "describe_layout": describe_layout,
     "describe_unchanged_errors": describe_unchanged_errors,
+    "describe_price": describe_price,
     "describe_survival": describe_survival,
     "describe_unfixed": describe_unfixed,
     "list_change_rows": list_change_rows,
@@ -83,6 +86,7 @@ _HELPERS: Final = {
     "format_seconds": format_seconds,
     "describe_assumptions": describe_assumptions,
     "finding_command": finding_command,
+    "join_words": join_words,
     "paid_hosts": list_paid_hosts,
     "quote": local_shell.quote,
 }

@@ -1,0 +1,33 @@
+"""The review page gives the price of surviving a site, as the first screen does."""
+
+from html import unescape
+
+import pytest
+
+import sengu
+from sengu.experiments.commands.review import review
+from sengu.experiments.fixes.alternative import Alternative
+from sengu.experiments.fixes.plan import Plan
+from sengu.models.base.system import ProposedChange
+from tests.support.single_faults import year_with
+
+DESIGN = {"hosts": ["a"], "redis": {"shop": ["a"]}, "applications": {"web": ["a"]}}
+PROFILE = {"faults": {"crash": {"fault": "down", "on": ["a"], "mtbf": "1y", "mttr": "30min"}}}
+
+
+@pytest.mark.usefixtures("few_trials")
+def test_the_page_has_the_price_and_the_changes_of_the_alternative(tmp_path, monkeypatch):
+    """A design review would give up a site without offering the choice."""
+    move = ProposedChange("Put <c> at a third site", ("hosts.c.site=third",))
+    year = year_with(down_s=1140)
+    alternative = Alternative(("west",), (move,), move.settings, year, added_hosts=0, added_sites=1)
+    monkeypatch.setattr(review, "plan_changes", lambda *_: Plan(alternative=alternative))
+    monkeypatch.setattr(review, "fix_worst_flaw", lambda evaluator, plan, flaws: plan)
+
+    path = sengu.review(DESIGN, sengu.profile(PROFILE), out=tmp_path / "page.html", workers=1)
+    html = path.read_text(encoding="utf-8")
+    text = " ".join(unescape(html).split())
+
+    assert "Surviving the loss of west takes 1 more site, with 19 min of downtime a year" in text
+    assert "<li>Put &lt;c&gt; at a third site.</li>" in html
+    assert "--set hosts.c.site=third" in text
