@@ -12,7 +12,6 @@ from sengu.experiments.api.progress import show_phase
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.remedies import RemedySearch, add_fixes
 from sengu.experiments.fixes.steps import PlanSteps, check_step, get_settings
-from sengu.experiments.fixes.tiebreakers import find_witness_move
 from sengu.experiments.fmea.changes import is_reduced
 from sengu.experiments.fmea.clauses import list_stores_by_master
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
@@ -35,7 +34,7 @@ def lacks_failover(evaluator: FixEvaluator, steps: PlanSteps) -> bool:
 def list_joined_fixes(
     evaluator: FixEvaluator, start: PlanSteps, findings: Sequence[Finding]
 ) -> Iterator[PlanSteps]:
-    """Yield ``start`` with the fixes of its design's first findings, the preferred variant first.
+    """Yield ``start`` with the fixes of its design's first findings.
 
     Each step builds on those before it, so a first fix that does annual harm spoils the others.
     They therefore follow once more without it.
@@ -46,34 +45,24 @@ def list_joined_fixes(
         fixed = [finding for finding in searched if finding.annual and finding.remedy]
 
     for chosen in (fixed, fixed[1:]):
-        for moves_witness in (True, False):
-            steps = start
-            for finding in chosen:
-                assert finding.remedy is not None
-                steps = _add_fix(evaluator, steps, finding, finding.remedy.change, moves_witness)
-            yield steps
+        steps = start
+        for finding in chosen:
+            assert finding.remedy is not None
+            steps = _add_fix(evaluator, steps, finding, finding.remedy.change)
+        yield steps
 
 
 def _add_fix(
-    evaluator: FixEvaluator,
-    steps: PlanSteps,
-    finding: Finding,
-    change: ProposedChange,
-    moves_witness: bool,
+    evaluator: FixEvaluator, steps: PlanSteps, finding: Finding, change: ProposedChange
 ) -> PlanSteps:
-    """Add a fix to some steps. Before it buys a host at a third site, a witness may move."""
+    """Add a fix to some steps, unless they have made or excluded it."""
     settings = get_settings(steps)
     changed = ChangedEvaluator(evaluator, settings)
     is_new = changed.add(change.settings) != settings
     if not is_new or changed.is_undone_by(change) or not changed.build(Scenario(change.settings)):
         return steps
 
-    witness_move = find_witness_move(changed, change) if moves_witness else None
-    if witness_move:
-        steps = (*steps, check_step(changed, witness_move, [finding]))
-        changed = ChangedEvaluator(evaluator, steps[-1].settings)
-
-    # The fix was found without that site, whose hosts it can now use.
+    # The fix was found without an earlier step's site, whose hosts it can now use.
     has_new_site = len(changed.design.spec.sites) > len(evaluator.design.spec.sites)
     if has_new_site and change.adds_site and change.new_hosts:
         fixes = _search_finding(finding, changed)

@@ -244,5 +244,4 @@ def _shorten(search: StepSearch, steps: PlanSteps, start: PlanSteps) -> Iterator
 
     while any(not step.is_required for step in list_new_steps(steps, start)):
         yield add_required_steps(search, steps)
-        yield steps
         steps = steps[:-1]

@@ -3,7 +3,7 @@
 Users need all their data stores and the naming service, so moving only one may gain nothing.
 
 A *monitor* is a failover manager that runs on a single host. A new site *gets a vote* if a voter
-there ends a majority at one site. A *witness* is an existing host that can move there to vote.
+there ends a majority at one site.
 """
 
 from __future__ import annotations
@@ -46,21 +46,6 @@ def lacks_vote(evaluator: FixEvaluator, change: ProposedChange) -> bool:
     return len(changed.sites) > 2 and count_majorities(changed) > 0
 
 
-def find_witness_move(evaluator: FixEvaluator, change: ProposedChange) -> ProposedChange | None:
-    """Return the move of a witness that should replace a valid change's host at a third site.
-
-    There is none if the change buys no such host, or already gives that site a vote.
-    """
-    buys_host_without_vote = change.new_hosts and lacks_vote(evaluator, change)
-    if not buys_host_without_vote or _gains_vote(evaluator, change):
-        return None
-
-    for move in proposed_changes(evaluator.design.spec):
-        if not move.new_hosts and _gains_vote(evaluator, move):
-            return move
-    return None
-
-
 def plan_third_site(evaluator: FixEvaluator, site: str) -> ProposedChange | None:
     """Return one change for all majorities at one site, and for the monitors at the lost ``site``.
 
@@ -92,17 +77,6 @@ def _join_moves(evaluator: FixEvaluator, site: str) -> ProposedChange | None:
     if not moves:
         return None
     return join_compatible(moves)._replace(labels=("tiebreakers at a third site",))
-
-
-def _gains_vote(evaluator: FixEvaluator, change: ProposedChange) -> bool:
-    """Return whether a change ends a majority at one site by means of a new site."""
-    if not change.adds_site:
-        return False
-
-    changed = evaluator.build(Scenario(change.settings))
-    if changed is None:
-        return False
-    return count_majorities(changed) < count_majorities(evaluator.design.spec)
 
 
 def count_majorities(design: DesignSpec) -> int:

@@ -119,11 +119,11 @@ def test_no_fix_trades_one_error_for_another():
 
 
 def test_one_estimate_confirms_the_steps_with_the_fixes(make_search):
-    """Each fix would cost an annual estimate, or a bad one would cost the ranked steps."""
+    """Each fix would cost an annual estimate."""
     ranked = (step_with("redis.kv.appendonly=yes"),)
-    first, second = _shorten(make_search(), ranked, start=())
-    assert len(first) == 3
-    assert second == ranked
+    (steps,) = _shorten(make_search(), ranked, start=())
+    assert steps[:1] == ranked
+    assert len(steps) == 3
 
 
 def test_only_the_fix_of_an_error_needs_no_gain():
@@ -186,4 +186,4 @@ def test_an_error_without_a_rate_is_fixed_if_that_is_safe(guard):
         assert not plan.residual.errors and not plan.residual.survival.losses
     else:
         assert not plan.steps
-        assert describe_errors(plan.errors, with_titles=False).endswith("which does other harm.")
+        assert describe_errors(plan.errors, with_titles=False).endswith("which is not recommended.")

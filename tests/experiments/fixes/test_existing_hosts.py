@@ -10,9 +10,6 @@ from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.candidates import proposed_changes
 from sengu.experiments.fixes.errors import count_errors
-from sengu.experiments.fixes.joined_fixes import list_joined_fixes
-from sengu.experiments.fixes.tiebreakers import find_witness_move
-from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.models.base.changes import is_voter
 
 ZONES = "hosts: {x: [x1, x2, x3], y: [y1, y2, y3], z: [z1]}\n"
@@ -131,21 +128,9 @@ def test_a_voter_moves_to_the_site_that_leaves_no_error():
     """)
     faults = analyse_design(design, workers=1, profile=sengu.profile("two-regions").spec)
     plan = plan_changes(faults._evaluator, faults._analysis.findings, faults._year)
-    assert plan.steps[-1].remedy.change.text == "Put ops at north"
+    moves = [step.remedy.change for step in plan.steps if step.remedy.change.changes_topology]
+    assert [move.text for move in moves] == ["Put ops at north"]
     assert not plan.residual.errors
-
-
-def test_a_witness_replaces_a_new_host_at_a_third_site():
-    """A user would buy a host at a site to which the witness moves anyway."""
-    evaluator = FixEvaluator(WITNESS, map)
-    changes = {change.text: change for change in proposed_changes(WITNESS.spec)}
-    replica = changes["Add a replica of shop on a new host at a third site"]
-    move = changes["Put c at a third site"]
-    assert find_witness_move(evaluator, replica) == move
-    assert find_witness_move(evaluator, move) is None
-
-    busy = FixEvaluator(Design.of(WITNESS, ["applications.web.instances=[w, c]"]), map)
-    assert find_witness_move(busy, replica) is None
 
 
 @pytest.mark.slow
@@ -153,14 +138,14 @@ def test_the_witness_moves_before_its_replica():
     """The plan would buy a host at a third site, and then move the witness there."""
     profile = sengu.profile({"faults": ISOLATIONS}).spec
     faults = analyse_design(WITNESS, trials=1, workers=1, profile=profile)
-    evaluator = faults._evaluator
     findings = faults._analysis.findings
-    ranked = plan_changes(evaluator, findings, faults._year, with_others=False).steps
-    splits = [finding for finding in findings if finding.harm == "split brain"]
-    joined = next(list_joined_fixes(evaluator, (), splits[:1]))
+    plan = plan_changes(faults._evaluator, findings, faults._year, with_others=False)
 
-    for steps in (ranked, joined):
-        texts = [step.remedy.change.text for step in steps]
-        replica = next(text for text in texts if text.endswith("add a replica of shop on c"))
-        assert texts.index("Put c at a third site") < texts.index(replica)
-        assert "new-third-site" not in Design.of(WITNESS, steps[-1].settings).spec.hosts
+    texts = [step.remedy.change.text for step in plan.steps]
+    replica = next(text for text in texts if text.endswith("add a replica of shop on c"))
+    assert texts.index("Put c at a third site") < texts.index(replica)
+
+    # The only instance of web is lost with its site, so a second one may pay for its host.
+    programs = Design.of(WITNESS, plan.settings).spec.programs()
+    store_hosts = {each.host for each in programs if each.system.stores_data or each.watches}
+    assert store_hosts == {"a", "b", "c"}
