@@ -21,10 +21,10 @@ network:
   between-sites: 5ms
   tcp-syn-linear-timeouts: 0
 redis:
-  cache: {version: "2015", master: web01, replicas: [web02, consul02], restart: 30s, min-replicas-to-write: 1, min-replicas-max-lag: 2s}
+  cache: {version: "4.0.10", master: web01, replicas: [web02, consul02], restart: 30s, min-replicas-to-write: 1, min-replicas-max-lag: 2s}
 sentinel:
   cache:
-    version: "2015"
+    version: "4.0.10"
     quorum: 2
     down-after-milliseconds: 5s
     failover-timeout: 180s
