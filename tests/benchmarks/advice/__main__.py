@@ -1,6 +1,6 @@
 """The harm that the advice leaves, relative to the best design known, and its CPU time.
 
-``cases.json`` has each design and profile, with what is known: the advice of 0.14.0 (``previous``),
+``cases.json`` has each design and profile, with what is known: the advice of 0.15.0 (``previous``),
 a design that was improved without sengu (``reference``; model-written), and the ``best`` so far.
 All are estimated with the present models, on a seed that no search has used.
 Each timed search starts with an empty cache.
@@ -33,7 +33,7 @@ from tests.benchmarks.earlier import measure, unpack
 from tests.support.paths import ROOT
 
 CASES: Final = Path(__file__).with_name("cases.json")
-PREVIOUS: Final = "7369c3ea5"
+PREVIOUS: Final = "2fc9babfb"
 ESTIMATE_SEED: Final = 1000
 LOSS_SEEDS: Final = range(ESTIMATE_SEED, ESTIMATE_SEED + 4)
 
@@ -111,18 +111,18 @@ def run_searches(
             first_settings, _ = runs["seed 0"]
             runs["second run"] = advise(case, ROOT, caches / "0", base=first_settings)
         if options.time_previous or "previous" not in case:
-            runs["0.14.0"] = advise(case, previous_source, caches / "previous")
+            runs["0.15.0"] = advise(case, previous_source, caches / "previous")
     return runs
 
 
 def run_case(case: Case, previous_source: Path, options: Namespace) -> None:
     """Print a line for each variant of a design, and update what the case knows."""
     runs = run_searches(case, previous_source, options)
-    if "0.14.0" in runs:
-        case["previous"], _ = runs["0.14.0"]
+    if "0.15.0" in runs:
+        case["previous"], _ = runs["0.15.0"]
 
     variants = {label: (case["design"], settings) for label, (settings, _) in runs.items()}
-    variants["0.14.0"] = (case["design"], case["previous"])
+    variants["0.15.0"] = (case["design"], case["previous"])
     if "reference" in case:
         variants["reference"] = (case["reference"], [])
     if "best" in case:
@@ -152,7 +152,7 @@ def main() -> None:
     parser.add_argument("names", nargs="*")
     parser.add_argument("--seeds", type=int, default=1, help="the number of seeds to search with")
     parser.add_argument("--again", action="store_true", help="search again on the advised design")
-    parser.add_argument("--time-previous", action="store_true", help="also time 0.14.0")
+    parser.add_argument("--time-previous", action="store_true", help="also time 0.15.0")
     parser.add_argument("--settings", action="store_true", help="print each variant's overrides")
     parser.add_argument("--record", action="store_true", help="update cases.json")
     options = parser.parse_args()
