@@ -63,6 +63,18 @@ def propose_equal_weights(design: DesignSpec, system: System) -> Iterator[Propos
         yield from reset_hosts(f"galera.{name}.weights", uneven, "pc.weight", 1)
 
 
+def propose_rejoining(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose that a node which bootstraps a cluster at each start joins the others instead."""
+    for name, cluster in design.galera.items():
+        if cluster.begins_alone and len(cluster.members) > 1:
+            hosts = ", ".join(cluster.begins_alone)
+            yield ProposedChange(
+                f"Let mysqld on {hosts} join its cluster at a start, not bootstrap a new one",
+                (f"galera.{name}.begins-alone=[]",),
+                labels=("rejoining",),
+            )
+
+
 GALERA: Final = System(
     singular="Galera node",
     plural="Galera nodes",
@@ -113,6 +125,7 @@ GALERA: Final = System(
     log=GALERA_LOG,
     changes=(
         propose_equal_weights,
+        propose_rejoining,
         propose_arbitrator,
         propose_voter_move,
         propose_more_voters,

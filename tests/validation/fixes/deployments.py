@@ -219,6 +219,7 @@ DESIGNS: Final[Mapping[str, tuple[object, tuple[str, ...]]]] = {
     "one-operator": ("cloudnative-pg", ("cloudnative-pg.orders.synchronous={number: 2}",)),
     "no-rejoin": ("innodb-cluster", ("group-replication.db.group-replication-autorejoin-tries=0",)),
     "weighted": ("galera-haproxy", ("galera.db.weights={a: 3}",)),
+    "bootstrapping": ("galera-haproxy", ("galera.db.begins-alone=[a]",)),
     "two-nodes": (_TWO_NODES, ()),
     "connect-check": (_CONNECT_CHECK, ()),
     "one-proxy": ("galera-haproxy", ("haproxy.proxy.hosts=[a]",)),

@@ -27,6 +27,10 @@ class _GaleraRenderer(Renderer):
     leaving = "the node on {hosts} has left the cluster cleanly"
     procedure = f"{_MANUAL}/node-provisioning.html"
     by_host: ClassVar = {"weights": "pc-weight"}
+    advice: ClassVar = {
+        "begins-alone": "each node lists all members in wsrep_cluster_address, and only the first "
+        "start of the whole cluster uses --wsrep-new-cluster"
+    }
     risks: ClassVar = {"evs-suspect-timeout": "a node that lags by {value} under load is evicted"}
 
     def name(self, path: Path, version: str = "") -> str:
