@@ -128,13 +128,14 @@ def contrast_designs(
 
 
 def list_remarks(contrasts: Sequence[Contrast], table: OutcomeTable) -> list[str]:
-    """Return the sentences about no particular fault, unless the table contradicts them.
+    """Return the sentences that add to a table, and do not contradict it.
 
-    The table has more trials than they do, and other placements of the masters.
+    The table has more trials than they do, and other placements of the masters. But it omits some
+    harms, such as lost redundancy, so equal columns do not show that the designs are alike.
     """
-    differs = any(row.differs for row in table.rows)
-    general = [contrast for contrast in contrasts if not contrast.outcomes]
-    return [contrast.text for contrast in general if contrast.differ or not differs]
+    if any(row.differs for row in table.rows):
+        return [each.text for each in contrasts if each.differ and not each.outcomes]
+    return [each.text for each in contrasts if each.differ or not each.outcomes]
 
 
 def _quote_names(designs: Designs) -> Designs:
