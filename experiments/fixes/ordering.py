@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import Final
 
 from sengu.experiments.fixes.changed_design import merge_changes
 from sengu.experiments.fixes.costs import mark_dependencies
@@ -10,9 +11,19 @@ from sengu.experiments.fixes.search import StepSearch
 from sengu.experiments.fixes.steps import PlanSteps, get_settings
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 
+_ROUNDS: Final = 3
+"""Heuristic: the times that the steps are sorted. In a new place, a step may have a new cost."""
+
 
 def order_steps(search: StepSearch, steps: PlanSteps) -> PlanSteps:
     """Return the same steps with each harmful one beside its partner, where that order is valid."""
+    for _ in range(_ROUNDS):
+        steps = _move_to_partners(search, steps)
+    return steps
+
+
+def _move_to_partners(search: StepSearch, steps: PlanSteps) -> PlanSteps:
+    """Sort the steps by their present costs, and check those that have moved."""
     order = _sort_by_partner(search.evaluator, tuple(mark_dependencies(search.evaluator, steps)))
     moved = [place for place, index in enumerate(order) if place != index]
     if not moved:
