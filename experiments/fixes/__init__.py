@@ -5,7 +5,7 @@ plan.py              the search for steps, stage by stage; start here
 cached_plan.py       its result with its credits and residual risk, kept in the cache
 recipe.py            the textbook design; recipe_pruning.py: keeps what pays and is safe
 search.py            adds the winners of races; pruning.py: drops steps; ordering.py: sorts them
-required_steps.py    adds the steps against errors, slow failovers and defects
+required_steps.py    adds the steps against errors, slow failovers, defects and fatal losses
 confirmation.py      the annual estimate that judges a pass; only its figures are printed
 joined_fixes.py      the steps of a design whose harm no sample can rank
 incident_sample.py   a sample of a year's incidents, and its replay in a changed design
@@ -16,7 +16,7 @@ costs.py             replays the costs of a step after later steps
 errors.py            the errors of `sengu check`, and their fixes; error_line.py: in words
 credit.py            the steps that reduce a finding; rises.py: the annual harms that they raise
 residual.py          what remains after all steps; unlisted.py: new hosts that never fail
-alternative.py       the price of surviving the loss of a site
+alternative.py       the price of surviving the loss of a site; fatal_losses.py: a quick verdict
 final_survival.py    the closing verdict: the faults that are still fatal
 before_after.py      the outcome table without and with the steps
 

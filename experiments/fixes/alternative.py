@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from itertools import islice
 from typing import NamedTuple
 
 from sengu.experiments.annual.estimate import YearlyTotal
@@ -11,13 +10,11 @@ from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.api.progress import show_phase
 from sengu.experiments.fixes.candidates import undoes
 from sengu.experiments.fixes.changed_design import merge_changes
+from sengu.experiments.fixes.fatal_losses import is_cured, replay_losses
 from sengu.experiments.fixes.steps import PlanSteps, get_settings
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.failovers import choose_failover_seeds
-from sengu.experiments.fmea.placements import INITIAL, reached_placements
-from sengu.experiments.fmea.survival import FatalLosses, Survival, judge_losses
-from sengu.experiments.fmea.weaknesses import MAX_PLACEMENTS
-from sengu.experiments.fmea.wording import fault_row
+from sengu.experiments.fmea.survival import FatalLosses
 from sengu.models.base.system import ProposedChange
 
 
@@ -55,7 +52,7 @@ def find_alternative(
         return None
 
     with show_phase("survival of a site") as set_share:
-        advised = _judge_losses(evaluator, get_settings(steps), evaluator.seeds[:1]).fatal_targets
+        advised = replay_losses(evaluator, get_settings(steps)).fatal_targets
         if not advised.sites:
             return None
 
@@ -69,7 +66,7 @@ def find_alternative(
 
         settings = merge_changes(changes)
         for seeds in (evaluator.seeds[:1], choose_failover_seeds(evaluator)):
-            fatal = _judge_losses(evaluator, settings, seeds).fatal_targets
+            fatal = replay_losses(evaluator, settings, seeds).fatal_targets
             survived = _list_cured_sites(advised, fatal)
             if not survived:
                 return None
@@ -100,15 +97,10 @@ def _cures_site(
     evaluator: FixEvaluator, changes: Sequence[ProposedChange], option: ProposedChange
 ) -> bool:
     """Return whether an option ends the harm of a site's loss that some changes leave fatal."""
-    seeds = evaluator.seeds[:1]
+    losses = replay_losses(evaluator, merge_changes(changes)).losses
+    site_losses = [loss for loss in losses if loss.fault.sort == "site"]
     with_option = merge_changes([*changes, option])
-    for loss in _judge_losses(evaluator, merge_changes(changes), seeds).losses:
-        after = evaluator.replay_one(
-            Scenario(with_option, loss.placement), loss.outcome.mode, seeds
-        )
-        if loss.fault.sort == "site" and after and not fault_row(after).is_lasting:
-            return True
-    return False
+    return any(is_cured(evaluator, with_option, loss) for loss in site_losses)
 
 
 def _list_cured_sites(before: FatalLosses, after: FatalLosses) -> tuple[str, ...]:
@@ -116,22 +108,3 @@ def _list_cured_sites(before: FatalLosses, after: FatalLosses) -> tuple[str, ...
     if not {*after.hosts, *after.sites} <= {*before.hosts, *before.sites}:
         return ()
     return tuple(site for site in before.sites if site not in after.sites)
-
-
-def _judge_losses(evaluator: FixEvaluator, settings: Settings, seeds: range) -> Survival:
-    """Judge each loss, wherever failovers leave the masters. Hosts get one trial."""
-    tables = {}
-
-    # A breadth-first search: the loop also visits the placements that it appends.
-    placements = [INITIAL]
-    for placement in islice(placements, 1 + MAX_PLACEMENTS):
-        scenario = Scenario(settings, placement)
-        losses = [mode for fault, mode in evaluator.faults(scenario).items() if fault.is_loss]
-        table = evaluator.replay(scenario, losses, seeds[:1])
-        placements += [new for new in reached_placements(table.values()) if new not in placements]
-
-        site_losses = [mode for mode in losses if mode.fault.sort == "site"]
-        table |= evaluator.replay(scenario, site_losses, seeds)
-        tables[placement] = list(table.values())
-
-    return judge_losses(evaluator.require(Scenario(settings)), tables)

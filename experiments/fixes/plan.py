@@ -152,7 +152,10 @@ def _sample_recipe(search: StepSearch, recipe: Recipe) -> Recipe:
     first = search.sample
     gains_s = (first.measure(()) - first.measure(recipe.settings)).clip(min=0)
     design = evaluator.require(Scenario(recipe.settings))
-    if gains_s.sum() < MIN_GAIN_S or splits_without_faults(design):
+
+    # Whole years give no first sample. The recipe's year may give one, as with a supervisor.
+    may_gain = gains_s.sum() >= MIN_GAIN_S or not first.cases
+    if not may_gain or splits_without_faults(design):
         while recipe.options:
             recipe = omit_parts(evaluator, recipe, *map(name_change, recipe.options))
         return recipe

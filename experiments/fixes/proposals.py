@@ -184,6 +184,8 @@ def _describe_aims(step: PlanStep) -> Iterator[str]:
         yield f"fixes {join_words(step.fixed_rules)}"
     if step.shortens_failover:
         yield "shortens the failover"
+    if step.cures_losses:
+        yield "cures a fatal loss"
 
 
 def _describe_step(step: PlanStep, earlier: Sequence[PlanStep]) -> Iterator[str]:

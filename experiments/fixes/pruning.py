@@ -91,8 +91,8 @@ def _can_drop(search: StepSearch, step: PlanStep, settings: Settings, without: S
     """Return whether a step gains too little, and the design ``without`` it has no new weakness."""
     if not all(sample.cases for sample in search.history.samples):
         return False  # It may remove a harm that no sample has.
-    if step.remedy.change.fixes_defect:
-        return False  # Its few slow trials are in no sample either.
+    if step.remedy.change.fixes_defect or step.cures_losses:
+        return False  # Its few slow trials, or its rare faults, are in no sample either.
 
     worth_s = find_shortfall_s(search, settings, without, step.purchases)
     if worth_s is None:

@@ -1,4 +1,4 @@
-"""Steps that need no annual gain: against an error of `sengu check`, a slow failover, or a defect.
+"""Steps that need no annual gain: against an error, a slow failover, a defect, or a fatal loss.
 
 Such a step buys no host or site, raises no harm in the sample, and passes the single faults.
 """
@@ -6,7 +6,7 @@ Such a step buys no host or site, raises no harm in the sample, and passes the s
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from itertools import islice
 from statistics import median_high
 from typing import Final
@@ -22,10 +22,12 @@ from sengu.experiments.fixes.candidates import (
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.costs import CLEAN_TRIALS
 from sengu.experiments.fixes.errors import CheckError, adds_error, count_errors, list_error_fixes
+from sengu.experiments.fixes.fatal_losses import is_cured, replay_losses
 from sengu.experiments.fixes.ranking import NEARLY
 from sengu.experiments.fixes.search import MAX_CHECKS, StepSearch
 from sengu.experiments.fixes.steps import PlanStep, PlanSteps, check_step
 from sengu.experiments.fixes.vetoes import find_veto
+from sengu.experiments.fmea.annual_effect import HOST_GAIN_S
 from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.failovers import Failover, list_failovers
@@ -43,7 +45,7 @@ _RARER: Final = 4
 
 
 def add_required_steps(search: StepSearch, steps: PlanSteps) -> PlanSteps:
-    """Add a step for each error, slow failover and defect that a harmless change removes."""
+    """Add a step for each of those weaknesses that a harmless change removes."""
     failures = Counter[CheckError]()
     while step := _find_error_step(search, steps, failures):
         steps = (*steps, step)
@@ -52,6 +54,9 @@ def add_required_steps(search: StepSearch, steps: PlanSteps) -> PlanSteps:
         steps = (*steps, step)
 
     while step := _find_upgrade_step(search, steps):
+        steps = (*steps, step)
+
+    if step := _find_survival_step(search, steps):
         steps = (*steps, step)
     return steps
 
@@ -100,6 +105,28 @@ def _find_upgrade_step(search: StepSearch, steps: PlanSteps) -> PlanStep | None:
             step = _check_harmless(search, evaluator, change)
             if step:
                 return step._replace(fixed_rules=(change.fixes_defect,))
+    return None
+
+
+def _find_survival_step(search: StepSearch, steps: PlanSteps) -> PlanStep | None:
+    """Return a mere setting after which no loss of a host or site is fatal, if one is so far."""
+    evaluator = search.apply(steps)
+    losses = replay_losses(evaluator, ()).losses
+    if not losses:
+        return None
+
+    for change in _select_free(evaluator, proposed_changes(evaluator.design.spec)):
+        cures_all = all(is_cured(evaluator, change.settings, loss) for loss in losses)
+        if not cures_all or replay_losses(evaluator, change.settings).losses:
+            continue
+
+        if adds_error(evaluator, change):
+            continue
+
+        # The single faults judge it like a step with a large gain.
+        step = _check_harmless(search, evaluator, change, min_gain_s=HOST_GAIN_S)
+        if step:
+            return step._replace(cures_losses=True)
     return None
 
 
@@ -168,12 +195,18 @@ def _list_settings(evaluator: ChangedEvaluator, host: str) -> list[ProposedChang
     stores = {program.group for program in programs if program.system.stores_data}
     involved = select_involved(design, candidate_fixes(design, ()), stores)
 
-    changes = []
-    for change in add_joint_changes(involved):
+    free = _select_free(evaluator, add_joint_changes(involved))
+    return [change for change in free if change.against == "outage"]
+
+
+def _select_free(
+    evaluator: ChangedEvaluator, changes: Iterable[ProposedChange]
+) -> Iterator[ProposedChange]:
+    """Yield the changes of mere settings that take back no step."""
+    for change in changes:
         has_price = change.changes_topology or change.needs_power_control or change.price
-        if not has_price and change.against == "outage" and not evaluator.is_undone_by(change):
-            changes.append(change)
-    return changes
+        if not has_price and not evaluator.is_undone_by(change):
+            yield change
 
 
 def _is_halved(evaluator: FixEvaluator, failover: Failover, settings: Settings) -> bool:
@@ -186,7 +219,7 @@ def _is_halved(evaluator: FixEvaluator, failover: Failover, settings: Settings) 
 
 
 def _check_harmless(
-    search: StepSearch, evaluator: ChangedEvaluator, change: ProposedChange
+    search: StepSearch, evaluator: ChangedEvaluator, change: ProposedChange, min_gain_s: float = 0.0
 ) -> PlanStep | None:
     """Return a change as a step, unless it raises a harm or has an unacceptable cost."""
     sample = search.sample
@@ -197,7 +230,7 @@ def _check_harmless(
             return None
 
     step = check_step(evaluator, change, search.findings)
-    gain_s = float(before_s.sum() - after_s.sum())
+    gain_s = max(min_gain_s, float(before_s.sum() - after_s.sum()))
     return None if find_veto(search.evaluator, step, gain_s) else step
 
 

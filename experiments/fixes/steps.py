@@ -56,6 +56,7 @@ class PlanStep(NamedTuple):
         annual_cost: for a step that an annual estimate has judged alone, what rises; a clause.
         fixed_rules: for a step against errors of `sengu check`, the names of their rules.
         shortens_failover: it is a step against a slow failover.
+        cures_losses: it is a step against the last fatal losses of hosts or sites.
     """
 
     remedy: Remedy
@@ -65,11 +66,12 @@ class PlanStep(NamedTuple):
     annual_cost: str = ""
     fixed_rules: tuple[str, ...] = ()
     shortens_failover: bool = False
+    cures_losses: bool = False
 
     @property
     def is_required(self) -> bool:
         """Whether it needs no annual gain; see ``required_steps.py``."""
-        return bool(self.fixed_rules) or self.shortens_failover
+        return bool(self.fixed_rules) or self.shortens_failover or self.cures_losses
 
     @property
     def purchases(self) -> int:

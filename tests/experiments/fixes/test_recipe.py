@@ -10,7 +10,7 @@ import sengu
 from sengu.experiments.annual.sampling import Injection
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.faults.answer import analyse_design
-from sengu.experiments.fixes import plan, recipe_pruning
+from sengu.experiments.fixes import ordering, plan, recipe_pruning
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.alternative import find_alternative
 from sengu.experiments.fixes.candidates import candidate_fixes, proposed_changes
@@ -18,6 +18,7 @@ from sengu.experiments.fixes.costs import mark_dependencies
 from sengu.experiments.fixes.incident_sample import Case
 from sengu.experiments.fixes.joined_fixes import lacks_failover
 from sengu.experiments.fixes.ordering import order_steps
+from sengu.experiments.fixes.pruning import drop_step
 from sengu.experiments.fixes.recipe import NEW_SITE, Recipe, build_recipe, omit_parts
 from sengu.experiments.fixes.recipe_pruning import check_recipe, prune_recipe
 from sengu.experiments.fixes.required_steps import add_required_steps
@@ -41,7 +42,7 @@ REPLICA = "redis.shop.replicas=[b, c]"
 PERSIST = "redis.shop.appendonly=yes"
 
 
-def make_search(design, downtime_s=lambda settings: 100, trials=1):
+def make_search(design, downtime_s=lambda settings: 100, trials=1, profile=None):
     """Return a search whose only incident has the downtime that a function of the settings has."""
 
     def measure(settings, base=(), numbers=None):
@@ -49,7 +50,7 @@ def make_search(design, downtime_s=lambda settings: 100, trials=1):
 
     cases = [Case(INITIAL, Injection("crash a", None, (), 0))]
     sample = SimpleNamespace(settings=(), cases=cases, measure=measure)
-    evaluator = FixEvaluator(design, map)
+    evaluator = FixEvaluator(design, map, profile=profile)
     evaluator.seeds = range(trials)
     return StepSearch(evaluator, sample, [], SearchHistory(original_s=1000))
 
@@ -131,6 +132,20 @@ def test_a_recipe_without_a_gain_gets_no_annual_estimate(monkeypatch):
     assert not plan._sample_recipe(search, build_recipe(search.evaluator)).options
 
 
+def test_a_design_without_a_sample_gets_that_of_its_recipe():
+    """A design whose estimate needs whole years would lose the recipe, with its supervisor."""
+    design = Design.of(YARDSTICK / "galera-proxysql.yaml")
+    profile = sengu.profile({"faults": {"crash": {"fault": "kill", "on": "stores", "mtbf": "1y"}}})
+    search = make_search(design, profile=profile.spec)
+    search.sample.cases = []
+    search.sample.year = None
+
+    recipe = plan._sample_recipe(search, build_recipe(search.evaluator))
+    assert "galera.bookings.begins-alone=[]" in recipe.settings
+    assert "galera.bookings.restart=100ms" in recipe.settings
+    assert search.history.samples[-1].settings == recipe.settings
+
+
 @pytest.mark.parametrize(("partner", "is_vetoed"), [((), True), ((REPLICA,), False)])
 def test_a_kept_change_is_checked_on_the_final_design(partner, is_vetoed):
     """The recipe would add a fatal fault for a small gain, or lose a change for a cured cost."""
@@ -150,6 +165,36 @@ def test_a_harmful_step_stands_beside_its_partner():
     ordered = list(mark_dependencies(search.evaluator, order_steps(search, steps)))
     assert [step.remedy.change.text for step in ordered] == [PERSIST, GUARD, REPLICA]
     assert [step.completed_by for step in ordered] == [0, 3, 0]
+
+
+def test_the_steps_are_sorted_again_after_a_move(monkeypatch):
+    """A step that harms only in its new place would stand far from its partner."""
+    better_order = {"abc": "bac", "bac": "bca", "bca": "bca"}
+    monkeypatch.setattr(ordering, "_move_to_partners", lambda search, steps: better_order[steps])
+    assert order_steps(None, "abc") == "bca"
+
+
+@pytest.mark.parametrize(
+    ("monitor", "is_advised"),
+    [("ops", True), ("db1", False)],
+    ids=["the old master returns writable", "the monitor dies with the master"],
+)
+def test_a_setting_that_leaves_no_fatal_loss_is_a_step(monitor, is_advised):
+    """A rare loss would stay fatal for want of one setting, or that setting would be in vain."""
+    design = parse_design(f"""
+        hosts: {{east: [db1, web1], west: [db2, web2], north: [ops]}}
+        mysql: {{db: [db1, db2]}}
+        mysqlfailover: {{monitor: {{host: {monitor}, tcp-retries2: 5, tcp-syn-retries: 2}}}}
+        consul: [db1, db2, ops]
+        applications:
+          web: {{instances: [web1, web2], stores: {{db: {{resolver: consul, read-timeout: 5s}}}}}}
+    """)
+    search = make_search(design)
+    steps = add_required_steps(search, ())
+    assert [step.cures_losses for step in steps] == [True] * is_advised
+    if is_advised:
+        assert "mysql.db.read-only=yes" in steps[0].settings
+        assert drop_step(search, steps) is None
 
 
 def make_old_design(sentinels):
