@@ -72,9 +72,11 @@ def propose_fail_check(design: DesignSpec, system: System) -> Iterator[ProposedC
             settings.append(f"mysqlfailover.{name}.master-fail-retry=null")
         settings.append(f"mysqlfailover.{name}.exec-fail-check=query-master")
 
+        timeout = format_duration(monitor.fencing.timeout)
         yield ProposedChange(
             text=f"Check the master of {monitor.of} with an --exec-fail-check script that has a "
-            f"timeout of {format_duration(monitor.fencing.timeout)}",
+            f"timeout of {timeout}",
+            brief=f"Check {monitor.of} with an --exec-fail-check script (timeout {timeout})",
             settings=tuple(settings),
             labels=("an --exec-fail-check script",),
         )
@@ -123,6 +125,7 @@ def _propose_read_only_start(
         read_only = ProposedChange(
             text=f"Start each server of {store} read-only, and make the new master writable "
             "in --exec-after",
+            brief=f"Start {store} read-only, and make a new master writable in --exec-after",
             settings=(f"mysql.{store}.read-only=yes", *hook_settings),
             against="split brain",
             labels=("read_only at start",),
@@ -148,6 +151,7 @@ def _propose_restart_delay(design: DesignSpec, name: str) -> Iterator[ProposedCh
     delay_s = _RESTART_GRID_S * ceil(_RESTART_MARGIN * detection_s / _RESTART_GRID_S)
     yield ProposedChange(
         text=f"Restart a crashed mysqld of {monitor.of} only after {delay_s} s",
+        brief=f"Delay restarts of {monitor.of} by {delay_s} s",
         settings=(f"mysql.{monitor.of}.restart={delay_s}s",),
         labels=("a delayed restart",),
     )

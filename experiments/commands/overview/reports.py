@@ -175,7 +175,7 @@ class FirstScreen(Report):
             yield plan.residual.unlisted.text
         yield from brief_remarks.describe_errors_left(plan, verdict)
         yield from format_headlines(
-            select_warnings(self.violations, findings[:SHOWN], advice.table)
+            select_warnings(self.violations, findings[:SHOWN], advice.table, plan)
         )
         yield from self._remarks
 

@@ -18,6 +18,7 @@ from sengu.experiments.spec.configs.reports import format_finding_headline
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.base.findings import Finding as Violation
+    from sengu.experiments.fixes.plan import Plan
     from sengu.experiments.fmea.findings import Finding
     from sengu.experiments.fmea.outcome_table import OutcomeTable
     from sengu.models.base.stores.cause import Cause
@@ -52,15 +53,17 @@ def format_blocking_errors(errors: Sequence[BlockingError]) -> Iterator[str]:
 
 
 def select_warnings(
-    violations: Sequence[Violation], shown: Sequence[Finding], table: OutcomeTable
+    violations: Sequence[Violation], shown: Sequence[Finding], table: OutcomeTable, plan: Plan
 ) -> list[Violation]:
     """Return the warnings that explain a row: its harmful trials suspect their option.
 
-    An option that a shown finding already blames is left out.
+    An option that a shown finding already blames, or that a step sets, is left out.
     """
     options = set(_list_suspected_options(table))
     for finding in shown:
         options.difference_update(_list_options(finding.reason))
+    for step in plan.steps:
+        options.difference_update(override.key for override in step.remedy.change.overrides)
 
     warnings = [violation for violation in violations if violation.rule.level == "warning"]
     return [warning for warning in warnings if _read_option(warning) in options]

@@ -73,7 +73,7 @@ class MySqlRenderer(Renderer):
     }
     warnings: ClassVar = {"read-only": READ_ONLY_WARNING, "super-read-only": READ_ONLY_WARNING}
     brief_warnings: ClassVar = dict.fromkeys(
-        warnings, "set read_only in the option file alone; a restarted master refuses writes"
+        warnings, "edit only my.cnf; a restarted master refuses writes"
     )
 
     # The last loop of scripts/mysqld_safe.sh restarts a crashed mysqld, and has no option to wait.
