@@ -107,6 +107,7 @@ class ProposedChange(NamedTuple):
         price: a description of any cost that simulating single faults does not reveal.
         note: what else an operator must do to apply it.
         precaution: the part of ``note`` without which it loses data, in a few words.
+        automated_by: an override that makes the ``precaution`` needless.
         labels: a few words for each of its edits; by default, the key of its first setting.
         requires: a part of the real system that it needs, and that the design does not state.
         changes_topology: it adds or removes a program or a host, or moves a host or a quorum.
@@ -138,6 +139,7 @@ class ProposedChange(NamedTuple):
     precaution: str = ""
     brief: str = ""
     fixes_defect: str = ""
+    automated_by: str = ""
 
     @property
     def actions(self) -> tuple[ProposedChange, ...]:

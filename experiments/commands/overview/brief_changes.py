@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.display import Verbatim, width
@@ -31,7 +31,7 @@ def format_advice(plan: Plan, verdict: DesignVerdict) -> Iterator[str]:
         yield ""
         yield format_heading("Changes, in this order" if len(plan.steps) > 1 else "Change")
         for step in describe_steps(plan):
-            yield from _format_proposal(step.label, step)
+            yield from _format_proposal(step.label, step, plan.settings)
         yield from _describe_annual_cost(plan)
     elif (plan.findings or plan.errors) and not separate_fixes:
         yield ""
@@ -55,8 +55,11 @@ def list_steps_so_far(plan: Plan) -> Iterator[str]:
         yield Verbatim(line if len(line) < width() else f"{line[: width() - 2]}…")
 
 
-def _format_proposal(label: str, proposal: Proposal) -> Iterator[str]:
-    """Yield the change with its purchases and its findings, and then its precautions."""
+def _format_proposal(label: str, proposal: Proposal, made: Sequence[str] = ()) -> Iterator[str]:
+    """Yield the change with its purchases and its findings, and then its precautions.
+
+    ``made`` are the overrides of all steps.
+    """
     remedy = proposal.remedy
     first, *others = (action.brief or action.text for action in remedy.change.actions)
     text = "; ".join([first, *map(lowercase_first, others)])
@@ -71,7 +74,9 @@ def _format_proposal(label: str, proposal: Proposal) -> Iterator[str]:
     yield from format_fields([Field(label, [text])])
 
     precautions = [*list_precautions(remedy.steps)]
-    precautions += [action.precaution for action in remedy.change.actions if action.precaution]
+    for action in remedy.change.actions:
+        if action.precaution and action.automated_by not in made:
+            precautions.append(action.precaution)
     sentences = [f"{capitalise_first(precaution)}." for precaution in precautions]
     sentences += [f"Cost: {cost}." for cost in list_costs(remedy.change, ())]
     if sentences:

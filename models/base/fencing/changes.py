@@ -43,6 +43,7 @@ def propose_power_off(store: str, hook: HookSetting, spec: FencingSpec) -> Itera
             note="this needs a management network (IPMI) or a cloud API that works during a "
             "partition. An operator must power the host on again, with its server read-only",
             precaution="restart that server read-only",
+            automated_by=f"mysql.{store}.read-only=yes",
             labels=("fencing",),
             brief=f"Power off the old master of {store} in {hook.key}",
             needs_power_control=True,

@@ -109,7 +109,7 @@ def _describe_scripts(change: BlockChange) -> Iterator[Step]:
         yield warn(
             "until the first failover, the tool passes UNKNOWN as the master, and a check that "
             "trusts that fails a healthy master over",
-            precaution="the script must handle the master UNKNOWN, or it starts a failover",
+            precaution="it must handle the master UNKNOWN, or it starts a failover",
         )
         yield require(
             "--exec-fail-check names a script that finds the master, sends it one query, and exits "

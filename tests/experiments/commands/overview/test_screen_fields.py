@@ -1,6 +1,7 @@
 """The fields of the first screen are plain, aligned, and keep every condition."""
 
 import re
+from types import SimpleNamespace
 
 import pytest
 
@@ -8,6 +9,7 @@ import sengu
 from sengu.experiments.api.display import Verbatim, render_text
 from sengu.experiments.api.fields import Field, format_fields
 from sengu.experiments.cli.output import show
+from sengu.experiments.commands.overview import violations
 from sengu.experiments.commands.overview.brief_changes import format_advice
 from sengu.experiments.commands.overview.brief_remarks import (
     describe_decisive_assumptions,
@@ -80,6 +82,27 @@ def test_a_decisive_guess_is_stated_and_no_host_is_called_harmless():
     (line,) = describe_decisive_assumptions(FixEvaluator(design, map), verdict)
     assert line == "The loss of a host is inconclusive: sengu guessed the quorum."
     assert "any other host dies" not in outcome_rows(design, verdict)
+
+
+@pytest.mark.parametrize(("last_setting", "is_printed"), [("b=1", False), ("c=1", True)])
+def test_a_precaution_is_omitted_if_a_step_automates_it(last_setting, is_printed):
+    """The screen would ask for the same thing twice, or omit what keeps the data safe."""
+    change = ProposedChange("Do it", ("a=1",), precaution="take care", automated_by="b=1")
+    step = PlanStep(Remedy(change, ""), settings=("a=1", last_setting), example=None)
+    assert ("Take care." in " ".join(format_advice(Plan(steps=(step,)), VERDICT))) == is_printed
+
+
+def test_a_warning_is_omitted_if_a_step_sets_its_option(monkeypatch):
+    """The screen would end with a warning that its steps have already answered."""
+    monkeypatch.setattr(violations, "_list_suspected_options", lambda table: ["a", "b"])
+    warnings = [
+        SimpleNamespace(
+            rule=SimpleNamespace(level="warning"), breach=SimpleNamespace(values=values)
+        )
+        for values in ("a 0", "b 0")
+    ]
+    assert violations.select_warnings(warnings, [], None, Plan()) == warnings
+    assert violations.select_warnings(warnings, [], None, make_plan()) == warnings[1:]
 
 
 def test_a_step_keeps_its_purchase_and_its_precaution():
