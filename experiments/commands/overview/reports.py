@@ -144,8 +144,11 @@ class FirstScreen(Report):
         ]
 
         profile = self.profile.name + (" (guessed)" if self.is_profile_guessed else "")
-        harms = brief_remarks.summarise_year(year)
-        yield f"Under the profile {profile}, an average year has {harms}."
+        if year.faults:
+            harms = brief_remarks.summarise_year(year)
+            yield f"Under the profile {profile}, an average year has {harms}."
+        else:
+            yield f"Under the profile {profile}, no fault of this design has a rate."
         yield from brief_remarks.describe_soundness(verdict)
         if findings:
             yield ""

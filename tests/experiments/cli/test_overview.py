@@ -175,6 +175,7 @@ def test_a_warning_that_explains_no_row_is_only_counted(capsys: pytest.CaptureFi
     assert main(command) == 0
     out = capsys.readouterr().out
     assert "[down-after-too-short]" not in out and "--all (2 warnings)" in out
+    assert "no fault of this design has a rate" in out and "has no downtime" not in out
 
     assert main([*command, "--all"]) == 0
     assert "[down-after-too-short]" in capsys.readouterr().out
