@@ -31,7 +31,7 @@ def assert_error_leads(text: str) -> None:
     assert TITLE in lead
     assert "survives" not in lead.lower()
     assert "downtime" not in lead
-    assert "survive" in results.lower()
+    assert "One fault of" in results
     assert "s3cret" not in text
 
 
