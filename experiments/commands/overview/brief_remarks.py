@@ -57,7 +57,8 @@ def describe_lasting_loss(loss: LastingLoss, plan: Plan) -> Iterator[str]:
 
 def describe_errors_left(plan: Plan, verdict: DesignVerdict) -> Iterator[str]:
     """Yield the errors that the advice leaves; those that outrank the simulation come first."""
-    if verdict.errors:
+    # Only steps put so much between the table and the first mention of such an error.
+    if verdict.errors and plan.steps:
         titles = dict.fromkeys(error.title for error in verdict.errors)
         yield f"All this holds only once you fix: {'; '.join(titles)}."
 

@@ -69,8 +69,10 @@ def test_values_share_a_column_and_a_command_stays_whole(monkeypatch, capsys):
 def test_a_blocking_error_is_repeated_below_the_table():
     """After many steps, a user would read the table without the error that it omits."""
     error = BlockingError("rule", "Sentinel cannot authenticate", "", "", "")
-    (line,) = describe_errors_left(Plan(), VERDICT._replace(errors=(error,)))
+    verdict = VERDICT._replace(errors=(error,))
+    (line,) = describe_errors_left(make_plan(), verdict)
     assert line == "All this holds only once you fix: Sentinel cannot authenticate."
+    assert not list(describe_errors_left(Plan(), verdict))
 
 
 def test_a_decisive_guess_is_stated_and_no_host_is_called_harmless():
