@@ -20,8 +20,17 @@ def estimate_effect(evaluator: FixEvaluator, settings: Settings) -> AnnualEffect
         return evaluator.confirm(settings, set_share)
 
 
-def confirm_first(search: StepSearch, start: PlanSteps, attempts: Iterable[PlanSteps]) -> PlanSteps:
-    """Return the first attempt whose year improves on that of ``start``; empty if none does."""
+def confirm_first(
+    search: StepSearch,
+    start: PlanSteps,
+    attempts: Iterable[PlanSteps],
+    *,
+    is_site_judged: bool = False,
+) -> PlanSteps:
+    """Return the first attempt whose year improves on that of ``start``; empty if none does.
+
+    ``is_site_judged`` says that annual estimates have already shown that a new site pays.
+    """
     for steps in attempts:
         settings = get_settings(steps)
         if not steps or settings == get_settings(start):
@@ -32,7 +41,7 @@ def confirm_first(search: StepSearch, start: PlanSteps, attempts: Iterable[PlanS
         new_steps = list_new_steps(steps, start)
         if not is_worth_making(new_steps, effect, search.history.original_s):
             continue
-        if not _pays_for_site(search, new_steps, steps, year):
+        if not is_site_judged and not _pays_for_site(search, new_steps, steps, year):
             continue
 
         # If the pass has only added one step, the two years show that step's own cost.

@@ -22,7 +22,7 @@ from sengu.experiments.fixes.joined_fixes import lacks_failover, list_joined_fix
 from sengu.experiments.fixes.ordering import order_steps
 from sengu.experiments.fixes.pruning import drop_step
 from sengu.experiments.fixes.ranking import MIN_GAIN_S
-from sengu.experiments.fixes.recipe import NEW_SITE, Recipe, build_recipe, name_change, omit_parts
+from sengu.experiments.fixes.recipe import Recipe, build_recipe, name_change, omit_parts
 from sengu.experiments.fixes.recipe_pruning import (
     check_recipe,
     prune_options,
@@ -115,7 +115,8 @@ def search_plan(
     with show_phase("textbook design"):
         recipe = build_recipe(evaluator)
     spread_recipe = prune_options(first, _sample_recipe(first, recipe))
-    steps = confirm_first(first, (), _list_recipe_attempts(first, spread_recipe))
+    steps = _select_steps(first, spread_recipe)
+    steps = confirm_first(first, (), [steps], is_site_judged=True)
     if not steps:
         history.samples[:] = [sample]
 
@@ -177,22 +178,22 @@ def _sample_recipe(search: StepSearch, recipe: Recipe) -> Recipe:
     return recipe
 
 
-def _list_recipe_attempts(search: StepSearch, recipe: Recipe) -> Iterator[PlanSteps]:
-    """Yield the steps of the pruned and checked recipe; if it adds a site, then those without."""
-    while True:
-        recipe = prune_site(search, prune_recipe(search, recipe))
-        recipe, steps = check_recipe(search, recipe)
-        if not steps:
-            return
+def _select_steps(search: StepSearch, recipe: Recipe) -> PlanSteps:
+    """Return the steps of the pruned and checked recipe."""
+    recipe = prune_site(search, prune_recipe(search, recipe))
+    recipe, steps = check_recipe(search, recipe)
+    if not steps:
+        return ()
 
-        steps = add_required_steps(search, steps)
-        search.on_step(steps)
-        yield steps
+    steps = add_required_steps(search, steps)
+    search.on_step(steps)
+    if not recipe.adds_site:
+        return steps
 
-        # The full estimate has rejected the steps.
-        if not recipe.adds_site:
-            return
-        recipe = omit_parts(search.evaluator, recipe, NEW_SITE)
+    # The check may have removed what made the site pay, and a rough estimate can miss a rare harm.
+    year = estimate_effect(search.evaluator, get_settings(steps)).after
+    recipe = prune_site(search, recipe, year)
+    return steps if recipe.adds_site else _select_steps(search, recipe)
 
 
 def _start_pass(evaluator: FixEvaluator, settings: Settings, history: SearchHistory) -> StepSearch:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
+from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.api.progress import show_phase
 from sengu.experiments.fixes.pruning import find_shortfall_s, measure_marginal_gain_s
@@ -21,16 +22,17 @@ def prune_options(search: StepSearch, recipe: Recipe) -> Recipe:
 
 
 def prune_recipe(search: StepSearch, recipe: Recipe) -> Recipe:
-    """Return a recipe in which each change and each purchase pays, given all the others."""
+    """Return a recipe in which each change and each host pays, given all the others."""
     while (smaller := _prune(search, recipe, _list_part_names)) != recipe:
         recipe = smaller
     return recipe
 
 
-def prune_site(search: StepSearch, recipe: Recipe) -> Recipe:
-    """Return a pruned recipe without its new site, unless rough annual estimates show that it pays.
+def prune_site(search: StepSearch, recipe: Recipe, year: YearlyTotal | None = None) -> Recipe:
+    """Return a pruned recipe without its new site, unless annual estimates show that it pays.
 
-    The samples have few of the new site's own faults, and so overrate it.
+    Samples cannot judge it: they may lack its own faults, or the loss that it helps against.
+    The estimates are rough, except for the recipe's ``year`` if that is given.
     """
     if not recipe.adds_site:
         return recipe
@@ -38,10 +40,13 @@ def prune_site(search: StepSearch, recipe: Recipe) -> Recipe:
     evaluator = search.evaluator
     smaller = prune_recipe(search, omit_parts(evaluator, recipe, NEW_SITE))
     with show_phase("price of a new site"):
-        with_site, without = evaluator.estimate_years(recipe.settings, smaller.settings, rough=True)
+        if year is None:
+            year, without = evaluator.estimate_years(recipe.settings, smaller.settings, rough=True)
+        else:
+            (without,) = evaluator.estimate_years(smaller.settings, rough=True)
 
     purchases = _count_purchases(evaluator, recipe) - _count_purchases(evaluator, smaller)
-    gain_s = weigh_year(without) - weigh_year(with_site)
+    gain_s = weigh_year(without) - weigh_year(year)
     return recipe if gain_s >= purchases * search.history.host_price_s else smaller
 
 
@@ -93,6 +98,8 @@ def _prune(search: StepSearch, recipe: Recipe, list_names: Callable[[Recipe], li
             set_share(len(tried) / (len(tried) + len(untried)))
             tried.add(untried[0])
             smaller = omit_parts(evaluator, recipe, untried[0])
+            if recipe.adds_site and not smaller.adds_site:
+                continue  # `prune_site` decides that.
 
             purchases = _count_purchases(evaluator, recipe) - _count_purchases(evaluator, smaller)
             if find_shortfall_s(search, recipe.settings, smaller.settings, purchases) is not None:
@@ -106,10 +113,9 @@ def _list_option_names(recipe: Recipe) -> list[str]:
 
 
 def _list_part_names(recipe: Recipe) -> list[str]:
-    """Return the options, and then what may only serve them: hosts, spreading, and a site."""
+    """Return the options, and then what may only serve them: hosts and spreading."""
     parts = [part for change in reversed(recipe.changes) for part in list_parts(change)]
-    names = dict.fromkeys(parts)
-    return sorted(names, key=lambda name: name == NEW_SITE)
+    return [name for name in dict.fromkeys(parts) if name != NEW_SITE]
 
 
 def _count_purchases(evaluator: FixEvaluator, recipe: Recipe) -> int:

@@ -99,10 +99,13 @@ def test_a_recipe_without_its_site_keeps_its_options():
 
 
 @pytest.mark.parametrize(("gain_s", "is_kept"), [(61, True), (59, False)])
-def test_changes_that_help_only_together_stay_if_they_pay(gain_s, is_kept):
+def test_changes_that_help_only_together_stay_if_they_pay(gain_s, is_kept, monkeypatch):
     """Pruning would lose such a pair, keep a useless option, or buy a site below its price."""
     search = make_search(SHOP, lambda made: 100 - gain_s * ({MOVE, PERSIST} <= set(made)))
-    pruned = prune_recipe(search, build_recipe(search.evaluator))
+    monkeypatch.setattr(search.evaluator, "estimate_years", lambda *_, rough: [100 - gain_s, 100])
+    monkeypatch.setattr(recipe_pruning, "weigh_year", float)
+
+    pruned = recipe_pruning.prune_site(search, prune_recipe(search, build_recipe(search.evaluator)))
     assert pruned.settings == ((MOVE, PERSIST) if is_kept else ())
 
 
@@ -116,6 +119,16 @@ def test_annual_estimates_decide_on_a_new_site(harm_s, is_kept, monkeypatch):
     recipe = prune_recipe(search, build_recipe(search.evaluator))
     assert recipe.adds_site
     assert recipe_pruning.prune_site(search, recipe).adds_site is is_kept
+
+
+def test_the_full_estimate_can_still_reject_a_site(monkeypatch):
+    """A site would stay for a gain that only the rough estimate shows."""
+    search = make_search(SHOP, lambda settings: 100 if MOVE in settings else 500)
+    monkeypatch.setattr(search.evaluator, "estimate_years", lambda *_, rough: [500])
+    monkeypatch.setattr(recipe_pruning, "weigh_year", float)
+
+    recipe = prune_recipe(search, build_recipe(search.evaluator))
+    assert not recipe_pruning.prune_site(search, recipe, year=480).adds_site
 
 
 def test_a_store_without_a_failover_gets_the_fixes_of_its_findings():
@@ -245,11 +258,15 @@ def test_an_alternative_must_survive_a_site(site, survives):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", ["queue", "two-sites"])
-def test_one_host_and_one_site_give_the_textbook_result(name):
-    """The advice would buy a needless host, or leave minutes where its purchases leave 30 s."""
+@pytest.mark.parametrize(("name", "seed"), [("queue", 0), ("queue", 2), ("two-sites", 0)])
+def test_one_host_and_one_site_give_the_textbook_result(name, seed):
+    """The advice would buy a needless host, or leave minutes where its purchases leave 30 s.
+
+    With seed 2, neither sample of the recipe has the loss against which the site helps.
+    """
     profile = sengu.profile("two-regions").spec
-    faults = analyse_design(Design.of(YARDSTICK / f"{name}.yaml"), workers=1, profile=profile)
+    design = Design.of(YARDSTICK / f"{name}.yaml")
+    faults = analyse_design(design, seed=seed, workers=1, profile=profile)
     findings = faults._analysis.findings
     advice = plan_changes(faults._evaluator, findings, faults._year, with_others=False)
     assert advice.purchases == (1, 1)
