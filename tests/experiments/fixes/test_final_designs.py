@@ -93,13 +93,13 @@ def test_votes_can_move_without_the_monitor(more):
 
 
 @pytest.mark.slow
-def test_a_monitor_stays_if_its_move_only_adds_a_split_brain():
-    """The advice would give MySQL 2 minutes of split brain a year, and save no downtime."""
+def test_no_move_of_a_monitor_adds_a_split_brain():
+    """A move without its safeguards would give MySQL 2 minutes of split brain a year."""
     path = ROOT / "tests/compatibility/releases/0.1.0-2/designs/stock.yaml"
     plan = advise(path, sengu.profile("two-regions").spec)
     final = Design.of(path, plan.settings).spec
     assert "majority-at-one-site" not in count_violations(final)
-    assert final.mysqlfailover["guard"].host == "job2"
+    assert plan.effect.after.mean_of("split_brain_s") < 5
     assert plan.effect.after.risk().estimate < 0.05
 
 
