@@ -130,8 +130,11 @@ def _find_spread(evaluator: ChangedEvaluator, is_allowed: _Filter) -> ProposedCh
     for change in (*proposed_changes(design), *list_monitor_moves(design)):
         if change.against != "outage" or not is_allowed(change):
             continue
-        left = _count_weak_parts(evaluator.require(Scenario(change.settings)))
-        if left < weak_parts:
+        changed = evaluator.require(Scenario(change.settings))
+        left = _count_weak_parts(changed)
+
+        # With a single site left, no site counts as weak, but nothing is spread.
+        if left < weak_parts and len(changed.sites) >= len(design.sites):
             ranks[change] = (len(list_new_hosts(design, change.new_hosts)), left, change.adds_site)
     return min(ranks, key=lambda change: ranks[change], default=None)
 

@@ -131,6 +131,14 @@ def test_the_full_estimate_can_still_reject_a_site(monkeypatch):
     assert not recipe_pruning.prune_site(search, recipe, year=480).adds_site
 
 
+def test_the_recipe_gives_up_no_site():
+    """The advice would move everything to one site, and later buy a second one."""
+    design = parse_design("hosts: {a: east, b: west}\nredis: {kv: [a]}\napplications: {web: [b]}")
+    recipe = build_recipe(FixEvaluator(design, map))
+    assert recipe.spread
+    assert {"east", "west"} <= set(Design.of(design, recipe.settings).spec.sites)
+
+
 def test_a_store_without_a_failover_gets_the_fixes_of_its_findings():
     """A lone Redis would get only `appendonly`, and stay a single point of failure."""
     alone = parse_design("hosts: [a, b]\nredis: {kv: [a]}\napplications: {web: [b]}")
