@@ -11,7 +11,6 @@ from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.recipe import build_recipe, name_change, omit_parts
 from sengu.experiments.fmea.annual_effect import weigh_year
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
-from sengu.experiments.fmea.survival import select_lasting_trials
 from sengu.experiments.fmea.violations import count_violations
 from sengu.experiments.study.annual_study import estimate_year
 from tests.support.paths import ROOT
@@ -94,12 +93,13 @@ def test_votes_can_move_without_the_monitor(more):
 
 
 @pytest.mark.slow
-def test_no_move_of_a_monitor_adds_a_split_brain():
-    """A move without its safeguards would give MySQL 2 minutes of split brain a year."""
+def test_a_monitor_stays_if_its_move_only_adds_a_split_brain():
+    """The advice would give MySQL 2 minutes of split brain a year, and save no downtime."""
     path = ROOT / "tests/compatibility/releases/0.1.0-2/designs/stock.yaml"
     plan = advise(path, sengu.profile("two-regions").spec)
     final = Design.of(path, plan.settings).spec
     assert "majority-at-one-site" not in count_violations(final)
+    assert final.mysqlfailover["guard"].host == "job2"
     assert plan.effect.after.mean_of("split_brain_s") < 5
     assert plan.effect.after.risk().estimate < 0.05
 
@@ -161,13 +161,7 @@ def test_one_run_advises_both_stores():
     """A Redis that can lose all data would crowd out the problems of MySQL."""
     plan = advise(DESIGNS / "no-persistence.yaml", None)
     assert plan.effect.after.mean_of("split_brain_s") < 5
-
-    # In about 1 % of the failovers, mysqlfailover exits because its master dies during a query.
-    for loss in plan.residual.survival.losses:
-        fatal_trials = [trial for trial in loss.outcome.trials if trial.serving != "by itself"]
-        assert len(fatal_trials) <= 0.05 * len(loss.outcome.trials)
-        assert list(select_lasting_trials(loss.outcome)) == ["outage"]
-
+    assert not plan.residual.survival.losses
     actions = [action.text for step in plan.steps for action in step.remedy.change.actions]
     assert len(actions) == len(set(actions))
 
