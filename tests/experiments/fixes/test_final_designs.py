@@ -9,7 +9,7 @@ from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.recipe import build_recipe, name_change, omit_parts
-from sengu.experiments.fmea.annual_effect import weigh_year
+from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.violations import count_violations
 from sengu.experiments.study.annual_study import estimate_year
@@ -93,15 +93,21 @@ def test_votes_can_move_without_the_monitor(more):
 
 
 @pytest.mark.slow
-def test_a_monitor_stays_if_its_move_only_adds_a_split_brain():
+def test_the_move_of_a_monitor_saves_downtime_and_adds_no_split_brain():
     """The advice would give MySQL 2 minutes of split brain a year, and save no downtime."""
     path = ROOT / "tests/compatibility/releases/0.1.0-2/designs/stock.yaml"
-    plan = advise(path, sengu.profile("two-regions").spec)
+    profile = sengu.profile("two-regions").spec
+    plan = advise(path, profile)
     final = Design.of(path, plan.settings).spec
     assert "majority-at-one-site" not in count_violations(final)
-    assert final.mysqlfailover["guard"].host == "job2"
+    assert final.hosts[final.mysqlfailover["guard"].host].site == "third-site"
     assert plan.effect.after.mean_of("split_brain_s") < 5
     assert plan.effect.after.risk().estimate < 0.05
+
+    unmoved = Design.of(path, (*plan.settings, "mysqlfailover.guard.host=job2")).spec
+    move = AnnualEffect(before=estimate_year(unmoved, profile), after=plan.effect.after)
+    assert move.better and not move.worse
+    assert move.net_gain_s > 120
 
 
 @pytest.mark.slow
@@ -159,11 +165,26 @@ def test_a_single_instance_ends_sound():
 @pytest.mark.slow
 def test_one_run_advises_both_stores():
     """A Redis that can lose all data would crowd out the problems of MySQL."""
-    plan = advise(DESIGNS / "no-persistence.yaml", None)
+    path = DESIGNS / "no-persistence.yaml"
+    plan = advise(path, None)
     assert plan.effect.after.mean_of("split_brain_s") < 5
-    assert not plan.residual.survival.losses
     actions = [action.text for step in plan.steps for action in step.remedy.change.actions]
     assert len(actions) == len(set(actions))
+
+    # One crash in 130 ends mysqlfailover (docs/models/mysqlfailover.md). No setting prevents that,
+    # so the verdict must show it, and no trial may be fatal for another reason.
+    survival = plan.residual.survival
+    fatal_seeds = {}
+    for loss in survival.losses:
+        trials = zip(loss.outcome.seeds, loss.outcome.trials, strict=True)
+        seeds = [seed for seed, trial in trials if trial.serving != "by itself"]
+        fatal_seeds[loss.outcome.fault + loss.placement.condition] = seeds
+
+        placed = Design.of(path, (*plan.settings, *loss.placement.settings(survival.design)))
+        for seed in seeds:
+            events = sengu.inject(placed, loss.outcome.orders, seed=seed, workers=1).trace()
+            assert events["words"].str.contains("query-on-master-failed").any()
+    assert fatal_seeds == {"down db1": [14, 85], "down db2 while db2 is master": [14]}
 
 
 @pytest.mark.slow
