@@ -117,7 +117,7 @@ def test_a_false_denial_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     }
     result = run_check("claims", Case(1, design))
     assert result.problem == "a denial is false"
-    assert "Not reduced: finding 1" in result.details
+    assert "“No step reduces A”, but split_brain_s falls" in result.details
 
 
 def test_a_reference_with_too_few_events_is_undecided() -> None:

@@ -91,7 +91,8 @@ def _find_annual_gain(finding: Finding, faults: Faults, path: Path) -> str:
     after = estimate(faults._plan.settings)
     is_halved = after.mean_of(harm) < sum(group.amount for group in groups) / 2
     if is_halved and after.reduction(harm, before).is_significantly_positive:
-        return f"{harm} falls from {before.mean_of(harm):.0f} to {after.mean_of(harm):.0f} a year"
+        amounts = f"from {before.mean_of(harm):.0f} to {after.mean_of(harm):.0f}"
+        return f"{harm.column} falls {amounts} a year"
     return ""
 
 
