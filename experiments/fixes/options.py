@@ -15,7 +15,7 @@ from sengu.models.base.override import parse_override
 from sengu.models.base.spec.blocks import iter_blocks
 from sengu.models.base.spec.cache import cache_per_design
 from sengu.models.base.spec.quantities import file_key
-from sengu.models.base.system import ProposedChange
+from sengu.models.base.system import ChangeKind, ProposedChange
 from sengu.models.consul.spec import DEREGISTER_SCRIPT, REGISTER_SCRIPT
 from sengu.sim.clock import NS_PER_S, format_duration, parse_duration
 
@@ -43,6 +43,7 @@ class OptionBlock(NamedTuple):
     spec: StrictModel
     fields: tuple[str, ...]
     version: str = ""
+    routes_clients: bool = False
 
     def propose(self, choices: Iterable[Options]) -> Iterator[ProposedChange]:
         """Yield a change for each choice of options, without those that are set already."""
@@ -52,7 +53,9 @@ class OptionBlock(NamedTuple):
             if options:
                 settings = tuple(f"{self.path}.{key}={value}" for key, value in options.items())
                 price = "it turns off a safeguard" if self._weakens(options) else ""
-                yield ProposedChange(self._describe_change(options), settings, price=price)
+                kind = max(self._choose_kind(key, value) for key, value in options.items())
+                text = self._describe_change(options)
+                yield ProposedChange(text, settings, price=price, kind=kind)
 
     def list_defaults(self) -> Iterator[Options]:
         """Yield the default of each boolean, integer or enum option that the design overrides."""
@@ -109,6 +112,16 @@ class OptionBlock(NamedTuple):
         if is_default and (overridden or isinstance(value, bool | str)):
             return ""
         return self._describe_value(name)
+
+    def _choose_kind(self, key: str, value: object) -> ChangeKind:
+        """Return the kind of one option's change. Any number counts as a timer, such as retries."""
+        if self.routes_clients:
+            return ChangeKind.CLIENT
+        if key in self.spec.write_guards:
+            return ChangeKind.WRITE_GUARD
+
+        is_number = str(value)[:1].isdigit()
+        return ChangeKind.TIMER if is_number else ChangeKind.PROTECTION
 
     def _describe_value(self, name: str) -> str:
         key = file_key(name)
@@ -171,10 +184,13 @@ def list_option_blocks(design: DesignSpec) -> list[OptionBlock]:
     """Return the blocks of a design's programs."""
     # Facts are the keys that an operator cannot choose.
     facts_by_section: dict[str, set[str]] = {}
+    client_sections = set()
     for program in design.programs():
         section = file_key(str(program.place[0]))
         facts = facts_by_section.setdefault(section, {"version"})
         facts.update(program.system.facts)
+        if program.system.routes_clients:
+            client_sections.add(section)
 
     blocks = []
     for path, spec in iter_blocks(design):
@@ -187,6 +203,7 @@ def list_option_blocks(design: DesignSpec) -> list[OptionBlock]:
                 spec=spec,
                 fields=_list_options(path, spec, facts_by_section[section]),
                 version=str(getattr(spec, "version", "")),
+                routes_clients=section in client_sections,
             )
             blocks.append(block)
     return blocks

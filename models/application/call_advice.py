@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.application.driver_options import JVM_PROPERTIES, format_call_timeout
 from sengu.models.base.changes import remove_static_name, require_consul
 from sengu.models.base.override import quote_name
-from sengu.models.base.system import ProposedChange, System
+from sengu.models.base.system import ChangeKind, ProposedChange, System
 from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:
@@ -67,6 +67,7 @@ def propose_next_address(design: DesignSpec, system: System) -> Iterator[Propose
             tuple(overrides),
             price=_describe_price(call, timeouts_s),
             labels=("retries at the next address",),
+            kind=ChangeKind.CLIENT,
         )
 
 
@@ -114,6 +115,7 @@ def propose_generated_names(design: DesignSpec, system: System) -> Iterator[Prop
             (service, *new_blocks, *removal),
             labels=("a generated hosts file",),
             changes_topology=bool(new_blocks),
+            kind=ChangeKind.CLIENT,
         )
         yield from require_consul(design, change)
 
@@ -123,7 +125,9 @@ def propose_no_dns_cache(design: DesignSpec, system: System) -> Iterator[Propose
     for path, name, _, call in _calls_by_name(design):
         if call.runtime == "jvm":
             text = f"Set {' and '.join(JVM_PROPERTIES)} in the java.security of {name}"
-            yield ProposedChange(text, (f"{path}.runtime=libc",), labels=("no DNS cache",))
+            yield ProposedChange(
+                text, (f"{path}.runtime=libc",), labels=("no DNS cache",), kind=ChangeKind.CLIENT
+            )
 
 
 def _calls_by_name(design: DesignSpec) -> Iterator[tuple[str, str, str, CallSpec]]:

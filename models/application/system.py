@@ -26,7 +26,7 @@ from sengu.models.base.changes import (
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.override import format_name_table
-from sengu.models.base.system import ProposedChange, System
+from sengu.models.base.system import ChangeKind, ProposedChange, System
 from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:
@@ -75,6 +75,7 @@ def _propose_sentinel_client(design: DesignSpec, application: str, store: str) -
         f"Make the clients of {application} ask the Sentinels for the master",
         tuple(overrides),
         labels=("master discovery",),
+        kind=ChangeKind.CLIENT,
     )
 
 
@@ -92,6 +93,7 @@ def _propose_host_list(
             (f"applications.{application}.stores.{store}.resolver=hosts",),
             note=_STOPS_AT_SILENT_HOST.get(client or "", ""),
             labels=("master discovery",),
+            kind=ChangeKind.CLIENT,
         )
 
 
@@ -104,6 +106,7 @@ def propose_client_timeout(design: DesignSpec, system: System) -> Iterator[Propo
                     f"Set {' and '.join(timeouts)} in the clients of {name}",
                     tuple(timeouts.values()),
                     labels=("client timeouts",),
+                    kind=ChangeKind.CLIENT,
                 )
 
 
@@ -135,6 +138,7 @@ def propose_read_timeout(design: DesignSpec, system: System) -> Iterator[Propose
                     f"Set a read timeout of {timeout_s} s for {store} in the clients of {name}",
                     (f"applications.{name}.stores.{store}.read-timeout={timeout_s}s",),
                     price=f"queries that take longer than {timeout_s} s fail",
+                    kind=ChangeKind.CLIENT,
                 )
 
 
@@ -156,6 +160,7 @@ def propose_fresh_lookups(design: DesignSpec, system: System) -> Iterator[Propos
                     f"Make {name} resolve the name of {target} for each new connection",
                     (f"applications.{name}.{key}.{target}.runtime=libc",),
                     labels=("fresh lookups",),
+                    kind=ChangeKind.CLIENT,
                 )
 
 
@@ -173,6 +178,7 @@ def propose_reconnect(design: DesignSpec, system: System) -> Iterator[ProposedCh
             "Make the clients reconnect after a read-only error",
             tuple(overrides),
             labels=("reconnects",),
+            kind=ChangeKind.CLIENT,
         )
 
 
@@ -201,6 +207,7 @@ def propose_readiness_check(design: DesignSpec, system: System) -> Iterator[Prop
         labels=("a readiness check that writes",),
         requires=f"a load balancer in front of {subject}, which sengu assumes",
         brief=f"Give the load balancer (assumed) of {subject} a readiness check that writes",
+        kind=ChangeKind.CLIENT,
     )
 
 
@@ -233,6 +240,7 @@ def propose_instance(design: DesignSpec, system: System) -> Iterator[ProposedCha
             labels=(f"a new instance of {name}",),
             changes_topology=True,
             new_hosts=(added,),
+            kind=ChangeKind.MOVE,
         )
 
 
@@ -253,6 +261,7 @@ APPLICATION: Final = System(
     shares_hosts=True,
     role="application",
     name="application",
+    routes_clients=True,
     evidence=Evidence(
         "client libraries",
         Level.FITTED,

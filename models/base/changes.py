@@ -13,7 +13,7 @@ from itertools import count, cycle
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.override import format_names, parse_override, quote_name
-from sengu.models.base.system import PlacedProgram, ProposedChange, System
+from sengu.models.base.system import ChangeKind, PlacedProgram, ProposedChange, System
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -64,6 +64,7 @@ def _append_action(first: ProposedChange, second: ProposedChange) -> ProposedCha
         new_hosts=tuple(dict.fromkeys((*first.new_hosts, *second.new_hosts))),
         adds_site=first.adds_site or second.adds_site,
         needs_power_control=first.needs_power_control or second.needs_power_control,
+        kind=max(first.kind, second.kind),
     )
 
 
@@ -158,6 +159,7 @@ def require_consul(design: DesignSpec, change: ProposedChange) -> Iterator[Propo
         servers, added = choose_voters(design, avoid=stores)
         hosts = ", ".join(servers)
         yield change._replace(
+            kind=max(change.kind, ChangeKind.MOVE),
             text=f"{change.text} (new Consul servers: {hosts})",
             settings=(
                 *added,
@@ -343,6 +345,7 @@ def _move_voter_host(design: DesignSpec, voter: PlacedProgram, site: str) -> Pro
         labels=(f"a moved {voter.system.singular}",),
         changes_topology=True,
         adds_site=site not in design.sites,
+        kind=ChangeKind.MOVE,
     )
 
 
@@ -359,6 +362,7 @@ def _move_voters(
         struck=(design.hosts[first.host].site,),
         labels=(f"a moved {name}" if len(targets) == 1 else f"moved {first.system.plural}",),
         changes_topology=True,
+        kind=ChangeKind.MOVE,
     )
 
 
@@ -375,6 +379,7 @@ def _move_voter_to_new_host(
         changes_topology=True,
         new_hosts=(host,),
         adds_site=site not in design.sites,
+        kind=ChangeKind.MOVE,
     )
 
 
@@ -431,6 +436,7 @@ def propose_more_voters(design: DesignSpec, system: System) -> Iterator[Proposed
                 changes_topology=True,
                 new_hosts=list_new_hosts(design, added),
                 adds_site=bool(host_settings) and len(used) == 2,
+                kind=ChangeKind.MOVE,
             )
 
 
@@ -441,7 +447,10 @@ def reset_hosts(
     if hosts:
         settings = tuple(f"{path}.{host}={default}" for host in hosts)
         yield ProposedChange(
-            f"Set {option} to {default} on {' and '.join(hosts)}", settings, labels=(f"{option}",)
+            f"Set {option} to {default} on {' and '.join(hosts)}",
+            settings,
+            labels=(f"{option}",),
+            kind=ChangeKind.MOVE,
         )
 
 
@@ -480,6 +489,7 @@ def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChan
                 changes_topology=True,
                 new_hosts=list_new_hosts(design, [host]),
                 adds_site=site not in design.sites,
+                kind=ChangeKind.MOVE,
             )
         if not replicas:
             site = design.hosts[master].site
@@ -493,6 +503,7 @@ def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChan
                 labels=(f"a new {kind}",),
                 changes_topology=True,
                 new_hosts=(host,),
+                kind=ChangeKind.MOVE,
             )
 
 
@@ -525,6 +536,7 @@ def _propose_pod_changes(
         labels=("a new pod",),
         changes_topology=True,
         new_hosts=(new,),
+        kind=ChangeKind.MOVE,
     )
     if replicas and len(count_by_site) == 1:
         zones = (
@@ -551,6 +563,7 @@ def _propose_pod_changes(
             labels=("pods in three zones",),
             changes_topology=True,
             adds_site=not {*moved.values()} <= {*design.sites},
+            kind=ChangeKind.MOVE,
         )
 
 
@@ -581,6 +594,7 @@ def propose_host_move(design: DesignSpec, system: System) -> Iterator[ProposedCh
                     (current, site),
                     labels=(f"{host} at {site}",),
                     changes_topology=True,
+                    kind=ChangeKind.MOVE,
                 )
 
 
@@ -605,6 +619,7 @@ def propose_fewer_replicas(design: DesignSpec, system: System) -> Iterator[Propo
                 (_format_list_setting(f"{path}.{replicas_key}", remaining),),
                 "hosts",
                 changes_topology=True,
+                kind=ChangeKind.MOVE,
             )
 
 
@@ -651,7 +666,12 @@ def propose_supervisor(design: DesignSpec, system: System) -> Iterator[ProposedC
             subject = f"{system.plural} ({name})" if len(groups) > 1 else system.plural
             text = f"Let a supervisor restart {subject} {when}"
             yield ProposedChange(
-                text, (f"{path}.restart=100ms",), "outage", targets, labels=("a supervisor",)
+                text,
+                (f"{path}.restart=100ms",),
+                "outage",
+                targets,
+                labels=("a supervisor",),
+                kind=ChangeKind.PROTECTION,
             )
 
 
@@ -674,6 +694,7 @@ def propose_local_proxies(design: DesignSpec, system: System) -> Iterator[Propos
                 (_format_list_setting(f"{path}.hosts", sorted(hosts)),),
                 labels=("local proxies",),
                 changes_topology=True,
+                kind=ChangeKind.MOVE,
             )
 
 

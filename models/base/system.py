@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
+from enum import IntEnum, auto
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.models.base.evidence import Evidence
@@ -95,6 +96,23 @@ Harm = Literal["outage", "split brain", "lost writes", "hosts"]
 """The harm that a change may reduce, named as in a finding; ``hosts`` for cost savings."""
 
 
+class ChangeKind(IntEnum):
+    """The kinds of change, in the order in which an operator can safely make them."""
+
+    CLIENT = auto()
+    """Clients and load balancers. Later changes may make a server refuse their writes."""
+    PROTECTION = auto()
+    """Persistence, upgrades, supervisors and fencing, which need no other host."""
+    MOVE = auto()
+    """A change of where programs run, or of who votes and may be promoted."""
+    PURCHASE = auto()
+    """An earlier kind that needs a new host or site. That depends on the steps before it."""
+    WRITE_GUARD = auto()
+    """A safeguard that refuses writes without its peers, which must therefore be in place."""
+    TIMER = auto()
+    """Faster detection. Before the safeguards, it would add split brains."""
+
+
 class ProposedChange(NamedTuple):
     """A candidate change to a design.
 
@@ -118,6 +136,7 @@ class ProposedChange(NamedTuple):
             leave. Earlier, it could displace a step that makes the design sound.
         brief: a shorter ``text`` for the first screen. It must name what the change ``requires``.
         fixes_defect: for an upgrade, the rule of `sengu check` that names the defect which it ends.
+        kind: decides its place among the steps. Each proposal states it.
         parts: the single changes that it combines; empty if it is one itself.
     """
 
@@ -140,6 +159,7 @@ class ProposedChange(NamedTuple):
     brief: str = ""
     fixes_defect: str = ""
     automated_by: str = ""
+    kind: ChangeKind = ChangeKind.TIMER
 
     @property
     def actions(self) -> tuple[ProposedChange, ...]:
@@ -177,6 +197,7 @@ class System:
         selector: the word that selects all its programs in a profile (``on: redis``).
         host_selector: the word that selects their hosts.
         stores_data: whether it is a data store.
+        routes_clients: whether it is a client, or leads clients to their servers.
         shares_hosts: whether several of its blocks may use one host; see `qualified_name`.
         has_role_check: whether a Consul script check can ask its servers for their role.
         leader: its documentation's term for a master.
@@ -218,6 +239,7 @@ class System:
     selector: str = ""
     host_selector: str = ""
     stores_data: bool = False
+    routes_clients: bool = False
     shares_hosts: bool = False
     has_role_check: bool = False
     leader: str = "master"

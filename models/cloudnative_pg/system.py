@@ -9,7 +9,7 @@ from sengu.models.base.changes import round_trip_ns
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.override import format_names
-from sengu.models.base.system import HALTED, ProposedChange, System, label_by_name
+from sengu.models.base.system import HALTED, ChangeKind, ProposedChange, System, label_by_name
 from sengu.models.cloudnative_pg.log_lines import CLOUDNATIVE_PG_LOG
 
 if TYPE_CHECKING:
@@ -27,7 +27,12 @@ def propose_synchronous_commit(design: DesignSpec, system: System) -> Iterator[P
             if current.data_durability == "required" and current.number >= len(servers.replicas):
                 text = f"Set postgresql.synchronous.dataDurability: preferred for {name}"
                 price = "while a replica is unavailable, the last writes can be lost"
-                yield ProposedChange(text, (f"{path}.data-durability=preferred",), price=price)
+                yield ProposedChange(
+                    text,
+                    (f"{path}.data-durability=preferred",),
+                    price=price,
+                    kind=ChangeKind.WRITE_GUARD,
+                )
             continue
         waits = [
             round_trip_ns(design, servers.primary, host) + design.hosts[host].fsync
@@ -38,7 +43,9 @@ def propose_synchronous_commit(design: DesignSpec, system: System) -> Iterator[P
             manifest = f"{{method: any, number: 1, dataDurability: {durability}}}"
             settings = (f"{path}={{number: 1, data-durability: {durability}}}",)
             text = f"Set postgresql.synchronous: {manifest} for {name}"
-            yield ProposedChange(text, settings, "lost writes", (), min(waits))
+            yield ProposedChange(
+                text, settings, "lost writes", (), min(waits), kind=ChangeKind.WRITE_GUARD
+            )
 
 
 def propose_shorter_delays(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -52,9 +59,15 @@ def propose_shorter_delays(design: DesignSpec, system: System) -> Iterator[Propo
                 "key, so set stopDelay: 180 in its values instead"
             )
             settings = (f"{path}.smart-shutdown-timeout=0s",)
-            yield ProposedChange(text, settings, "split brain", price=price)
+            yield ProposedChange(
+                text, settings, "split brain", price=price, kind=ChangeKind.PROTECTION
+            )
         if cluster.failover_delay:
-            yield ProposedChange(f"Set failoverDelay: 0 for {name}", (f"{path}.failover-delay=0s",))
+            yield ProposedChange(
+                f"Set failoverDelay: 0 for {name}",
+                (f"{path}.failover-delay=0s",),
+                kind=ChangeKind.TIMER,
+            )
 
 
 def propose_switchover_updates(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -67,6 +80,7 @@ def propose_switchover_updates(design: DesignSpec, system: System) -> Iterator[P
                 (f"cloudnative-pg.{name}.primary-update-method=switchover",),
                 struck=(name,),
                 price="the image and the parameters can no longer change in one step",
+                kind=ChangeKind.PROTECTION,
             )
 
 
@@ -83,6 +97,7 @@ def propose_second_operator(design: DesignSpec, system: System) -> Iterator[Prop
                     text,
                     (f"cloudnative-pg.{name}.operator={format_names((own, host))}",),
                     changes_topology=True,
+                    kind=ChangeKind.MOVE,
                 )
 
 

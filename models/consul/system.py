@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
-from sengu.models.base.system import ProposedChange, System
+from sengu.models.base.system import ChangeKind, ProposedChange, System
 from sengu.models.consul.log_lines import CONSUL_LOG
 
 if TYPE_CHECKING:
@@ -22,6 +22,7 @@ def propose_stale_reads(design: DesignSpec, system: System) -> Iterator[Proposed
             "Set allow_stale to true and max_stale to 87600h in Consul's dns_config",
             ("consul.dns-config.allow-stale=yes", "consul.dns-config.max-stale=87600h"),
             price="without a leader, DNS answers may be out of date",
+            kind=ChangeKind.CLIENT,
         )
 
 

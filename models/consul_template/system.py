@@ -13,6 +13,7 @@ CONSUL_TEMPLATE: Final = System(
     plural="consul-template",
     role="consul-template, which writes names into the hosts file",
     name="consul_template",
+    routes_clients=True,
     evidence=Evidence(
         "consul-template",
         Level.PREDICTED,

@@ -13,6 +13,7 @@ DNSMASQ: Final = System(
     plural="dnsmasq",
     role="dnsmasq, which answers DNS queries from the hosts file",
     name="dnsmasq",
+    routes_clients=True,
     evidence=Evidence(
         "dnsmasq",
         Level.PREDICTED,

@@ -41,6 +41,7 @@ class GaleraSpec(StrictModel):
 
     kind: ClassVar[str] = "galera"
     short_form: ClassVar[tuple[str, ...] | None] = ("members",)
+    write_guards: ClassVar[tuple[str, ...]] = ("pc-ignore-sb", "pc-ignore-quorum")
     tunable: ClassVar[Mapping[str, tuple[str, str]]] = {
         "evs_suspect_timeout": ("3s", "30s"),
         "evs_keepalive_period": ("1s", "1s"),  # a longer one rules out a short suspect timeout

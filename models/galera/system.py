@@ -19,7 +19,7 @@ from sengu.models.base.changes import (
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.override import format_names
-from sengu.models.base.system import HALTED, ProposedChange, System, label_by_name
+from sengu.models.base.system import HALTED, ChangeKind, ProposedChange, System, label_by_name
 from sengu.models.galera.log_lines import GALERA_LOG
 
 if TYPE_CHECKING:
@@ -41,6 +41,7 @@ def propose_arbitrator(design: DesignSpec, system: System) -> Iterator[ProposedC
                         (setting,),
                         labels=("an arbitrator",),
                         changes_topology=True,
+                        kind=ChangeKind.MOVE,
                     )
             site = unused_site_name(design) if len(design.sites) > 1 else design.sites[0]
             host, host_setting = new_host(site)
@@ -53,6 +54,7 @@ def propose_arbitrator(design: DesignSpec, system: System) -> Iterator[ProposedC
                 changes_topology=True,
                 new_hosts=(host,),
                 adds_site=site not in design.sites,
+                kind=ChangeKind.MOVE,
             )
 
 
@@ -72,6 +74,7 @@ def propose_rejoining(design: DesignSpec, system: System) -> Iterator[ProposedCh
                 f"Let mysqld on {hosts} join its cluster at a start, not bootstrap a new one",
                 (f"galera.{name}.begins-alone=[]",),
                 labels=("rejoining",),
+                kind=ChangeKind.PROTECTION,
             )
 
 

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
-from sengu.models.base.system import HALTED, Fields, ProposedChange, System
+from sengu.models.base.system import HALTED, ChangeKind, Fields, ProposedChange, System
 from sengu.models.group_replication.log_lines import GROUP_LOG
 from sengu.models.mysql.versions import MAJOR_UPGRADE_WARNING
 
@@ -23,7 +23,9 @@ def propose_immediate_expulsion(design: DesignSpec, system: System) -> Iterator[
         if group.group_replication_member_expel_timeout:
             text = f"Set group_replication_member_expel_timeout of {name} to 0"
             price = "a pause of more than 5 s replaces the primary"
-            yield ProposedChange(text, (f"group-replication.{name}.{key}=0s",), price=price)
+            yield ProposedChange(
+                text, (f"group-replication.{name}.{key}=0s",), price=price, kind=ChangeKind.TIMER
+            )
 
 
 def propose_autorejoin(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -31,7 +33,9 @@ def propose_autorejoin(design: DesignSpec, system: System) -> Iterator[ProposedC
     for name, group in design.group_replication.items():
         if not group.group_replication_autorejoin_tries:
             path = f"group-replication.{name}.group-replication-autorejoin-tries=3"
-            yield ProposedChange(f"Enable auto-rejoin for the members of {name}", (path,))
+            yield ProposedChange(
+                f"Enable auto-rejoin for the members of {name}", (path,), kind=ChangeKind.PROTECTION
+            )
 
 
 def propose_super_read_only(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -40,7 +44,7 @@ def propose_super_read_only(design: DesignSpec, system: System) -> Iterator[Prop
         if not group.super_read_only:
             text = f"Set super_read_only in the my.cnf of each member of {name}"
             settings = (f"group-replication.{name}.super-read-only=yes",)
-            yield ProposedChange(text, settings, "split brain")
+            yield ProposedChange(text, settings, "split brain", kind=ChangeKind.PROTECTION)
 
 
 def _label_member_event(event: str, fields: Fields) -> str:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final, TypeVar
 from sengu.models.base.changes import propose_local_proxies, propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
-from sengu.models.base.system import HALTED, Fields, ProposedChange, System
+from sengu.models.base.system import HALTED, ChangeKind, Fields, ProposedChange, System
 from sengu.models.haproxy.log_lines import HAPROXY_LOG
 
 if TYPE_CHECKING:
@@ -40,7 +40,9 @@ def propose_session_shutdown(design: DesignSpec, system: System) -> Iterator[Pro
             if section.on_marked_down is None and section.of in design.stores:
                 path = f"haproxy.{name}.listen.{listen}.on-marked-down=shutdown-sessions"
                 yield ProposedChange(
-                    f"Set on-marked-down shutdown-sessions in HAProxy {listen}", (path,)
+                    f"Set on-marked-down shutdown-sessions in HAProxy {listen}",
+                    (path,),
+                    kind=ChangeKind.CLIENT,
                 )
 
 
@@ -71,6 +73,7 @@ def propose_writer_check(design: DesignSpec, system: System) -> Iterator[Propose
                 text,
                 tuple(f"{path}.{option}" for option in options),
                 labels=("a role check in HAProxy",),
+                kind=ChangeKind.CLIENT,
             )
 
 
@@ -82,7 +85,10 @@ def propose_http_check(design: DesignSpec, system: System) -> Iterator[ProposedC
                 path = f"haproxy.{name}.listen.{listen}"
                 text = f"Check {section.of} with an HTTP request in HAProxy {listen}"
                 yield ProposedChange(
-                    text, (f"{path}.check=httpchk", f"{path}.uri=/"), labels=("an HTTP check",)
+                    text,
+                    (f"{path}.check=httpchk", f"{path}.uri=/"),
+                    labels=("an HTTP check",),
+                    kind=ChangeKind.CLIENT,
                 )
 
 
@@ -92,6 +98,7 @@ HAPROXY: Final = System(
     letter="H",
     role="HAProxy, through which applications connect",
     name="haproxy",
+    routes_clients=True,
     evidence=Evidence(
         "HAProxy",
         Level.FITTED,

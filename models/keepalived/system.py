@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.changes import propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
-from sengu.models.base.system import HALTED, Fields, ProposedChange, System
+from sengu.models.base.system import HALTED, ChangeKind, Fields, ProposedChange, System
 from sengu.models.keepalived.log_lines import KEEPALIVED_LOG
 
 if TYPE_CHECKING:
@@ -33,6 +33,7 @@ def propose_track_script(design: DesignSpec, system: System) -> Iterator[Propose
             yield ProposedChange(
                 f"Add a track_script that needs {duty} to keepalived {name}",
                 (f"keepalived.{name}.track-script={{{title.lower()}: {script}}}",),
+                kind=ChangeKind.CLIENT,
             )
 
 
@@ -64,7 +65,9 @@ def propose_probe(design: DesignSpec, system: System) -> Iterator[ProposedChange
                 goals[f"{path}.weight=0"] = "release the address if it fails (weight 0)"
             if goals:
                 text = f"Make keepalived's track_script {' and '.join(goals.values())}"
-                yield ProposedChange(text, tuple(goals), labels=("a stricter track_script",))
+                yield ProposedChange(
+                    text, tuple(goals), labels=("a stricter track_script",), kind=ChangeKind.CLIENT
+                )
 
 
 def propose_reannouncement(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -72,7 +75,11 @@ def propose_reannouncement(design: DesignSpec, system: System) -> Iterator[Propo
     for name, instance in design.keepalived.items():
         if not instance.higher_prio_send_advert:
             setting = f"keepalived.{name}.higher-prio-send-advert=yes"
-            yield ProposedChange(f"Set higher_prio_send_advert in keepalived {name}", (setting,))
+            yield ProposedChange(
+                f"Set higher_prio_send_advert in keepalived {name}",
+                (setting,),
+                kind=ChangeKind.CLIENT,
+            )
 
 
 KEEPALIVED: Final = System(
@@ -81,6 +88,7 @@ KEEPALIVED: Final = System(
     letter="K",
     role="keepalived, which moves a virtual IP between hosts",
     name="keepalived",
+    routes_clients=True,
     evidence=Evidence(
         "keepalived",
         Level.FITTED,

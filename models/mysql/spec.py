@@ -94,6 +94,11 @@ class MySqlSpec(StrictModel):
         "slave-skip-errors": "replication errors are not simulated; remove this key",
     }
     units: ClassVar[Mapping[str, str]] = {"rpl-semi-sync-master-timeout": "ms"}
+    write_guards: ClassVar[tuple[str, ...]] = (
+        "rpl-semi-sync-master-wait-point",
+        "rpl-semi-sync-master-wait-for-slave-count",
+        "rpl-semi-sync-master-wait-no-slave",
+    )
 
     version: Version = "5.6"
     """The MySQL version, which determines some of the defaults."""

@@ -15,7 +15,7 @@ from sengu.models.base.changes import (
 )
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
-from sengu.models.base.system import HALTED, ProposedChange, System
+from sengu.models.base.system import HALTED, ChangeKind, ProposedChange, System
 from sengu.models.mysql.log_lines import MYSQL_LOG
 from sengu.models.mysql.versions import MAJOR_UPGRADE_WARNING, command_for_version
 
@@ -55,6 +55,7 @@ def propose_orchestrator(design: DesignSpec, system: System) -> Iterator[Propose
             labels=("Orchestrator",),
             changes_topology=True,
             new_hosts=(host,),
+            kind=ChangeKind.MOVE,
         )
 
 
@@ -89,6 +90,7 @@ def propose_semi_sync(design: DesignSpec, system: System) -> Iterator[ProposedCh
             slower_ns=slower_ns,
             note=note,
             labels=("semi-sync",),
+            kind=ChangeKind.WRITE_GUARD,
         )
 
 
@@ -121,6 +123,7 @@ def propose_lossless_semi_sync(design: DesignSpec, system: System) -> Iterator[P
             f"rpl_semi_sync_{master}_enabled off on every {replica}, where it blocks the failover, "
             f"and move it to the new {master} once that has a {replica}",
             labels=("semi-sync without a timeout",),
+            kind=ChangeKind.WRITE_GUARD,
         )
 
 
@@ -133,6 +136,7 @@ def propose_semi_sync_timeout(design: DesignSpec, system: System) -> Iterator[Pr
                 text=f"Set {option.replace('-', '_')} to 10000 in MySQL {name}",
                 settings=(f"mysql.{name}.{option}=10s",),
                 price="after the timeout, a failover can lose acknowledged writes",
+                kind=ChangeKind.TIMER,
             )
 
 
@@ -149,6 +153,7 @@ def propose_durable_logs(design: DesignSpec, system: System) -> Iterator[Propose
             settings=tuple(f"mysql.{name}.{key}=1" for key in keys),
             against="lost writes",
             price="commits wait for the disk",
+            kind=ChangeKind.PROTECTION,
         )
 
 

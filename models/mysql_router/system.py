@@ -16,6 +16,7 @@ MYSQL_ROUTER: Final = System(
     shares_hosts=True,
     role="MySQL Router, through which applications connect",
     name="mysql_router",
+    routes_clients=True,
     evidence=Evidence(
         "MySQL Router",
         Level.SOURCE_ONLY,

@@ -12,7 +12,7 @@ from sengu.models.base.fencing.names import (
     list_actions,
 )
 from sengu.models.base.override import format_names, quote_name
-from sengu.models.base.system import ProposedChange
+from sengu.models.base.system import ChangeKind, ProposedChange
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -35,6 +35,7 @@ def propose_master_name(
             text=f"Connect the clients of {store} to a virtual IP that {hook.key} moves",
             settings=(address, *clients, hook.prepend(MOVE_ADDRESS)),
             labels=("a virtual IP",),
+            kind=ChangeKind.CLIENT,
         )
         return
 
@@ -51,6 +52,7 @@ def propose_master_name(
         text=f"Connect the clients of {store} to a Consul name that {hook.key} updates",
         settings=tuple(settings),
         labels=("a name in Consul",),
+        kind=ChangeKind.CLIENT,
     )
     yield from require_consul(design, change)
 

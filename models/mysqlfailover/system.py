@@ -22,7 +22,7 @@ from sengu.models.base.fencing.changes import (
 )
 from sengu.models.base.fencing.names import ACTIONS, MAKE_WRITABLE, MOVE_ADDRESS
 from sengu.models.base.override import quote_name
-from sengu.models.base.system import Fields, ProposedChange, System, label_by_name
+from sengu.models.base.system import ChangeKind, Fields, ProposedChange, System, label_by_name
 from sengu.models.mysqlfailover.client_advice import has_static_clients, propose_master_name
 from sengu.models.mysqlfailover.log_lines import MYSQLFAILOVER_LOG
 from sengu.sim.clock import NS_PER_S, format_duration
@@ -56,6 +56,7 @@ def propose_tcp_timeouts(design: DesignSpec, system: System) -> Iterator[Propose
                 brief=f"Set {' and '.join(sysctls)} on mysqlfailover's host",
                 settings=tuple(settings),
                 labels=("shorter TCP timeouts",),
+                kind=ChangeKind.TIMER,
             )
 
 
@@ -79,6 +80,7 @@ def propose_fail_check(design: DesignSpec, system: System) -> Iterator[ProposedC
             brief=f"Check {monitor.of} with an --exec-fail-check script (timeout {timeout})",
             settings=tuple(settings),
             labels=("an --exec-fail-check script",),
+            kind=ChangeKind.TIMER,
         )
 
 
@@ -112,6 +114,7 @@ def _propose_own_host(design: DesignSpec, name: str) -> Iterator[ProposedChange]
             text=f"Run mysqlfailover on {host} instead of {monitor.host}",
             settings=(f"mysqlfailover.{name}.host={quote_name(host)}",),
             labels=(f"mysqlfailover on {host}",),
+            kind=ChangeKind.MOVE,
         )
 
 
@@ -129,6 +132,7 @@ def _propose_read_only_start(
             settings=(f"mysql.{store}.read-only=yes", *hook_settings),
             against="split brain",
             labels=("read_only at start",),
+            kind=ChangeKind.PROTECTION,
         )
         actions.append(read_only)
 
@@ -154,6 +158,7 @@ def _propose_restart_delay(design: DesignSpec, name: str) -> Iterator[ProposedCh
         brief=f"Delay restarts of {monitor.of} by {delay_s} s",
         settings=(f"mysql.{monitor.of}.restart={delay_s}s",),
         labels=("a delayed restart",),
+        kind=ChangeKind.PROTECTION,
     )
 
 
@@ -168,7 +173,9 @@ def propose_hooks(design: DesignSpec, system: System) -> Iterator[ProposedChange
         writable = () if is_made_writable else (after.prepend(MAKE_WRITABLE),)
         if group.starts_read_only and writable:
             text = f"Turn read_only off on the new master of {spec.of} in --exec-after"
-            yield ProposedChange(text, writable, labels=("a hook that ends read_only",))
+            yield ProposedChange(
+                text, writable, labels=("a hook that ends read_only",), kind=ChangeKind.PROTECTION
+            )
 
         yield from _propose_read_only_start(design, name, writable)
 

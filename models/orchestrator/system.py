@@ -20,7 +20,7 @@ from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.fencing.changes import HookSetting, propose_address_move, propose_power_off
 from sengu.models.base.fencing.names import ACTIONS, POWER_OFF, list_actions
 from sengu.models.base.override import format_names
-from sengu.models.base.system import HALTED, ProposedChange, System, label_by_name
+from sengu.models.base.system import HALTED, ChangeKind, ProposedChange, System, label_by_name
 from sengu.models.mysql.system import FAST_DETECTION
 from sengu.models.orchestrator.log_lines import ORCHESTRATOR_LOG
 from sengu.sim.clock import from_seconds
@@ -35,13 +35,17 @@ def propose_advised_settings(design: DesignSpec, system: System) -> Iterator[Pro
         servers, prefix = design.mysql[name], f"orchestrator.{name}"
         if not spec.recover_master_cluster_filters:
             text = f"Enable automatic failover of {name} in Orchestrator"
-            yield ProposedChange(text, (f"{prefix}.recover-master-cluster-filters=yes",))
+            yield ProposedChange(
+                text, (f"{prefix}.recover-master-cluster-filters=yes",), kind=ChangeKind.MOVE
+            )
         barred = [host for host, rule in spec.promotion_rules.items() if rule == "must_not"]
         yield from reset_hosts(f"{prefix}.promotion-rules", barred, "the promotion rule", "neutral")
         if servers.net_timeout_ns > from_seconds(10):
             settings = tuple(f"mysql.{name}.{option}" for option in FAST_DETECTION)
             option = f"{servers.roles[1]}_net_timeout"
-            yield ProposedChange(f"Set {option} to 4 on the replicas of {name}", settings)
+            yield ProposedChange(
+                f"Set {option} to 4 on the replicas of {name}", settings, kind=ChangeKind.TIMER
+            )
         starts_writable = servers.read_only is not True and not servers.super_read_only
         makes_writable = [f"{prefix}.recover-non-writeable-master=yes"]
         if POWER_OFF in list_actions(spec.pre_failover_processes):
@@ -50,10 +54,14 @@ def propose_advised_settings(design: DesignSpec, system: System) -> Iterator[Pro
         if starts_writable:
             text = f"Start each server of {name} read-only"
             settings = (f"mysql.{name}.read-only=yes", *makes_writable)
-            yield ProposedChange(text, settings, "split brain", price=price)
+            yield ProposedChange(
+                text, settings, "split brain", price=price, kind=ChangeKind.PROTECTION
+            )
         elif not spec.recover_non_writeable_master:
             text = f"Let Orchestrator make the source of {name} writable after its restart"
-            yield ProposedChange(text, tuple(makes_writable), price=price)
+            yield ProposedChange(
+                text, tuple(makes_writable), price=price, kind=ChangeKind.PROTECTION
+            )
 
 
 def propose_hooks(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -76,7 +84,11 @@ def propose_hooks(design: DesignSpec, system: System) -> Iterator[ProposedChange
                 yield reduce(combine, _propose_move(design, name), fence)
         fences_read_only = spec.recover_non_writeable_master and spec.fences_non_writeable_master
         if spec.fences_healthy_source or (is_present and fences_read_only):
-            yield ProposedChange(f"Skip the fencing of {name} if its master is healthy", guards)
+            yield ProposedChange(
+                f"Skip the fencing of {name} if its master is healthy",
+                guards,
+                kind=ChangeKind.PROTECTION,
+            )
         yield from propose_address_move(design, name, after)
 
 
@@ -101,6 +113,7 @@ def _propose_move(design: DesignSpec, name: str) -> Iterator[ProposedChange]:
             labels=("separate hosts for Orchestrator",),
             changes_topology=True,
             new_hosts=list_new_hosts(design, hosts[:count]),
+            kind=ChangeKind.MOVE,
         )
 
 

@@ -129,6 +129,11 @@ class PatroniSpec(StrictModel):
         ("ttl", "loop-wait", "retry-timeout", "primary-start-timeout"), "s"
     )
     short_form: ClassVar[tuple[str, ...] | None] = ()
+    write_guards: ClassVar[tuple[str, ...]] = (
+        "synchronous-mode",
+        "synchronous-mode-strict",
+        "synchronous-node-count",
+    )
     safeguards: ClassVar[tuple[Mapping[str, str], ...]] = (
         {"synchronous-mode": "yes", "synchronous-mode-strict": "yes"},
     )

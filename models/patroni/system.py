@@ -13,7 +13,14 @@ from sengu.models.base.changes import (
 )
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
-from sengu.models.base.system import HALTED, Fields, ProposedChange, System, label_by_name
+from sengu.models.base.system import (
+    HALTED,
+    ChangeKind,
+    Fields,
+    ProposedChange,
+    System,
+    label_by_name,
+)
 from sengu.models.consul.system import CONSUL
 from sengu.models.etcd.system import ETCD
 from sengu.models.patroni.log_lines import PATRONI_LOG
@@ -52,7 +59,9 @@ def propose_synchronous_mode(design: DesignSpec, system: System) -> Iterator[Pro
         mode, slower_ns = ("quorum", min(waits)) if quorum else ("yes", max(waits))
         text = f"Set synchronous_mode of Patroni to {mode.replace('yes', 'on')}"
         settings = (f"patroni.{name}.synchronous-mode={mode}",)
-        yield ProposedChange(text, settings, "lost writes", (), slower_ns)
+        yield ProposedChange(
+            text, settings, "lost writes", (), slower_ns, kind=ChangeKind.WRITE_GUARD
+        )
 
 
 def propose_quorum_commit(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -64,6 +73,7 @@ def propose_quorum_commit(design: DesignSpec, system: System) -> Iterator[Propos
             yield ProposedChange(
                 "Set synchronous_mode of Patroni to quorum",
                 (f"patroni.{name}.synchronous-mode=quorum",),
+                kind=ChangeKind.WRITE_GUARD,
             )
 
 
@@ -76,7 +86,9 @@ def propose_default_lease(design: DesignSpec, system: System) -> Iterator[Propos
                 "leaderLeaseDurationSeconds and syncPeriodSeconds)"
             )
             times = ("ttl=30s", "loop-wait=10s", "retry-timeout=10s")
-            yield ProposedChange(text, tuple(f"patroni.{name}.{option}" for option in times))
+            yield ProposedChange(
+                text, tuple(f"patroni.{name}.{option}" for option in times), kind=ChangeKind.TIMER
+            )
 
 
 def propose_watchdog(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -86,7 +98,7 @@ def propose_watchdog(design: DesignSpec, system: System) -> Iterator[ProposedCha
             device = f"patroni.{name}.watchdog={{mode: required, device: /dev/watchdog}}"
             text = "Enable Patroni's watchdog on each database host (mode: required)"
             hosts = design.postgresql[name].hosts
-            yield ProposedChange(text, (device,), "split brain", hosts)
+            yield ProposedChange(text, (device,), "split brain", hosts, kind=ChangeKind.PROTECTION)
 
 
 def propose_upgrade(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -103,6 +115,7 @@ def propose_upgrade(design: DesignSpec, system: System) -> Iterator[ProposedChan
                 "lost writes",
                 hosts,
                 labels=("a Patroni upgrade",),
+                kind=ChangeKind.PROTECTION,
             )
 
 
@@ -118,7 +131,12 @@ def propose_failsafe_mode(design: DesignSpec, system: System) -> Iterator[Propos
             # Source: Patroni's docs/dcs_failsafe_mode.rst; a promotion needs the leader key.
             note = "there is still no failover while the DCS is down"
             setting = f"patroni.{name}.failsafe-mode=yes"
-            yield ProposedChange("Turn on failsafe_mode of Patroni", (setting,), note=note)
+            yield ProposedChange(
+                "Turn on failsafe_mode of Patroni",
+                (setting,),
+                note=note,
+                kind=ChangeKind.PROTECTION,
+            )
 
 
 PATRONI: Final = System(

@@ -23,6 +23,7 @@ PROXYSQL: Final = System(
     shares_hosts=True,
     role="ProxySQL, through which applications connect",
     name="proxysql",
+    routes_clients=True,
     evidence=Evidence("ProxySQL", Level.SOURCE_ONLY, "ProxySQL was never run."),
     faults=FaultCoverage(unmodelled="loss delay slow fsync stall latent"),
     omits="Query rules, reader hostgroups and multiplexing are left out.",

@@ -64,6 +64,7 @@ class RedisSpec(StrictModel):
     """One Redis server. Defaults are those of redis.conf 7.0.15."""
 
     kind: ClassVar[str] = "redis"
+    write_guards: ClassVar[tuple[str, ...]] = ("min-replicas-to-write", "min-replicas-max-lag")
     safeguards: ClassVar[tuple[Mapping[str, str], ...]] = (
         {"min-replicas-max-lag": "2s"},
         {"min-replicas-to-write": "1", "min-replicas-max-lag": "2s"},

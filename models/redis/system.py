@@ -21,7 +21,7 @@ from sengu.models.base.changes import (
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.override import format_name_table, format_names
-from sengu.models.base.system import HALTED, ProposedChange, System, label_lost_writes
+from sengu.models.base.system import HALTED, ChangeKind, ProposedChange, System, label_lost_writes
 from sengu.models.redis.log_lines import REDIS_LOG
 from sengu.models.redis.versions import option_for_version
 
@@ -39,7 +39,7 @@ def propose_min_replicas(design: DesignSpec, system: System) -> Iterator[Propose
             path = f"redis.{name}.min-replicas-to-write=1"
             option = option_for_version("min-replicas-to-write", group.version)
             text = f"Set {option} to 1 in Redis {name}"
-            yield ProposedChange(text, (path,), "lost writes")
+            yield ProposedChange(text, (path,), "lost writes", kind=ChangeKind.WRITE_GUARD)
 
 
 def propose_append_only(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -49,7 +49,7 @@ def propose_append_only(design: DesignSpec, system: System) -> Iterator[Proposed
             block = "redis-cluster" if name in design.redis_cluster else "redis"
             path = f"{block}.{name}.appendonly=yes"
             text = f"Set appendonly to yes in Redis {name}"
-            yield ProposedChange(text, (path,), "lost writes")
+            yield ProposedChange(text, (path,), "lost writes", kind=ChangeKind.PROTECTION)
 
 
 def propose_fsync(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -58,7 +58,13 @@ def propose_fsync(design: DesignSpec, system: System) -> Iterator[ProposedChange
         if group.appendonly and group.appendfsync == "everysec" and not group.replicas:
             text = f"Set appendfsync to always in Redis {name}"
             setting = f"redis.{name}.appendfsync=always"
-            yield ProposedChange(text, (setting,), "lost writes", price="writes wait for the disk")
+            yield ProposedChange(
+                text,
+                (setting,),
+                "lost writes",
+                price="writes wait for the disk",
+                kind=ChangeKind.PROTECTION,
+            )
 
 
 def propose_sentinels(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -86,6 +92,7 @@ def propose_sentinels(design: DesignSpec, system: System) -> Iterator[ProposedCh
             labels=("three Sentinels",),
             changes_topology=True,
             new_hosts=list_new_hosts(design, hosts),
+            kind=ChangeKind.MOVE,
         )
 
 
@@ -131,6 +138,7 @@ def _propose_host_move(design: DesignSpec, shard: Sequence[str]) -> Iterator[Pro
         struck=tuple(own_sites),
         labels=("spread shards",),
         changes_topology=True,
+        kind=ChangeKind.MOVE,
     )
 
 
@@ -161,6 +169,7 @@ def _propose_layout(
         changes_topology=True,
         new_hosts=list_new_hosts(design, sites),
         adds_site=any(site not in design.sites for site in sites.values()),
+        kind=ChangeKind.MOVE,
     )
 
 

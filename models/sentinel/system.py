@@ -15,7 +15,7 @@ from sengu.models.base.changes import (
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.override import quote_name
-from sengu.models.base.system import Fields, ProposedChange, System, label_by_name
+from sengu.models.base.system import ChangeKind, Fields, ProposedChange, System, label_by_name
 from sengu.models.redis.versions import PINGS_BESIDE_INFO
 from sengu.models.sentinel.log_lines import SENTINEL_LOG
 
@@ -36,7 +36,9 @@ def propose_majority_quorum(design: DesignSpec, system: System) -> Iterator[Prop
         majority = len(group.processes) // 2 + 1
         if group.quorum > majority:
             text = f"Set the quorum of the Sentinels of {name} to {majority}"
-            yield ProposedChange(text, (f"sentinel.{name}.quorum={majority}",))
+            yield ProposedChange(
+                text, (f"sentinel.{name}.quorum={majority}",), kind=ChangeKind.MOVE
+            )
 
 
 def propose_separate_hosts(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -66,6 +68,7 @@ def propose_separate_hosts(design: DesignSpec, system: System) -> Iterator[Propo
                 labels=labels,
                 changes_topology=True,
                 new_hosts=(host,),
+                kind=ChangeKind.MOVE,
             )
             continue
 
@@ -76,6 +79,7 @@ def propose_separate_hosts(design: DesignSpec, system: System) -> Iterator[Propo
                 (f"{path}={quote_name(spare)}",),
                 labels=labels,
                 is_only_for_errors=spare != spares[0],
+                kind=ChangeKind.MOVE,
             )
 
 
@@ -114,6 +118,7 @@ def propose_upgrade(design: DesignSpec, system: System) -> Iterator[ProposedChan
             labels=("a Sentinel upgrade",),
             is_only_for_errors=True,
             fixes_defect="sentinel-forgets-to-ping",
+            kind=ChangeKind.PROTECTION,
         )
 
 

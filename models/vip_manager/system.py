@@ -9,7 +9,7 @@ from sengu.models.base.changes import propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.override import format_names
-from sengu.models.base.system import HALTED, Fields, ProposedChange, System
+from sengu.models.base.system import HALTED, ChangeKind, Fields, ProposedChange, System
 from sengu.models.vip_manager.log_lines import VIP_MANAGER_LOG
 
 if TYPE_CHECKING:
@@ -22,7 +22,11 @@ def propose_all_endpoints(design: DesignSpec, system: System) -> Iterator[Propos
     for name, spec in design.vip_manager.items():
         if spec.dcs_type == "etcd" and (len(spec.dcs_endpoints) or 1) < len(members):
             setting = f"vip-manager.{name}.dcs-endpoints={format_names(members)}"
-            yield ProposedChange("List all etcd members in vip-manager's dcs-endpoints", (setting,))
+            yield ProposedChange(
+                "List all etcd members in vip-manager's dcs-endpoints",
+                (setting,),
+                kind=ChangeKind.CLIENT,
+            )
 
 
 def _label_acquired(event: str, fields: Fields) -> str:
@@ -39,6 +43,7 @@ VIP_MANAGER: Final = System(
     letter="V",
     role="vip-manager, which assigns a virtual IP to Patroni's leader",
     name="vip_manager",
+    routes_clients=True,
     evidence=Evidence(
         "vip-manager",
         Level.FITTED,

@@ -11,7 +11,7 @@ from sengu.models.base.fencing.names import (
     find_store_addresses,
     list_actions,
 )
-from sengu.models.base.system import ProposedChange
+from sengu.models.base.system import ChangeKind, ProposedChange
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -47,13 +47,16 @@ def propose_power_off(store: str, hook: HookSetting, spec: FencingSpec) -> Itera
             labels=("fencing",),
             brief=f"Power off the old master of {store} in {hook.key}",
             needs_power_control=True,
+            kind=ChangeKind.PROTECTION,
         )
     if is_present and spec.on_failure != "abort":
         text = f"Abort the failover of {store} if the old master cannot be fenced"
-        yield ProposedChange(text, (f"{options}.on-failure=abort",), "split brain")
+        yield ProposedChange(
+            text, (f"{options}.on-failure=abort",), "split brain", kind=ChangeKind.PROTECTION
+        )
     if is_present and spec.on_failure != "continue":
         text = f"Continue the failover of {store} if the old master cannot be fenced"
-        yield ProposedChange(text, (f"{options}.on-failure=continue",))
+        yield ProposedChange(text, (f"{options}.on-failure=continue",), kind=ChangeKind.PROTECTION)
 
 
 def propose_address_move(
@@ -66,4 +69,5 @@ def propose_address_move(
             f"Move the address {address} to the new master of {store} in {hook.key}",
             (hook.prepend(MOVE_ADDRESS),),
             labels=("a hook that moves the address",),
+            kind=ChangeKind.CLIENT,
         )

@@ -93,6 +93,9 @@ class StrictModel(BaseModel):
     tunable_values: ClassVar[Mapping[str, tuple[str, ...]]] = {}
     """The only values to try for some tunable fields; other values are equivalent to one of these.
     """
+    write_guards: ClassVar[tuple[str, ...]] = ()
+    """The keys that decide whether a server without its peers refuses writes."""
+
     safeguards: ClassVar[tuple[Mapping[str, str], ...]] = ()
     """Groups of settings that protect data or redundancy.
 
