@@ -160,11 +160,15 @@ def _find_differences(old: StrictModel | None, new: StrictModel | None) -> Value
     """Return the values that a block states anew, and the defaults of those that it drops."""
     stated_before, stated = (_flatten(spec, exclude_unset=True) for spec in (old, new))
     effective = _flatten(new, exclude_unset=False)
-    return {
-        path: effective.get(path)
-        for path in {**stated, **stated_before}
-        if stated.get(path) != stated_before.get(path)
-    }
+    paths = [
+        path for path in {**stated, **stated_before} if stated.get(path) != stated_before.get(path)
+    ]
+
+    # A new section that states nothing, such as ``readiness-check: {}``, consists of its defaults.
+    absent = {path for path, value in _flatten(old, exclude_unset=False).items() if value is None}
+    empty = absent - {path[:-1] for path in stated}
+    paths += [path for path in effective if path[:-1] in empty]
+    return {path: effective.get(path) for path in paths}
 
 
 def _flatten(spec: StrictModel | None, *, exclude_unset: bool) -> dict[Path, Any]:

@@ -3,18 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any, ClassVar, Final
+from typing import Any, ClassVar, Final
 
 from sengu.experiments.config_files.base.instructions import (
     BlockChange,
     MissingTextError,
     Renderer,
     Step,
-    format_with_suffix,
     phrase_in_words,
     read_duration,
     require,
-    warn,
+)
+from sengu.experiments.config_files.programs.application.readiness import (
+    describe_backends,
+    write_readiness_check,
 )
 from sengu.models.application.driver import Driver
 from sengu.models.application.driver_options import (
@@ -25,10 +27,6 @@ from sengu.models.application.driver_options import (
     format_amounts,
     format_call_timeout,
 )
-
-if TYPE_CHECKING:
-    pass
-
 
 _RESOLVERS: Final = {
     "sentinel": "use their Sentinel mode, with the addresses of all Sentinels and the "
@@ -63,10 +61,15 @@ class _ApplicationRenderer(Renderer):
     def phrase(self, key: str, value: object, version: str = "") -> str:
         return phrase_in_words(key, value)
 
+    def change_members(self, change: BlockChange) -> Iterator[Step]:
+        yield from super().change_members(change)
+        if change.added and not change.is_new:
+            yield from describe_backends(change)
+
     def write(self, change: BlockChange) -> Iterator[Step]:
         check, change = change.split("readiness-check")
         if check:
-            yield from _write_readiness_check(change)
+            yield from write_readiness_check(change)
 
         # A new instance takes a share of the load, which needs no setting.
         rates = {path for path in change.values if path[-1].endswith("rate")}
@@ -102,29 +105,6 @@ class _ApplicationRenderer(Renderer):
                     yield _set_call_timeout(where, new, key, value_ns)
                 else:
                     yield _set_driver_timeout(where, driver, key, value_ns)
-
-
-def _write_readiness_check(change: BlockChange) -> Iterator[Step]:
-    """Yield the endpoint and the timing, as measured in ``tests/fidelity/data/readiness``."""
-    name = change.name
-    check = change.new.readiness_check
-    interval = format_with_suffix(check.interval)
-    timing = f"default-server check inter {interval} fall {check.fall} rise {check.rise}"
-
-    is_new = change.old.readiness_check is None
-    if is_new:
-        stores = " and ".join([*change.new.stores, *change.new.calls])
-        text = (
-            f"{name} serves /ready, which writes to {stores} through the connections that requests "
-            "use, and returns 503 if that fails. Its load balancer checks that page"
-        )
-        if check.fail_open:
-            text += ", and uses all instances while none is ready"
-        else:
-            yield warn("an instance that does not serve the check gets no requests")
-        yield require(f"{text}. The instances that stay ready can bear all the load")
-
-    yield Step(f"if HAProxy is in front of {name}, in its backend", (timing,), "haproxy.cfg")
 
 
 def _set_call_timeout(where: str, call: Any, key: str, value_ns: int) -> Step:

@@ -43,6 +43,8 @@ AUTH_WARNING: Final = (
     "clients find none"
 )
 
+_USUAL_LOGIN: Final = "-p 26379"
+
 
 def _files(deployment: Deployment | None) -> list[Config]:
     configs = deployment.configs if deployment else ()
@@ -159,16 +161,20 @@ class _SentinelRenderer(Renderer):
 
         sentinels = _sentinels(_files(change.deployment), change.name)
         known = [sentinel for sentinel in sentinels if not is_placeholder(sentinel.options)]
-        yield from self._list_commands(change, known, "for the running Sentinels")
+        if not known:
+            usual = _Sentinel(_USUAL_LOGIN, sentinels[0].master if sentinels else change.name)
+            text = f"{change.where}, for each running Sentinel, with its own port and password"
+            yield from self._list_commands(change, [usual], text)
+            return
 
-        has_others = bool(change.added) or len(known) < len(change.hosts)
-        if known and has_others:
+        yield from self._list_commands(change, known, "for the running Sentinels")
+        if change.added or len(known) < len(change.hosts):
             yield Step("each other Sentinel needs it too, since they do not share their settings")
 
     def commands(self, change: BlockChange) -> Iterator[Step]:
         sentinels = _sentinels(_files(change.deployment), change.name)
         if len(sentinels) < 2:
-            first = sentinels[0] if sentinels else _Sentinel("-p 26379", change.name)
+            first = sentinels[0] if sentinels else _Sentinel(_USUAL_LOGIN, change.name)
             sentinels = [first._replace(location="each Sentinel")]
         return self._list_commands(change, sentinels)
 

@@ -60,7 +60,7 @@ def check(fix: Fix, table: dict[str, dict[str, str]]) -> None:
     assert (fix.lines, result) == (list_lines(table[fix.kind]), table[fix.kind]["round trip"])
 
 
-def steps_of(design: str, *settings: str) -> tuple[Step, ...]:
+def steps_of(design: object, *settings: str) -> tuple[Step, ...]:
     return list_steps(Design.of(design).spec, Design.of(design, settings).spec)
 
 
@@ -336,3 +336,43 @@ def test_only_comments_are_wrapped() -> None:
     command = "redis-cli -p 26379 sentinel set shop down-after-milliseconds 5000"
     lines = format_steps([Step("on the host of each Sentinel", (command,))], columns=20)
     assert lines == ["# on the host of", "# each Sentinel:", command]
+
+
+TWO_SITES = {
+    "hosts": {"a": "east", "b": "west", "c": "west"},
+    "redis": {"shop": ["a", "b"]},
+    "sentinel": {"shop": ["a", "b", "c"]},
+    "applications": {"web": {"instances": ["a", "b"], "stores": ["shop"]}},
+}
+
+
+def lines_of(design: object, *settings: str) -> list[str]:
+    return [line for step in steps_of(design, *settings) for line in step.lines]
+
+
+def test_a_readiness_check_has_its_whole_backend() -> None:
+    """If this fails, HAProxy would not request the page, or answer 503 during every failover."""
+    checked = [
+        "backend web",
+        "    option httpchk GET /ready",
+        "    timeout check 2s",
+        "    server web1 ADDRESS_A:PORT check inter 2s fall 3 rise 2",
+        "    server web2 ADDRESS_B:PORT check inter 2s fall 3 rise 2",
+    ]
+    assert lines_of(TWO_SITES, "applications.web.readiness-check={}") == checked
+    assert lines_of(TWO_SITES, "applications.web.readiness-check={fail-open: yes}") == [
+        *checked,
+        "backend web-any",
+        "    server web1 ADDRESS_A:PORT check",
+        "    server web2 ADDRESS_B:PORT check",
+        "use_backend web-any if { nbsrv(web) eq 0 }",
+    ]
+
+
+def test_a_design_gets_the_commands_of_sentinel() -> None:
+    """If this fails, an operator would guess the word order, and get "No such master"."""
+    settings = ("sentinel.shop.down-after-milliseconds=5s", "sentinel.shop.quorum=3")
+    assert {*lines_of(TWO_SITES, *settings)} >= {
+        "redis-cli -p 26379 sentinel set shop down-after-milliseconds 5000",
+        "redis-cli -p 26379 sentinel set shop quorum 3",
+    }
