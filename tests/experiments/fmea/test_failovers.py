@@ -53,8 +53,9 @@ def test_slow_trials_are_counted():
     (failover,) = verdict.survival.failovers
 
     assert re.match(r"(1\.\d min|\d\d s)", cell)
-    assert failover.remark.endswith(" of 100 trials take over 5 min: waiting for a TCP timeout")
-    assert f"{failover.slow_trials} % over 5 min" in cell
+    assert "two masters" in cell, "a clearly fatal loss has 30 trials"
+    assert failover.remark.endswith(" of 30 trials take over 5 min: waiting for a TCP timeout")
+    assert f"{failover.slow_trials / 0.3:.0f} % over 5 min" in cell
 
 
 @pytest.mark.parametrize(
