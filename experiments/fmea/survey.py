@@ -54,6 +54,9 @@ MAX_WORLDS: Final = 16
 BATCH_SEEDS: Final = MAX_WORLDS // 2
 """The seeds of one batch. The worlds of two designs fit the cache."""
 
+_MIN_TRIALS_PER_CHECKPOINT: Final = 4
+"""Heuristic: for fewer trials, saving and later freeing a world costs more than rebuilding it."""
+
 PAIR_MARGIN_S: Final = 60.0
 """Heuristic: a pair is worse than its two faults if its harm lasts this much longer."""
 
@@ -411,11 +414,15 @@ def _until_ns(fault: FailureMode) -> int:
 
 
 class TrialBatch(NamedTuple):
-    """A fault to simulate in a design, once for each seed."""
+    """A fault to simulate in a design, once for each seed.
+
+    ``once`` means that its worlds serve too few trials to be saved. It changes only the speed.
+    """
 
     design: DesignSpec
     seeds: range
     fault: FailureMode
+    once: bool = False
 
     @property
     def affinity(self) -> object:
@@ -483,10 +490,12 @@ def _batches(
         by_design[id(design)].append((design, fault))
 
     for group in by_design.values():
+        trials_per_world = sum(len(fault.delays_ns) for _, fault in group)
+        once = trials_per_world < _MIN_TRIALS_PER_CHECKPOINT
         for first in range(0, len(seeds), BATCH_SEEDS):
             batch_seeds = seeds[first : first + BATCH_SEEDS]
             for design, fault in group:
-                yield TrialBatch(design=design, seeds=batch_seeds, fault=fault)
+                yield TrialBatch(design=design, seeds=batch_seeds, fault=fault, once=once)
 
 
 def run_batch(batch: TrialBatch) -> dict[int, Consequences]:
@@ -494,28 +503,25 @@ def run_batch(batch: TrialBatch) -> dict[int, Consequences]:
 
     Weighted hosts stand in for a large class, unless their trials leave too much undecided.
     """
-    design, seeds, fault = batch
-
-    fleet = find_fleet_for(design, fault)
+    fleet = find_fleet_for(batch.design, batch.fault)
     if fleet is not None:
-        results = {seed: _run_trials(design, fleet, seed, fault) for seed in seeds}
+        results = {seed: _run_trials(batch, fleet, seed) for seed in batch.seeds}
         if all(trial.is_decided for trial in results.values()):
             return results
 
-    return {seed: _run_trials(design, None, seed, fault) for seed in seeds}
+    return {seed: _run_trials(batch, None, seed) for seed in batch.seeds}
 
 
-def _make_key(design: DesignSpec, fleet: Fleet | None, seed: int, fault: FailureMode) -> object:
+def _make_key(batch: TrialBatch, fleet: Fleet | None, seed: int) -> object:
     """Return the cache key of `_run_trials`; a fleet follows from the design and the fault."""
-    return hash_design(design), fleet is None, seed, fault
+    return hash_design(batch.design), fleet is None, seed, batch.fault
 
 
 @cached(_make_key)
-def _run_trials(
-    design: DesignSpec, fleet: Fleet | None, seed: int, fault: FailureMode
-) -> Consequences:
+def _run_trials(batch: TrialBatch, fleet: Fleet | None, seed: int) -> Consequences:
     """Return the worst of a fault's trials, one for each of its delays."""
-    runner, recorder = _RUNNERS.get(design, fleet, seed, fault.operators)
+    fault = batch.fault
+    runner, recorder = _RUNNERS.get(batch.design, fleet, seed, fault.operators, once=batch.once)
     trials = (_run_trial(runner, recorder, fault, delay_ns) for delay_ns in fault.delays_ns)
     return max(trials, key=lambda trial: (not trial.is_decided, trial.severity))
 
@@ -580,9 +586,9 @@ class _RunnerCache:
         self._entries: list[_CachedRunner] = []  # The most recently used comes first.
 
     def get(
-        self, design: DesignSpec, fleet: Fleet | None, seed: int, operators: str = ""
+        self, design: DesignSpec, fleet: Fleet | None, seed: int, operators: str, *, once: bool
     ) -> tuple[TrialRunner, ConsequenceRecorder]:
-        """Return the runner of a design or its fleet for a seed, built on first use."""
+        """Return the runner of a design or fleet for a seed; keep a new one unless ``once``."""
         # Unlike equality, the hash distinguishes two orders of the same hosts.
         key = seed, operators, fleet is None, _hash_design(design), design
         for index, entry in enumerate(self._entries):
@@ -590,9 +596,6 @@ class _RunnerCache:
                 del self._entries[index]
                 self._entries.insert(0, entry)
                 return entry.runner, entry.recorder
-
-        # Make room before the new world is built.
-        del self._entries[MAX_WORLDS - 1 :]
 
         recorder = ConsequenceRecorder(fleet)
         config = TrialConfig(
@@ -602,6 +605,11 @@ class _RunnerCache:
             seed=seed,
             people=load_operators(operators),
         )
+        if once:
+            return TrialRunner(config, recorder.attach, once=True), recorder
+
+        # Make room before the new world is built.
+        del self._entries[MAX_WORLDS - 1 :]
         runner = TrialRunner(config, recorder.attach)
         self._entries.insert(0, _CachedRunner(key, runner, recorder))
         return runner, recorder
