@@ -100,16 +100,20 @@ def register_master_db(
     api: HttpApi, spec: HooksSpec, address: str, done: Callable[[int], object]
 ) -> None:
     """Run ``register-master-db.sh``, which points the name at the new master on ``address``."""
+    _run(list_register_calls(api, spec, address), done)
+
+
+def list_register_calls(api: HttpApi, spec: HooksSpec, address: str) -> tuple[Step, ...]:
+    """Return the ``curl`` calls of ``register-master-db.sh``, in order."""
     node = spec.master_name
     if spec.typo:
         node += "}"
 
-    steps: tuple[Step, ...] = (
+    return (
         lambda callback: api.deregister_node(spec.slave_name, callback),
         lambda callback: api.register_node(node, address, callback),
         lambda callback: api.put_kv(spec.master_name, address, callback),
     )
-    _run(steps, done)
 
 
 def _run(steps: tuple[Step, ...], done: Callable[[int], object]) -> None:

@@ -10,7 +10,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
-from typing import TYPE_CHECKING, NamedTuple, TypeAlias, cast
+from http import HTTPStatus
+from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias, cast
 
 from sengu.models.base.fencing.actions import Fencing, HookCall
 from sengu.models.base.fencing.names import ACTIONS
@@ -18,7 +19,12 @@ from sengu.models.base.fencing.spec import FencingSpec
 from sengu.models.base.hosts.thread import ProgramExit, Wait, Work
 from sengu.models.base.network.connection import End
 from sengu.models.consul.http_api import HttpApi
-from sengu.models.consul.scripts import deregister_master_db, register_master_db
+from sengu.models.consul.scripts import (
+    Step,
+    deregister_master_db,
+    list_register_calls,
+    register_master_db,
+)
 from sengu.models.consul.spec import HooksSpec
 from sengu.models.mysql.server import MySqlServer
 
@@ -27,6 +33,8 @@ if TYPE_CHECKING:
 
 Hook: TypeAlias = Callable[["MysqlFailover", MySqlServer, "MySqlServer | None"], Work[int]]
 """``hook(tool, old, new)`` runs a script on the tool's thread, and returns its exit code."""
+
+_TIMED_OUT: Final = 124
 
 
 class Hooks(NamedTuple):
@@ -66,9 +74,14 @@ def run_script(
 
 
 def await_exit(
-    tool: MysqlFailover, start: Callable[[Callable[[int], object]], object]
+    tool: MysqlFailover,
+    start: Callable[[Callable[[int], object]], object],
+    deadline_ns: int | None = None,
 ) -> Work[int]:
-    """Call ``start(done)``, and return the exit code once it calls ``done(code)``."""
+    """Call ``start(done)``, and return the exit code once it calls ``done(code)``.
+
+    At ``deadline_ns``, return the exit code of timeout(1) instead.
+    """
     tool.script_serial += 1
     number = tool.script_serial
     tool.script_exit_code = None
@@ -78,22 +91,80 @@ def await_exit(
             tool.script_exit_code = code
 
     start(on_exit)
-    yield Wait(None, lambda: tool.script_exit_code is not None)
-    return cast("int", tool.script_exit_code)
+    yield Wait(deadline_ns, lambda: tool.script_exit_code is not None)
+    code = cast("int | None", tool.script_exit_code)
+    return _TIMED_OUT if code is None else code
+
+
+@dataclass(frozen=True)
+class ConsulScripts:
+    """The case study's scripts (slides 69 and 70), which publish the master's name in Consul.
+
+    They call the ``local`` agent. With ``retry_ns``, the registration is repeated there and
+    on the ``servers``, because the local agent may be cut off from Consul's leader.
+    """
+
+    names: HooksSpec
+    local: HttpApi
+    servers: tuple[HttpApi, ...] = ()
+    retry_ns: int | None = None
+
+    def deregister(self, tool: MysqlFailover) -> Work[int]:
+        """Remove the master's name, and return the exit code."""
+        return (yield from await_exit(tool, partial(deregister_master_db, self.local, self.names)))
+
+    def register(self, tool: MysqlFailover, host: str) -> Work[int]:
+        """Point the master's name to a host, and return the exit code."""
+        retry_ns = self.retry_ns
+        if retry_ns is None:
+            script = partial(register_master_db, self.local, self.names, host)
+            return (yield from await_exit(tool, script))
+
+        agents = dict.fromkeys((self.local, *self.servers))
+        while True:
+            for api in agents:
+                if (yield from self._try_to_register(tool, api, host, retry_ns)):
+                    return 0
+
+            yield Wait(tool.kernel.now + retry_ns)
+            # Skip the rounds that are certain to fail.
+            yield Wait(None, lambda: any(_reaches(tool, api) and api.can_commit for api in agents))
+
+    def _try_to_register(
+        self, tool: MysqlFailover, api: HttpApi, host: str, timeout_ns: int
+    ) -> Work[bool]:
+        """Run the script on an agent's host, and return whether Consul accepted each call."""
+        deadline_ns = tool.kernel.now + timeout_ns
+        yield Wait(deadline_ns, partial(_reaches, tool, api))
+        if not _reaches(tool, api):
+            return False
+
+        for call in list_register_calls(api, self.names, host):
+            if (yield from await_exit(tool, partial(_run_strictly, call), deadline_ns)):
+                return False
+        return True
+
+
+def _reaches(tool: MysqlFailover, api: HttpApi) -> bool:
+    return End(tool.process, tool.connections.network).reaches(api.process.host)
+
+
+def _run_strictly(call: Step, done: Callable[[int], object]) -> None:
+    """Make a call as ``curl --fail`` does, whose exit code is 0 only if the call succeeded."""
+    call(lambda status: done(0 if status == HTTPStatus.OK else 1))
 
 
 @dataclass(frozen=True)
 class ActionScript:
     """A script that runs the named actions of a design in order.
 
-    With ``aborts``, it ends the tool if the old master cannot be fenced. ``consul`` is the local
-    agent with the published names, for the case study's scripts (slides 69 and 70).
+    With ``aborts``, it ends the tool if the old master cannot be fenced.
     """
 
     actions: tuple[str, ...]
     fencing: Fencing
     spec: FencingSpec
-    consul: tuple[HttpApi, HooksSpec] | None
+    consul: ConsulScripts | None
     aborts: bool
 
     def __call__(self, tool: MysqlFailover, old: MySqlServer, new: MySqlServer | None) -> Work[int]:
@@ -117,13 +188,11 @@ class ActionScript:
     ) -> Work[int]:
         assert self.consul is not None
         if action == "deregister-master-db.sh":
-            deregister = partial(deregister_master_db, *self.consul)
-            return (yield from await_exit(tool, deregister))
+            return (yield from self.consul.deregister(tool))
 
         if new is None:
             return 0
-        register = partial(register_master_db, *self.consul, new.process.host.name)
-        return (yield from await_exit(tool, register))
+        return (yield from self.consul.register(tool, new.process.host.name))
 
 
 @dataclass(frozen=True)

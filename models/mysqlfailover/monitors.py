@@ -15,11 +15,10 @@ from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters
 from sengu.models.base.system import Lane
 from sengu.models.consul.cluster import ConsulCluster
-from sengu.models.consul.http_api import HttpApi
 from sengu.models.consul.spec import HooksSpec
 from sengu.models.mysql.semisync import describe_blocked_replica
 from sengu.models.mysql.store import MySqlStore
-from sengu.models.mysqlfailover.hooks import ActionScript, Hooks, MasterQuery
+from sengu.models.mysqlfailover.hooks import ActionScript, ConsulScripts, Hooks, MasterQuery
 from sengu.models.mysqlfailover.spec import MonitorSpec
 from sengu.models.mysqlfailover.tool import MysqlFailover
 from sengu.sim.network import Network
@@ -46,8 +45,8 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
 
             process = infra.table.make(name, spec.host, spec.restart)
             published = store.spec.published
-            names = (consul.http(spec.host), published) if consul and published else None
-            hooks = _create_hooks(spec, self.fencing, names)
+            scripts = _bind_scripts(spec, consul, published) if consul and published else None
+            hooks = _create_hooks(spec, self.fencing, scripts)
             if MAKE_WRITABLE in spec.actions:
                 store.first_master.read_only = False
 
@@ -237,9 +236,17 @@ def _can_fail_over(tool: MysqlFailover) -> bool:
     return tool.mode != "fail" and tool.connections.connect_outcome(tool.master) != "open"
 
 
-def _create_hooks(
-    spec: MonitorSpec, fencing: Fencing, consul: tuple[HttpApi, HooksSpec] | None
-) -> Hooks:
+def _bind_scripts(spec: MonitorSpec, consul: ConsulCluster, names: HooksSpec) -> ConsulScripts:
+    """Return the Consul scripts of a monitor, with the agents that they call."""
+    local = consul.http(spec.host)
+    if spec.register_retry is None:
+        return ConsulScripts(names, local)
+
+    servers = tuple(map(consul.http, consul.servers))
+    return ConsulScripts(names, local, servers, spec.register_retry)
+
+
+def _create_hooks(spec: MonitorSpec, fencing: Fencing, consul: ConsulScripts | None) -> Hooks:
     """Create the scripts that a design names."""
     scripts = {}
     for name, actions in spec.hooks.items():

@@ -242,6 +242,11 @@ class MonitorSpec(MysqlFailoverSpec):
     """The actions that run 5 s after the failover. They also run, without a new master, before the
     tool exits in `fail` mode.
     """
+    register_retry: PositiveDuration | None = None
+    """If set, `register-master-db.sh` is repeated until Consul accepts it: on the tool's host, and
+    then on each Consul server in turn. This is the timeout of an attempt, and the pause after each
+    round. Default: one attempt through the local agent, whose failure goes unnoticed
+    """
     fencing: FencingSpec = FencingSpec()
     """The options of these actions. By default, a failover continues if fencing fails, unless
     `script-threshold` is 1 in a version before 1.6.5.

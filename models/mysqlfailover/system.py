@@ -25,6 +25,11 @@ from sengu.models.base.override import quote_name
 from sengu.models.base.system import ChangeKind, Fields, ProposedChange, System, label_by_name
 from sengu.models.mysqlfailover.client_advice import has_static_clients, propose_master_name
 from sengu.models.mysqlfailover.log_lines import MYSQLFAILOVER_LOG
+from sengu.models.mysqlfailover.registration_advice import (
+    list_missing_retry,
+    list_retry_settings,
+    propose_register_retry,
+)
 from sengu.sim.clock import NS_PER_S, format_duration
 
 if TYPE_CHECKING:
@@ -110,9 +115,10 @@ def _propose_own_host(design: DesignSpec, name: str) -> Iterator[ProposedChange]
 
     host = choose_manager_host(design, monitor.host, succession)
     if host:
+        move = f"mysqlfailover.{name}.host={quote_name(host)}"
         yield ProposedChange(
             text=f"Run mysqlfailover on {host} instead of {monitor.host}",
-            settings=(f"mysqlfailover.{name}.host={quote_name(host)}",),
+            settings=(move, *list_missing_retry(design, name)),
             labels=(f"mysqlfailover on {host}",),
             kind=ChangeKind.MOVE,
         )
@@ -179,7 +185,8 @@ def propose_hooks(design: DesignSpec, system: System) -> Iterator[ProposedChange
 
         yield from _propose_read_only_start(design, name, writable)
 
-        fences = propose_power_off(spec.of, before, spec.fencing)
+        retry = list_retry_settings(design, name)
+        fences = propose_power_off(spec.of, before, spec.fencing, needs=retry)
         if spec.host != group.master:
             yield from fences
         else:
@@ -251,10 +258,12 @@ MYSQLFAILOVER: Final = System(
         "connector-timeout",
         "pings",
         "ping-wait",
+        "register-retry",
     ),
     changes=(
         propose_own_host,
         propose_hooks,
+        propose_register_retry,
         propose_tcp_timeouts,
         propose_fail_check,
         propose_host_move,

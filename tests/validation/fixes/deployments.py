@@ -235,6 +235,15 @@ DESIGNS: Final[Mapping[str, tuple[object, tuple[str, ...]]]] = {
     "one-redis": (_REDIS_ALONE, ()),
     "monitored": (_MONITORED, ("mysqlfailover.monitor.master-fail-retry=30s",)),
     "monitored-across-sites": (_MONITORED, ("hosts.b.site=west", "mysql.db.read-only=yes")),
+    "monitored-with-consul": (
+        _MONITORED,
+        (
+            "consul={servers: [a, b, c]}",
+            "applications.app.stores.db=consul",
+            "mysqlfailover.monitor.exec-before=power-off-old-master",
+            "mysqlfailover.monitor.exec-after=register-master-db.sh",
+        ),
+    ),
     "monitored-on-a-server": (_MONITORED, ("mysqlfailover.monitor.host=b", *_VIRTUAL_IP)),
 }
 """Designs without files, each with its overrides."""

@@ -63,7 +63,7 @@ class _MysqlFailoverRenderer(Renderer):
             yield Step(text, tuple(lines), file="sysctl.conf")
             yield warn_of_side_effect("a sysctl affects all connections of its host")
 
-        _, options = others.split("fencing", "exec-fail-check", *_HOOKS)
+        _, options = others.split("fencing", "exec-fail-check", "register-retry", *_HOOKS)
         values = dict(options.values)
         on_failure = change.values.get(("fencing", "on-failure"))
         if on_failure and not change.new.survives_scripts:
@@ -72,6 +72,8 @@ class _MysqlFailoverRenderer(Renderer):
         yield from super().steps(change._replace(values=values))
         yield from _describe_scripts(change)
         yield from describe_power_control(change, aborts=change.new.aborts_unfenced)
+        if ("register-retry",) in change.values:
+            yield _describe_register_retry(change.new.register_retry)
 
     def write(self, change: BlockChange) -> Iterator[Step]:
         dropped = [path for path, value in change.values.items() if value is None or value is False]
@@ -94,6 +96,20 @@ class _MysqlFailoverRenderer(Renderer):
             else:
                 flags.append(f"{self.name(path)}={self.value(path, value)}")
         return (shlex.join(flags),)
+
+
+def _describe_register_retry(retry_ns: int | None) -> Step:
+    """Return what the script that publishes a new master does if Consul does not accept that."""
+    script = "the script that registers the new master in Consul"
+    if retry_ns is None:
+        return require(f"{script} makes one attempt")
+
+    seconds = f"{retry_ns / 1e9:g} s"
+    return require(
+        f"{script} checks each reply (curl --fail), and repeats until Consul accepts: on its own "
+        "host and on each Consul server in turn, since its own agent may be cut off from the "
+        f"leader. An attempt gives up after {seconds}, and each round ends with a pause as long"
+    )
 
 
 def _describe_scripts(change: BlockChange) -> Iterator[Step]:

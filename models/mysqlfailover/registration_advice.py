@@ -1,0 +1,48 @@
+"""The proposal to repeat the new master's registration until Consul accepts it.
+
+A monitor that is cut off from the master may be cut off from Consul's leader too. If it then fences
+that master and cannot publish the new one, clients have neither.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Final
+
+from sengu.models.base.fencing.names import FENCING_ACTIONS
+from sengu.models.base.system import ChangeKind, ProposedChange, System
+from sengu.models.consul.spec import REGISTER_SCRIPT
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.design.design import DesignSpec
+
+_RETRY: Final = "5s"
+"""Heuristic: far more than the script's three commits need, and little beside a failover."""
+
+
+def list_retry_settings(design: DesignSpec, name: str) -> tuple[str, ...]:
+    """Return the setting that a monitor needs once it fences; none unless it registers once."""
+    monitor = design.mysqlfailover[name]
+    if REGISTER_SCRIPT not in monitor.actions or monitor.register_retry is not None:
+        return ()
+    return (f"mysqlfailover.{name}.register-retry={_RETRY}",)
+
+
+def list_missing_retry(design: DesignSpec, name: str) -> tuple[str, ...]:
+    """Return that setting if the monitor fences already."""
+    fences = design.mysqlfailover[name].actions & {*FENCING_ACTIONS}
+    return list_retry_settings(design, name) if fences else ()
+
+
+def propose_register_retry(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose the retry alone, for each monitor that fences without it."""
+    for name, monitor in design.mysqlfailover.items():
+        if settings := list_missing_retry(design, name):
+            yield ProposedChange(
+                text=f"Repeat the registration of a new master of {monitor.of} on each Consul "
+                "server, until one accepts it",
+                brief=f"Retry registering a new master of {monitor.of} on each Consul server",
+                settings=settings,
+                labels=("a hook that retries",),
+                kind=ChangeKind.PROTECTION,
+            )
