@@ -8,6 +8,7 @@ from __future__ import annotations
 import dataclasses
 from collections.abc import Callable, Iterable
 from contextlib import suppress
+from enum import IntEnum
 from functools import cache
 from importlib import import_module
 from ipaddress import IPv4Interface
@@ -59,6 +60,8 @@ def _list_items(value: Any) -> Iterable[object]:
     # An array of another layout would be summed in another order after decoding.
     if is_numpy and value.dtype.name in _ARRAY_TYPES and value.flags.c_contiguous:
         return value.dtype.name, value.shape, value.tobytes().hex()
+    if isinstance(value, IntEnum):
+        return [int(value)]
     if kind is range:
         return value.start, value.stop, value.step
     if kind is IPv4Interface:
@@ -109,6 +112,8 @@ class Decoder:
             self._add_records(argument)
         if not isinstance(annotation, type) or annotation in self._records:
             return
+        if issubclass(annotation, IntEnum):
+            self._builders[annotation.__name__] = lambda items: annotation(*items)
         if (names := list_fields(annotation)) is None:
             return
 

@@ -11,6 +11,7 @@ import sengu
 from sengu.experiments.cache.codec import Decoder, Uncacheable, encode
 from sengu.experiments.cache.keys import hash_design, hash_value, name_function
 from sengu.models.base.stores.cause import Cause
+from sengu.models.base.system import ChangeKind, ProposedChange
 from sengu.sim.distributions import Exponential
 from tests.support.shipped_specs import design_of, profile_of
 
@@ -64,3 +65,9 @@ def test_shipped_specs_can_be_cached() -> None:
     designs = [design for design in map(design_of, sengu.designs()) if not design.scripts]
     assert len({*map(hash_design, designs)}) == len(designs)
     assert len({hash_value(profile_of(name)) for name in sengu.profiles()}) == len(sengu.profiles())
+
+
+def test_a_proposal_keeps_its_kind() -> None:
+    """Otherwise no plan could be cached, and each command would search again."""
+    change = ProposedChange("Move it", ("hosts.a.site=west",), kind=ChangeKind.MOVE)
+    assert Decoder(ProposedChange).decode(encode(change)).kind is ChangeKind.MOVE

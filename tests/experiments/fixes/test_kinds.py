@@ -29,7 +29,7 @@ def test_each_proposal_states_its_kind():
     [
         ("applications.web.stores.cache.leaves-on-read-only=yes", ChangeKind.CLIENT),
         ("mysqlfailover.monitor.fencing.power-control=out-of-band", ChangeKind.PROTECTION),
-        ("hosts.admin01.site=west", ChangeKind.MOVE),
+        ("sentinel.cache.processes.s3=api01", ChangeKind.MOVE),
         ("redis.cache.min-replicas-max-lag=2s", ChangeKind.WRITE_GUARD),
         ("mysqlfailover.monitor.tcp-retries2=5", ChangeKind.TIMER),
         ("mysqlfailover.monitor.interval=5s", ChangeKind.TIMER),
