@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
+from sengu.experiments.api.profile_targets import fit_profile
 from sengu.experiments.fmea.failure_modes import resolve_faults
 from sengu.experiments.phrases import join_words
 
@@ -36,7 +37,7 @@ def find_unlisted(before: DesignSpec, after: DesignSpec, profile: ProfileSpec) -
     """Return the new parts of a design that lack a fault which others of their kind have."""
     targets = set[str]()
     fault_names = []
-    for name, spec in profile.faults.items():
+    for name, spec in fit_profile(profile, after, [before]).faults.items():
         if isinstance(spec.on, str):  # A selector includes new targets.
             continue
 

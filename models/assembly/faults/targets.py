@@ -128,6 +128,8 @@ class TargetNames:
             aliases = " or ".join(self.leaders)
             hint = f"to target the leader's host with --fault, use {aliases}"
             raise ValueError(f"unknown {expected} '{text}'; {hint}")
+        if "process" in target_types and (hint := self._describe_move(text)):
+            raise ValueError(f"unknown {expected} '{text}'; {hint}")
         known = self._known_names(target_types)
         # List hosts and sites first: they are the likeliest targets.
         places = tuple(sort for sort in target_types if sort in ("host", "site"))
@@ -137,6 +139,14 @@ class TargetNames:
         raise ValueError(
             f"unknown {expected} '{text}'{did_you_mean(text, sorted(known)) or listing}"
         )
+
+    def _describe_move(self, text: str) -> str:
+        """Say where a process runs, if only the host in its name is wrong; else return ""."""
+        program, _, host = text.partition("@")
+        processes = [name for name in self.processes if name.startswith(f"{program}@")]
+        if host not in self.site_of or not processes or len(processes) > _MAX_LISTED:
+            return ""
+        return f"{program} does not run on {host}; if it has moved, write {' or '.join(processes)}"
 
     def _find(self, text: str, sort: TargetType) -> Target | None:
         if sort == "host":
