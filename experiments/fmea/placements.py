@@ -108,8 +108,8 @@ def locate_masters(
 ) -> tuple[Placement, dict[str, str]]:
     """Return the placement with the masters at some addresses, and stand-ins for fault targets.
 
-    No override can move the master of a cluster. Its initial master then stands in for the present
-    one, as a host and as a process.
+    No override can move the writer of Galera, or the master of a Redis Cluster's shard. The initial
+    master then stands in for the present one, as a host and as a process.
     """
     servers = [program for program in design.programs() if program.system.stores_data]
     addresses = {
@@ -151,33 +151,70 @@ def host_signature(design: DesignSpec, host: str) -> tuple[object, ...]:
 
 def _move_master(design: DesignSpec, store: str, host: str) -> list[str]:
     """Return the overrides that make a replica the initial master; none if that is impossible."""
+    promotion = _promote(design, store, host)
+    if not promotion:
+        return []
+
+    return [
+        *promotion,
+        *_restart_monitors(design, store, master=host),
+        *_move_addresses(design, store, master=host),
+        *_correct_hosts_file(design, store, master=host),
+    ]
+
+
+def _promote(design: DesignSpec, store: str, host: str) -> list[str]:
+    """Return the overrides of a store's own block; the old master takes the new one's place."""
+    old_master = _find_master(design, store, replica=host)
+    if not old_master:
+        return []
+
+    def swap(hosts: Iterable[str]) -> str:
+        partners = {host: old_master, old_master: host}
+        return format_names(partners.get(each, each) for each in hosts)
+
+    if store in design.group_replication:
+        return [
+            f"group-replication.{store}.members={swap(design.group_replication[store].members)}"
+        ]
+
     for place, name, block in design.blocks():
-        system = place[0]
-        if name != store or system not in ("redis", "mysql", "postgresql"):
-            continue
-
-        master_key, replicas_key, *_ = block.short_form
-        old_master = getattr(block, master_key)
-        old_replicas = getattr(block, replicas_key)
-        if host not in old_replicas:
-            return []
-
-        # The old master takes the new one's place among the replicas.
-        master = quote_name(host)
-        replicas = format_names(old_master if each == host else each for each in old_replicas)
-        path = ".".join(str(key) for key in place)
-        settings = [f"{path}.{master_key}={master}", f"{path}.{replicas_key}={replicas}"]
-
-        for monitor_name, monitor in design.mysqlfailover.items():
-            if monitor.of != store:
-                continue
-            settings.append(f"mysqlfailover.{monitor_name}.master={master}")
-            if monitor.slaves:
-                settings.append(f"mysqlfailover.{monitor_name}.slaves={replicas}")
-
-        settings += _move_addresses(design, store, old=old_master, new=host)
-        return settings
+        if name == store and place[0] in ("redis", "mysql", "postgresql"):
+            master_key, replicas_key, *_ = block.short_form
+            path = ".".join(str(key) for key in place)
+            replicas = swap(getattr(block, replicas_key))
+            return [f"{path}.{master_key}={quote_name(host)}", f"{path}.{replicas_key}={replicas}"]
     return []
+
+
+def _find_master(design: DesignSpec, store: str, replica: str) -> str:
+    """Return the host that a replica copies; empty if the store has no replica on that host."""
+    for program in design.programs():
+        if program.system.stores_data and program.group == store and program.host == replica:
+            return program.copies
+    return ""
+
+
+def _restart_monitors(design: DesignSpec, store: str, master: str) -> Iterator[str]:
+    """Yield the overrides with which an operator restarts mysqlfailover for a new master.
+
+    As in `MysqlFailover.restart_with`, the servers keep their order, and the new master is no
+    longer a candidate.
+    """
+    for name, monitor in design.mysqlfailover.items():
+        if monitor.of != store:
+            continue
+        yield f"mysqlfailover.{name}.master={quote_name(master)}"
+
+        slaves = [host for host in (monitor.master, *monitor.slaves) if host != master]
+        if monitor.slaves:
+            yield f"mysqlfailover.{name}.slaves={format_names(slaves)}"
+
+        if master in monitor.candidates:
+            candidates = [host for host in monitor.candidates if host != master]
+            if monitor.failover_mode == "elect":
+                candidates = candidates or slaves
+            yield f"mysqlfailover.{name}.candidates={format_names(candidates)}"
 
 
 def _move_sentinels(design: DesignSpec, store: str, master: str) -> list[str]:
@@ -205,7 +242,7 @@ def _move_sentinels(design: DesignSpec, store: str, master: str) -> list[str]:
     return [f"sentinel.{store}.processes={mapping}"]
 
 
-def _move_addresses(design: DesignSpec, store: str, old: str, new: str) -> Iterator[str]:
+def _move_addresses(design: DesignSpec, store: str, master: str) -> Iterator[str]:
     """Yield the overrides that move the addresses of a store's clients with its master."""
     used_addresses = set()
     for application in design.applications.values():
@@ -214,7 +251,17 @@ def _move_addresses(design: DesignSpec, store: str, old: str, new: str) -> Itera
             # Without a lookup, a client uses the design's first address.
             used_addresses.add(use.lookup or next(iter(design.address)))
 
+    old_master = _find_master(design, store, replica=master)
     for name, address in design.address.items():
-        if name in used_addresses and address.hosts[0] == old and new in address.hosts:
-            new_master_first = sorted(address.hosts, key=lambda host: host != new)
-            yield f"address.{name}.hosts={format_names(new_master_first)}"
+        if name in used_addresses and address.hosts[0] == old_master and master in address.hosts:
+            master_first = sorted(address.hosts, key=lambda host: host != master)
+            yield f"address.{name}.hosts={format_names(master_first)}"
+
+
+def _correct_hosts_file(design: DesignSpec, store: str, master: str) -> Iterator[str]:
+    """Yield the override that points a store's first line in a static hosts file to its master."""
+    if design.hosts_file is None or store not in design.hosts_file.entries:
+        return
+
+    lines = dict.fromkeys([master, *design.hosts_file.entries[store]])
+    yield f"hosts-file.entries.{store}={format_names(lines)}"

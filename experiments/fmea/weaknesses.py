@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
-from itertools import islice
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.decisions.materiality import MANY_WRITES
@@ -40,7 +39,8 @@ Tables = Mapping[Placement, Sequence["FaultOutcome"]]
 def screen_placements(evaluator: FixEvaluator) -> dict[Placement, dict[FailureMode, FaultOutcome]]:
     """Return one trial of the losses and partitions in each placement that failovers lead to.
 
-    A host that is interchangeable with one already examined is skipped.
+    A host that is interchangeable with one already examined is skipped. Its death is still tried,
+    since the second failover may lead to a host of another kind.
     """
     design = evaluator.design.spec
     seen = {
@@ -53,20 +53,35 @@ def screen_placements(evaluator: FixEvaluator) -> dict[Placement, dict[FailureMo
     queue = reached_placements(evaluator.replay(BASELINE, deaths).values())
 
     # Breadth first: the loop also visits the placements that it adds to the queue.
-    tables = {}
-    for placement in islice(queue, MAX_PLACEMENTS):
+    tables: dict[Placement, dict[FailureMode, FaultOutcome]] = {}
+    for placement in queue:
+        signatures = _list_replica_signatures(design, placement.store)
+        if len(tables) == MAX_PLACEMENTS or signatures <= seen:
+            continue
+
         scenario = Scenario((), placement)
         signature = (placement.store, host_signature(design, placement.host))
-        if signature in seen or evaluator.build(scenario) is None:
-            continue
-        seen.add(signature)
+        modes = [
+            mode for mode in evaluator.faults(scenario).values() if mode.fault.depends_on_placement
+        ]
+        if signature in seen:
+            modes = [mode for mode in modes if mode.fault == lose_host(placement.host)]
 
-        modes = evaluator.faults(scenario).values()
-        relevant = [mode for mode in modes if mode.fault.depends_on_placement]
-        screened = evaluator.replay(scenario, relevant, evaluator.seeds[:1])
+        screened = evaluator.replay(scenario, modes, evaluator.seeds[:1])
         queue += [new for new in reached_placements(screened.values()) if new not in queue]
-        tables[placement] = screened
+        if screened and signature not in seen:
+            seen.add(signature)
+            tables[placement] = screened
     return tables
+
+
+def _list_replica_signatures(design: DesignSpec, store: str) -> set[tuple[str, tuple[object, ...]]]:
+    """Return the kinds of hosts to which a store's master may move."""
+    return {
+        (store, host_signature(design, program.host))
+        for program in design.programs()
+        if program.group == store and program.copies
+    }
 
 
 def survey_placements(evaluator: FixEvaluator) -> Tables:

@@ -9,10 +9,13 @@ import pytest
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.fmea import placements
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
-from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.clauses import hosts_of_masters
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.placements import Placement
+from sengu.experiments.fmea.weaknesses import screen_placements
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.sim.clock import NS_PER_S
+from tests.support.generated_designs import SYSTEMS, generate_design
 from tests.support.single_faults import HOST_CRASHES, survey
 from tests.validation.campaign.cases import Disagreement
 from tests.validation.campaign.negations import check_negations
@@ -92,3 +95,64 @@ def test_a_failover_with_two_masters_reaches_its_new_master():
 
     assert death.trials[0].one_master == "by a person"
     assert placements.reached_placements([death]) == [Placement("orders", "db2")]
+
+
+THREE_SERVERS = parse_design("""
+hosts: {east: [db1, db2, ops, web1], west: [db3, web2]}
+mysql: {orders: [db1, db2, db3]}
+mysqlfailover: {monitor: {host: ops}}
+consul: {servers: [ops]}
+applications: {shop: {instances: [web1, web2], stores: {orders: consul}}}
+""")
+
+
+def place(design, store, host):
+    return FixEvaluator(design, map).require(Scenario((), Placement(store, host)))
+
+
+@pytest.mark.parametrize(
+    ("mode", "candidates", "left"),
+    [("auto", "[db2, db3]", ("db2",)), ("auto", "[db3]", ()), ("elect", "[db3]", ("db1", "db2"))],
+)
+def test_the_monitor_is_restarted_as_an_operator_would(mode, candidates, left):
+    """With ``candidates``, no fault would be tried after a failover."""
+    monitor = "mysqlfailover.monitor"
+    settings = [f"{monitor}.candidates={candidates}", f"{monitor}.failover-mode={mode}"]
+    placed = place(Design.of(THREE_SERVERS, settings), "orders", "db3").mysqlfailover["monitor"]
+
+    assert (placed.master, placed.slaves, placed.candidates) == ("db3", ("db1", "db2"), left)
+
+
+def test_a_static_hosts_file_follows_the_master():
+    """With a hand-written hosts file, no fault would be tried after a failover."""
+    design = parse_design("""
+        hosts: [a, b, w]
+        redis: {cache: [a, b]}
+        hosts-file: {entries: {cache: [a]}}
+        applications: {web: {instances: [w], stores: {cache: {resolver: system}}}}
+    """)
+    assert place(design, "cache", "b").hosts_file.entries["cache"] == ("b", "a")
+
+
+@pytest.mark.parametrize("system", sorted(set(SYSTEMS) - {"galera", "redis-cluster"}))
+def test_every_replica_can_be_made_the_master(system):
+    """The faults of a placement that cannot be built would pass for harmless."""
+    for seed in range(4):
+        design = parse_design(generate_design(seed, stores=1, systems=[system]))
+        for server in design.spec.programs():
+            if server.system.stores_data and server.copies:
+                placed = place(design, server.group, server.host)
+                assert server.host in hosts_of_masters(placed)
+
+
+def test_a_placement_that_cannot_be_built_is_reported(monkeypatch):
+    """A bug in a placement's overrides would silently remove findings."""
+    monkeypatch.setattr(placements, "_restart_monitors", lambda design, store, master: ["no.key=1"])
+    with pytest.warns(UserWarning, match="no single fault was tried with db2 as master"):
+        FixEvaluator(THREE_SERVERS, map).build(Scenario((), Placement("orders", "db2")))
+
+
+def test_a_second_failover_is_followed_past_an_equal_host():
+    """db2 is like db1, so the only master at the other site would never be examined."""
+    design = Design.of(THREE_SERVERS, ["mysqlfailover.monitor.candidates=[db2, db3]"])
+    assert list(screen_placements(FixEvaluator(design, map))) == [Placement("orders", "db3")]
