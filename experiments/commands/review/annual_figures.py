@@ -114,7 +114,7 @@ def build_number(label: str, value: Interval, formatter: Formatter) -> HeadlineN
     """Format an estimate and its confidence interval."""
     estimate, interval = write_estimate(value, formatter)
     if value.is_rough and value.is_too_wide:
-        # A table omits so wide an interval, but a page has room for it.
+        # A table has only the upper bound of so wide an interval, but a page has room for both.
         interval = f"rough, {value.ci(formatter, brief=True)}"
     return HeadlineNumber(label, estimate, interval)
 

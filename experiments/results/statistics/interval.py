@@ -180,6 +180,7 @@ class Interval:
 
         A mean of few events reads ``7.5 min (rough, 95 % CI 20 s to 2 h)``, and a sample of zeros
         ``none seen (at most 3 min)``. The interval is omitted if both bounds round to the estimate.
+        One that `is_too_wide` has only its upper bound.
 
         Args:
             number: formats each number, such as `formatting.format_minutes`.
@@ -203,7 +204,7 @@ class Interval:
             bounds_round_to_estimate = self.ci(number, brief=True) == estimate
             uncertainty = "" if bounds_round_to_estimate else self.ci(number, brief=brief)
         elif self.is_too_wide and not self.allows_for_unseen_overlaps:
-            uncertainty = "rough"
+            uncertainty = f"rough, {replace(self, low=None).ci(number, brief=brief)}"
         else:
             uncertainty = f"rough, {self.ci(number, brief=brief)}"
         return estimate + unit, uncertainty

@@ -12,6 +12,7 @@ from sengu.experiments.results.statistics.interval import Interval
     [
         (Interval(12, 10, 16, "", 99, 99), "12 s (10 to 16 s)"),
         (Interval(12, 1, 60, "", 99, 3, thin=True), "12 s (rough, 1 to 60 s)"),
+        (Interval(0.2, 0, 45, "", 99, 1, thin=True), "0.2 s (rough, at most 45 s)"),
         (Interval(0, 0, 3, "", 99, 0), "none seen (at most 3 s)"),
         (Interval(0, 0, 0, "", 99, 0), "none seen"),
         (Interval(0, 0, 3e7, "", 99, 0, p_any_high=0.03), "none seen (at most 1 year in 33)"),
