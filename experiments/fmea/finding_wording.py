@@ -12,7 +12,7 @@ from sengu.models.base.stores.cause import Cause
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Iterable, Mapping
 
     from sengu.experiments.fmea.findings import Finding
     from sengu.experiments.fmea.survey import FaultOutcome
@@ -28,12 +28,32 @@ HANG_ADVICE: Final = (
     "Add a watchdog that restarts the process if it stops answering (not simulated)."
 )
 
+_HARM_NAMES: Final[Mapping[HarmKind, str]] = {
+    "split brain": "Two masters",
+    "lost writes": "Writes are lost",
+    "outage": "Users are down",
+    "lost redundancy": "Redundancy is lost",
+}
+
 
 class StoreCause(NamedTuple):
     """A mechanism as a clause, and the stores that it harms if the design has several."""
 
     stores: str
     text: str
+
+
+def name_harm(finding: Finding) -> str:
+    """Return the harm in a few words, such as ``Two masters for up to 10 s``."""
+    if finding.loses_all_data:
+        return "All data is lost"
+
+    name = _HARM_NAMES[finding.harm]
+    if not finding.is_brief:
+        return name
+    if finding.harm == "outage":
+        return f"{name} briefly"
+    return f"{name} for up to {format_seconds(finding.greatest_amount)}"
 
 
 def describe_heading(finding: Finding) -> str:
@@ -124,9 +144,10 @@ def list_store_causes(finding: Finding, *, brief: bool = False) -> list[StoreCau
 
 
 def _shorten(cause: Cause, harm: HarmKind) -> Cause:
-    """Return the last stage of an outage, or the safeguard that would prevent a split brain.
+    """Return an outage from its longest stage on, or the safeguard against a split brain.
 
-    A master that restarts needs another safeguard, so that cause stays whole.
+    The last stage of an outage always stays, since it outlasts the trial. A master that restarts
+    needs another safeguard, so that cause stays whole.
     """
     if cause.factors:
         factors = [factor._replace(cause=_shorten(factor.cause, harm)) for factor in cause.factors]
@@ -136,7 +157,7 @@ def _shorten(cause: Cause, harm: HarmKind) -> Cause:
     if harm == "split brain":
         return cause.root
 
-    last_stage = cause.details[-1] if cause.key == "then" else cause
+    last_stage = cause.details[-1] if cause.ends_with_longest else cause
     return last_stage if isinstance(last_stage, Cause) else cause
 
 

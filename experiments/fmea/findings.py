@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea import finding_wording
 from sengu.experiments.fmea.annual_share import AnnualShare, sum_amounts
+from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.evaluator import QUICK
 from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.wording import fault_row
@@ -158,6 +159,15 @@ class Finding(NamedTuple):
         return sum_amounts(self.groups)
 
     @property
+    def greatest_amount(self) -> float:
+        """The harm in its example or its worst annual incident: seconds, or writes."""
+        groups = [group for group in self.groups if group.harm == self.harm]
+        amounts = [group.measure(row) for group in groups for row in group.rows]
+        if self.reason:
+            amounts.append(self.amount)
+        return max(amounts, default=0.0)
+
+    @property
     def weighted_s(self) -> float:
         """The annual harm of all its faults, as seconds of downtime."""
         return sum(share.weighted_s for share in self.shares)
@@ -262,6 +272,13 @@ class Finding(NamedTuple):
         """Whether the harm lasts until the fault is repaired, or an operator acts."""
         duration = fault_row(self.outcome).duration_of(self.harm)
         return self.harm in ("outage", "split brain") and not duration.is_brief
+
+    @property
+    def is_brief(self) -> bool:
+        """Whether its outages or split brains last under a minute, in the year and the example."""
+        if self.harm not in ("outage", "split brain") or self.fatal_loss:
+            return False
+        return 0 < self.greatest_amount < LONG_S
 
     @property
     def is_rare(self) -> bool:

@@ -241,10 +241,11 @@ class CauseRecorder:
             return max(durations_ns, key=durations_ns.__getitem__, default=NO_CAUSE)
 
         final = self._resolve(active, trial)
-        del durations_ns[final]
+        final_ns = durations_ns.pop(final, 0)
         for earlier, lasted_ns in durations_ns.most_common(1):
             if lasted_ns >= _LONG_NS:
-                return Cause("{}; then {}", (earlier, final), key="then")
+                stages = Cause("{}; then {}", (earlier, final), key="then")
+                return stages._replace(ends_with_longest=final_ns >= lasted_ns)
         return final
 
     def _resolve(self, cause: _OutageCause, trial: Trial) -> Cause:

@@ -47,6 +47,7 @@ class Cause(NamedTuple):
         key: identifies the mechanism, whatever its wording. Each known cause has one. Anything else
             that distinguishes two mechanisms, such as the data store, follows a slash.
         peer_template: the template for a data store without a master, if that differs.
+        ends_with_longest: the details are stages of an outage, and the last one lasted longest.
     """
 
     template: str = ""
@@ -59,6 +60,7 @@ class Cause(NamedTuple):
     brief: str = ""
     key: str = ""
     peer_template: str = ""
+    ends_with_longest: bool = False
 
     def __bool__(self) -> bool:
         return bool(self.template)
