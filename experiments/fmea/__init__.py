@@ -12,6 +12,7 @@ explanation.py       some annual incidents and their trial; merging.py: one find
 findings.py          one finding; finding_wording.py: its words; annual_share.py: its part of a year
 finding_builder.py   makes a finding from a fault's trials; harm_rules.py: the harms that they show
 ranking.py           orders the findings; worst_loss.py: the fatal loss that is always among them
+harm_coverage.py     the share of each annual harm that the findings explain
 harm_groups.py       the annual incidents by source and harm; examples.py: a trial for each group
 extents.py           splits the fault of part of a site by the instances that it spares
 pair_examples.py     a trial for each group of overlapping faults

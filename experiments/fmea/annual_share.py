@@ -6,7 +6,6 @@ from collections.abc import Mapping, Sequence
 from math import isfinite
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.annual.harm import count_long_split_brains
 from sengu.experiments.api.annual_table import formatter_for
 from sengu.experiments.decisions.materiality import WEIGHTS_S
 from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM, HarmGroup
@@ -84,10 +83,15 @@ class AnnualShare(NamedTuple):
 
     @property
     def frequency(self) -> str:
-        """`per_year` in words, with what is counted unless every fault does this harm."""
+        """`per_year` in words, with what is counted unless every fault does this harm.
+
+        A brief split brain is always named, since the split-brain risk does not count it.
+        """
         harm_rate = format_rate(self.per_year)
         fault_rate = self.faults_per_year
-        if isfinite(fault_rate) and format_rate(fault_rate) == harm_rate:
+        counts_every_fault = isfinite(fault_rate) and format_rate(fault_rate) == harm_rate
+        is_brief_split = self.group.harm == "split brain" and not self.group.is_severe
+        if counts_every_fault and not is_brief_split:
             return f"about {harm_rate}"
         return f"in {self.group.noun} about {harm_rate}"
 
@@ -113,8 +117,7 @@ class AnnualShare(NamedTuple):
     @property
     def risk_share(self) -> float:
         """Its share of the split-brain risk, which is that of the long split brains."""
-        rows = [row for group in self.groups if group.harm == "split brain" for row in group.rows]
-        per_year = sum(row.per_year * float(count_long_split_brains(row.harm)) for row in rows)
+        per_year = sum(group.amount_of(SPLIT_BRAIN_RISK) for group in self.groups)
         return min(1.0, per_year / self.long_splits_per_year) if self.long_splits_per_year else 0.0
 
     @property

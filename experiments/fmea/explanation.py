@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from functools import partial
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import formatter_for
@@ -25,6 +26,7 @@ if TYPE_CHECKING:
     from sengu.experiments.fmea.evaluator import FixEvaluator
     from sengu.experiments.fmea.findings import Finding
     from sengu.experiments.simulation.trials.causes import HarmKind
+    from sengu.experiments.spec.profile import ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec
 
 _MEAN_EFFECTS: Final[Mapping[HarmKind, str]] = {
@@ -112,34 +114,37 @@ def _build_from_estimate(annual: AnnualShare, example: Example, design: DesignSp
 
 def _describe_events(annual: AnnualShare, evaluator: FixEvaluator) -> AnnualShare:
     """Describe the profile's fault on all targets of a finding, whichever its example has."""
-    # A site with one host would hide that the fault can affect only part of another.
-    widest = max(annual.groups, key=lambda group: len(group.source.exposed_hosts))
-    event = _describe_source(widest.source, annual.targets, evaluator)
+    describe = partial(describe_source, design=evaluator.design.spec, profile=evaluator.profile)
+    sources = [group.source for group in annual.groups]
+    event = describe(sources, annual.targets)
+
     if not annual.group.pairs:
-        spec = evaluator.profile.faults.get(widest.source.cause)
-        short_event = _describe_source(widest.source, annual.targets, evaluator, is_short=True)
+        spec = evaluator.profile.faults.get(annual.group.source.cause)
+        short_event = describe(sources, annual.targets, is_short=True)
         return annual._replace(
             event=event, short_event=short_event, kind=spec.fault if spec else ""
         )
 
     second_source = annual.group.pairs[0].second
     second_targets = {pair.second.target for group in annual.groups for pair in group.pairs}
-    second_event = _describe_source(second_source, sorted(second_targets), evaluator)
+    second_event = describe([second_source], sorted(second_targets))
     return annual._replace(event=event, second_event=second_event)
 
 
-def _describe_source(
-    source: IncidentSource,
+def describe_source(
+    sources: Sequence[IncidentSource],
     targets: Sequence[str],
-    evaluator: FixEvaluator,
+    design: DesignSpec,
+    profile: ProfileSpec,
     *,
     is_short: bool = False,
 ) -> str:
-    """Describe a fault or the planned work of the profile, on any of some targets, as a clause."""
-    design = evaluator.design.spec
+    """Describe one fault or planned work of a profile, on any of some targets, as a clause."""
+    # A site with one host would hide that the fault can affect only part of another.
+    source = max(sources, key=lambda source: len(source.exposed_hosts))
     names = [name for target in targets for name in target.split(", ")]
 
-    spec = evaluator.profile.faults.get(source.cause)
+    spec = profile.faults.get(source.cause)
     if spec is None:
         return f"planned work on {join_first(names)}"
 

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import numpy as np
 
 from sengu.experiments.annual.distribution import DrawnYears
-from sengu.experiments.annual.harm import MEASURED, NEGLIGIBLE, index_of
+from sengu.experiments.annual.harm import MEASURED, NEGLIGIBLE, count_long_split_brains, index_of
 from sengu.experiments.annual.incident_rows import (
     FaultPair,
     IncidentRow,
@@ -25,7 +25,14 @@ from sengu.experiments.annual.incident_rows import (
 )
 from sengu.experiments.decisions.materiality import MANY_WRITES, NOTEWORTHY
 from sengu.experiments.fmea.consequences import LONG_S
-from sengu.experiments.results.metrics import DATA_LOST, DOWNTIME, SPLIT_BRAIN, WRITES_LOST, Metric
+from sengu.experiments.results.metrics import (
+    DATA_LOST,
+    DOWNTIME,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WRITES_LOST,
+    Metric,
+)
 from sengu.experiments.study.analysis.year_totals import SimulatedYears
 
 if TYPE_CHECKING:
@@ -126,6 +133,12 @@ class HarmGroup(NamedTuple):
     def has_known_hosts(self) -> bool:
         """Whether its incidents record the hosts that they affect; those of whole years do not."""
         return all(row.spared is not None for row in self.rows)
+
+    def amount_of(self, metric: Metric) -> float:
+        """Return its annual part of any harm; for the split-brain risk, its long split brains."""
+        if metric == SPLIT_BRAIN_RISK and self.harm == "split brain":
+            return sum(row.per_year * float(count_long_split_brains(row.harm)) for row in self.rows)
+        return self.amount if metric == METRIC_OF_HARM[self.harm] else 0.0
 
     def restrict(self, extent: Extent | None) -> HarmGroup:
         """Return the incidents of one extent, with their part of the harm; all if it is unknown."""
