@@ -43,7 +43,8 @@ def _hash_profile(profile: ProfileSpec) -> str:
     """Hash a profile. Rates affect an incident only by choosing what an at-boot fault follows."""
     has_boot_faults = any(fault.at_boot is not None for fault in profile.faults.values())
     faults = {}
-    for name, fault in profile.faults.items():
+    for name, fault in profile.scaled_faults.items():
         needs_rate = has_boot_faults and fault.fault in BOOTING_KINDS
         faults[name] = hash_spec(fault, omit=("source",) if needs_rate else ("source", "every"))
-    return hash_value((faults, hash_spec(profile, omit=("faults", "extends", *PROSE_FIELDS))))
+    rest = hash_spec(profile, omit=("faults", "scale", "extends", *PROSE_FIELDS))
+    return hash_value((faults, rest))

@@ -147,7 +147,7 @@ def _read_fault(world: World, profile: ProfileSpec, number: int) -> IncidentSour
         target=target,
         per_year=YEAR_S / cycle_s,
         is_transient=spec.fault in TRANSIENT_KINDS,
-        every=spec.every,
+        every=source.every,
         duration=source.random_duration_source[0] if source.random_duration_source else None,
         number=number,
         exposed_hosts=exposed_hosts,

@@ -71,6 +71,7 @@ _VALUE_HINTS: Final = {
 _DESIGN_HINTS: Final = {"plot draw show": "figure() draws the design"}
 _PROFILE_HINTS: Final = {
     "frame df to_frame faults": "spec.faults has each fault, and Jupyter displays them as a table",
+    "scale scaled multiply": "set('scale', 10) makes every fault ten times as frequent",
     "short_yaml": "yaml has every setting, with the changes; text is the file as it was read",
 }
 
@@ -473,7 +474,7 @@ class Profile(Loaded[ProfileSpec]):
 
     def _repr_html_(self) -> str:
         rows: list[tuple[str, ...]] = []
-        for cause, fault in self.spec.faults.items():
+        for cause, fault in self.spec.scaled_faults.items():
             targets = fault.on if isinstance(fault.on, str) else ", ".join(fault.on)
             rows.append(
                 (

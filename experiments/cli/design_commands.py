@@ -201,7 +201,8 @@ def _format_profile(name: str, profile: ProfileSpec, design: DesignSpec) -> Iter
     yield f"\n# profile {name}: {profile.title}"
     yield from (f"# {line}" for line in textwrap.wrap(profile.description, 96))
     for cause, fault in profile.faults.items():
-        yield from (f"# {line}".rstrip() for line in _format_fault(cause, fault, design))
+        lines = _format_fault(cause, fault, design, profile.scale)
+        yield from (f"# {line}".rstrip() for line in lines)
     for cause, planned in profile.planned.items():
         yield "#"
         yield f"# {cause}: planned work {planned.summary}"
@@ -210,7 +211,7 @@ def _format_profile(name: str, profile: ProfileSpec, design: DesignSpec) -> Iter
         yield from (f"# {line}".rstrip() for line in _format_operators(profile.people))
 
 
-def _format_fault(cause: str, fault: FaultSpec, design: DesignSpec) -> Iterator[str]:
+def _format_fault(cause: str, fault: FaultSpec, design: DesignSpec, scale: float) -> Iterator[str]:
     from sengu.experiments.simulation.world.faults import resolve_targets
     from sengu.experiments.spec.provenance import find_provenance
 
@@ -220,8 +221,9 @@ def _format_fault(cause: str, fault: FaultSpec, design: DesignSpec) -> Iterator[
     together = ", all at once" if fault.together and len(targets) > 1 else ""
     affected = f"{', '.join(targets)}{together}" if targets else "nothing in this design"
     yield f"  affects {affected}"
-    yield f"  {', '.join(filter(None, (fault.frequency_text, fault.duration_text)))}"
-    yield f"  source: {find_provenance(cause, fault).source}"
+    frequency = fault.scale_rate(scale).frequency_text
+    yield f"  {', '.join(filter(None, (frequency, fault.duration_text)))}"
+    yield f"  source: {find_provenance(cause, fault, scale).source}"
 
 
 def _format_operators(people: PeopleSpec) -> Iterator[str]:

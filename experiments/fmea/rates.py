@@ -45,7 +45,7 @@ class FaultRates:
         self._per_year: dict[Fault, float] = defaultdict(float)
         self._origins: dict[Fault, list[_Origin]] = defaultdict(list)
 
-        for name, spec in profile.faults.items():
+        for name, spec in profile.scaled_faults.items():
             if spec.every is None:
                 continue
 

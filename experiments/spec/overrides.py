@@ -41,10 +41,19 @@ from sengu.models.base.spec.shapes import (
     known_keys,
     spec_classes,
 )
-from sengu.sim.distributions import Distribution, compatible_keys, rename_distribution_key
+from sengu.sim.clock import format_duration, from_seconds
+from sengu.sim.distributions import (
+    Distribution,
+    compatible_keys,
+    distribution_from_mapping,
+    rename_distribution_key,
+)
 
 _SET: Final = "--set "
 """The prefix that marks the source position of a value as an override."""
+
+_LAWS_WITH_MEAN: Final = ("weibull", "gamma", "lognormal")
+"""The distributions that take a mean and one further parameter."""
 
 
 def apply_override(document: MappingNode, model: type[StrictModel], text: str) -> MappingNode:
@@ -156,9 +165,10 @@ def _replace_in_mapping(
 
     key = known_key(written, place.shape)
     if Distribution in place.shape:
-        node = MappingNode(rename_distribution_key(node.entries), node.mark)
-        place = replace(place, node=node)
         (key,) = rename_distribution_key({key: value})
+        node = MappingNode(rename_distribution_key(node.entries), node.mark)
+        node = _leave_exponential(node, key, value)
+        place = replace(place, node=node)
 
     # `mtbf=30d` changes the mean of an existing distribution, and is otherwise exponential.
     child = place.child(key)
@@ -193,6 +203,29 @@ def _replace_in_mapping(
     if not rest:
         entries = _drop_superseded(place.shape, entries, key)
     return MappingNode(entries, node.mark)
+
+
+def _leave_exponential(node: MappingNode, key: str, value: Node) -> MappingNode:
+    """Reduce an exponential distribution to its mean, if ``key`` gives it a shape or another law.
+
+    A shape alone makes it a Weibull distribution. Any other node is returned unchanged.
+    """
+    is_other_law = key == "law" and to_plain(value) in _LAWS_WITH_MEAN
+    if key != "shape" and not is_other_law:
+        return node
+
+    parameters = {name: to_plain(entry.node) for name, entry in node.entries.items()}
+    if parameters.setdefault("law", "exponential") != "exponential":
+        return node
+    try:
+        mean_s = distribution_from_mapping(parameters).mean_s
+    except ValueError:
+        return node  # Validation reports it, with its position.
+
+    mark = value.mark
+    derived_mean = Entry(mark, ScalarNode(format_duration(from_seconds(mean_s)), mark))
+    law = Entry(mark, ScalarNode("weibull", mark))
+    return MappingNode({"law": law, "mean": node.entries.get("mean", derived_mean)}, node.mark)
 
 
 def _is_name(place: Place, key: str) -> bool:

@@ -22,7 +22,12 @@ from sengu.models.base.spec.base import (
 )
 from sengu.models.base.spec.quantities import LETTERS, file_key
 from sengu.sim.clock import NS_PER_S, format_duration
-from sengu.sim.distributions import ConflictingKeysError, Lognormal, distribution_to_text
+from sengu.sim.distributions import (
+    ConflictingKeysError,
+    Lognormal,
+    distribution_to_text,
+    divide_durations,
+)
 
 _SELECTORS: Final = (
     "hosts",
@@ -137,7 +142,8 @@ class FaultSpec(StrictModel):
     """The time from the end of one fault to the start of the next, for each target; the mean must
     be at least 1 s. `every: 90d` is exactly 90 days. With the alias `mtbf`, a plain duration is a
     mean: `mtbf: 90d` is exponential, and `--set` changes the mean of the existing distribution. In
-    any distribution, `distribution` is an alias of `law`.
+    any distribution, `distribution` is an alias of `law`. Setting the `shape` of an exponential
+    distribution makes it a Weibull distribution with the same mean, and without a range.
     """
     at_boot: Probability | None = None
     """The probability that the fault occurs when the target's host boots."""
@@ -224,6 +230,15 @@ class FaultSpec(StrictModel):
             fenced=self.fenced,
             applier=self.applier,
         )
+
+    def scale_rate(self, scale: float) -> FaultSpec:
+        """Return the fault with its MTBF divided by ``scale``; a probability at boot is unchanged.
+
+        Raises ValueError if the distribution leaves its valid range.
+        """
+        if self.every is None or scale == 1:
+            return self
+        return self.model_copy(update={"every": divide_durations(self.every, scale)})
 
     @field_validator("fault", mode="before")
     @classmethod
@@ -391,9 +406,14 @@ class ProfileSpec(StrictModel):
     description: str = ""
     """Free-form notes on the profile."""
     extends: str | None = Field(default=None, examples=["evidence-2026"])
-    """The base profile, as a name from `sengu list` or a YAML file. Its faults, planned work and
-    people are inherited. A fault that lacks `fault` or `on` changes the inherited fault of that
-    name, as `--set` would; any other entry replaces the inherited one.
+    """The base profile, as a name from `sengu list` or a YAML file. Its faults, planned work,
+    people and scale are inherited. A fault that lacks `fault` or `on` changes the inherited fault
+    of that name, as `--set` would; any other entry replaces the inherited one.
+    """
+    scale: float = Field(default=1.0, gt=0, examples=[10])
+    """The factor on all failure rates: 10 makes every fault ten times as frequent. It divides each
+    `every`, and its range if it has one. Shapes, durations, `at-boot` and planned work do not
+    change.
     """
     faults: dict[Name, FaultSpec] = Field(default={})
     """The faults, by name. Results report this name as the *cause*."""
@@ -401,6 +421,23 @@ class ProfileSpec(StrictModel):
     """The planned work, by name. Results report this name as the *cause*."""
     people: PeopleSpec | None = None
     """The on-call staff. Without this block, nobody is on call."""
+
+    @property
+    def scaled_faults(self) -> dict[str, FaultSpec]:
+        """The faults with the rates that are simulated; `faults` has them before `scale`."""
+        return {name: fault.scale_rate(self.scale) for name, fault in self.faults.items()}
+
+    @model_validator(mode="after")
+    def _check_scale(self) -> ProfileSpec:
+        for name, fault in self.faults.items():
+            try:
+                every = fault.scale_rate(self.scale).every
+            except ValueError as error:
+                raise FieldError(("scale",), f"cannot scale '{name}': {error}") from None
+            if every is not None and every.mean_s < _MIN_MEAN_S:
+                message = f"at this scale, the mean time between faults of '{name}' is under 1s"
+                raise FieldError(("scale",), message)
+        return self
 
     @model_validator(mode="after")
     def _check_names(self) -> ProfileSpec:

@@ -42,8 +42,20 @@ class Provenance(NamedTuple):
 _OWN_VALUE: Final = Provenance("assumed", "assumed: your own value, without a source")
 
 
-def find_provenance(name: str, entry: ProfileEntry) -> Provenance:
-    """Return the provenance of the fault or planned work of this name, or of the operators."""
+def find_provenance(name: str, entry: ProfileEntry, scale: float = 1.0) -> Provenance:
+    """Return the provenance of the fault or planned work of this name, or of the operators.
+
+    ``scale`` is that of the profile. A scaled guess is still a guess.
+    """
+    stated = _find_stated(name, entry)
+    if scale == 1 or not isinstance(entry, FaultSpec) or entry.every is None:
+        return stated
+
+    source = f"Scaled by you: {scale:g} times the rate. Source of the original: {stated.source}"
+    return Provenance("assumed", source, stated.is_guess)
+
+
+def _find_stated(name: str, entry: ProfileEntry) -> Provenance:
     if entry.source == ASSUMED:
         return _OWN_VALUE
 

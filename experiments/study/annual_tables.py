@@ -112,7 +112,7 @@ def group_points(points: Sequence[StudyPoint], *, ignore_order: bool = False) ->
             cause: (fault.model_copy(update={"every": None, "source": ""}), fault.every is None)
             for cause, fault in point.profile.faults.items()
         }
-        rest = point.profile.model_copy(update={"faults": {}})
+        rest = point.profile.model_copy(update={"faults": {}, "scale": 1.0})
         design = dict(point.design) if ignore_order else point.design
         key = point.profile_name, faults, rest, design
         group = next((members for other, members in groups if other == key), None)
@@ -385,7 +385,7 @@ def _read_sources(stored: list[dict[str, Any]], point: StudyPoint) -> Iterator[I
         source = IncidentSource(**fields | {"exposed_hosts": tuple(fields["exposed_hosts"])})
         if planned := point.profile.planned.get(source.cause):
             yield source._replace(planned=planned)
-        elif (fault := point.profile.faults[source.cause]).every is not None:
+        elif (fault := point.profile.scaled_faults[source.cause]).every is not None:
             yield source._replace(every=fault.every)
         else:
             people = point.profile.people

@@ -183,7 +183,7 @@ def _add_rate_ranges(
     """Add the intervals for uncertain rates, if the profile specifies that uncertainty."""
     rates = {
         cause: fault.every
-        for cause, fault in profile.faults.items()
+        for cause, fault in profile.scaled_faults.items()
         if fault.every is not None and has_uncertain_rate(fault.every)
     }
     if not (summary.numbers and rates):
@@ -221,7 +221,7 @@ def rare_causes(
 
 def _find_undersampled_causes(profile: ProfileSpec, years: float) -> Iterator[tuple[str, float]]:
     """Yield the name and MTBF of each cause that is too rare for this many years."""
-    for cause, fault in profile.faults.items():
+    for cause, fault in profile.scaled_faults.items():
         if fault.every is not None and MIN_FAULTS_PER_TARGET * fault.every.mean_s > years * YEAR_S:
             yield cause, fault.every.mean_s
 

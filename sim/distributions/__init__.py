@@ -13,6 +13,7 @@ a stationary renewal process.
     bounded.py     Uniform, Fixed
     composed.py    Mixture, Empirical, Replay: built from other distributions or from data
     mapping.py     parsing of `{distribution: weibull, shape: 0.7, mean: 1000h}`
+    scaling.py     the same shape on another time scale
     text.py        formatting for display
 """
 
@@ -27,6 +28,7 @@ from sengu.sim.distributions.mapping import (
     rename_distribution_key,
 )
 from sengu.sim.distributions.parametric import Exponential, Gamma, Lognormal, Weibull
+from sengu.sim.distributions.scaling import divide_durations
 from sengu.sim.distributions.text import distribution_to_text
 
 __all__ = [
@@ -46,5 +48,6 @@ __all__ = [
     "compatible_keys",
     "distribution_from_mapping",
     "distribution_to_text",
+    "divide_durations",
     "rename_distribution_key",
 ]

@@ -43,6 +43,7 @@ UNIT = re.compile(
 )
 WITHOUT_UNIT = {
     "shape": "Weibull and gamma shapes are pure numbers",
+    "scale": "the key of a profile; a factor on its rates",
     "log_sd": "the deviation of a logarithm is a pure number",
     "weight": "a share before it is normalised",
     "events": "a count",

@@ -102,7 +102,7 @@ def list_main_rates(
         harm_s[source.source.cause] += source.trouble_s
     choices = {text: format_frequency(to_seconds(parse_duration(text))) for text in _MTBFS}
     for rank, cause in enumerate(sorted(harm_s, key=harm_s.__getitem__, reverse=True)):
-        fault = profile.faults.get(cause)
+        fault = profile.scaled_faults.get(cause)
         if fault and fault.every and (rank < _MAIN_RATES or mtbf_path(cause, fault) in changed):
             lasts = f", for {format_seconds(fault.lasts.mean_s)} on average" if fault.lasts else ""
             yield {

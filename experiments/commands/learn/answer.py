@@ -132,9 +132,12 @@ def learn_profile(
     loaded_design = Design.of(design).require_service() if design is not None else None
     fallback_faults = add_program_crashes(load_profile(_FALLBACK_PROFILE)[1].faults)
     known_causes = list(dict.fromkeys((NO_FAULT, *base.spec.faults, *fallback_faults)))
+
+    # The base's scale must not apply to the rates that are learned.
+    rates = base.spec.model_copy(update={"faults": base.spec.scaled_faults, "scale": 1.0})
     context = LearningContext(
         base.name,
-        base.spec,
+        rates,
         fallback_faults,
         period,
         datetime.now(UTC).replace(tzinfo=None, microsecond=0),

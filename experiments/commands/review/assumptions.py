@@ -252,7 +252,8 @@ def list_profile_entries(
     """
     for name, fault in profile.faults.items():
         if review is None or _affects_any_design(fault, review):
-            yield ProfileAssumption(name, _describe_fault(fault), find_provenance(name, fault))
+            text = _describe_fault(fault.scale_rate(profile.scale))
+            yield ProfileAssumption(name, text, find_provenance(name, fault, profile.scale))
 
     for name, planned in profile.planned.items():
         text = f"planned work {planned.summary}"

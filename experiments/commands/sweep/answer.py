@@ -24,13 +24,13 @@ from sengu.experiments.commands.run.metric_names import (
     split_metrics,
 )
 from sengu.experiments.commands.run.promises import SloRequest
+from sengu.experiments.commands.sweep.current import find_current
 from sengu.experiments.commands.sweep.main_table import format_main_table, has_intervals
 from sengu.experiments.commands.sweep.tables import (
     choose_columns,
     render_differences,
     render_levels,
 )
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.figures.plot_options import join_metrics
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
@@ -50,7 +50,6 @@ from sengu.experiments.study.analysis.sweep.conclusion import (
     describe_fatal_values,
 )
 from sengu.experiments.study.analysis.sweep.grid import (
-    Variation,
     combinations,
     label,
     name_parameters,
@@ -69,13 +68,11 @@ from sengu.experiments.study.result import StudyResult
 from sengu.experiments.study.stored_years import StoredYears
 from sengu.models.base.override import parse_override
 from sengu.sim.clock import YEAR_NS
-from sengu.sim.distributions import Exponential
 
 if TYPE_CHECKING:
     from rich.table import Table
 
     from sengu.experiments.figures.picture import Picture
-    from sengu.experiments.spec.profile import ProfileSpec
 
 
 def run_sweep(
@@ -96,6 +93,7 @@ def run_sweep(
     metrics = _read_metrics(metric)
     paths = [variation.path for variation in variations]
     _refuse_conflicts(request.settings, paths)
+    _refuse_profiles(profile, paths)
 
     profile_notes: list[str] = []
     if profile is None:
@@ -113,7 +111,7 @@ def run_sweep(
     require_stores(metrics, stores, has_model=study.estimator == "annual")
 
     # The names of the points abbreviate the paths, and the tables use those short names.
-    current_by_path = _find_current(design, Profile.of(profile), variations, request.settings)
+    current_by_path = find_current(design, Profile.of(profile), variations, request.settings)
     current_by_name = {}
     for name, path in zip(name_parameters(paths), paths, strict=True):
         if path in current_by_path:
@@ -160,46 +158,19 @@ def _refuse_conflicts(settings: Sequence[str], paths: Sequence[str]) -> None:
             )
 
 
+def _refuse_profiles(profile: object, paths: Sequence[str]) -> None:
+    """Raise ArgumentError if the user passes or varies several profiles."""
+    if isinstance(profile, list | tuple) or "profile" in paths:
+        raise ArgumentError(
+            "vary" if "profile" in paths else "profile",
+            "a sweep has one profile, and compare takes several. "
+            "To change all failure rates, vary profile.scale",
+        )
+
+
 def _needs_loads(study: Study, metrics: Sequence[Metric]) -> bool:
     is_requested = any(metric in LOAD_METRICS for metric in metrics)
     return is_requested or has_uneven_loads(study.points, study.seed)
-
-
-def _find_current(
-    design: Design, profile: Profile, variations: Sequence[Variation], settings: Sequence[str]
-) -> dict[str, str]:
-    """Return, by path, the first value that changes neither the design nor the profile."""
-
-    def load(*changes: str) -> object:
-        for_design, for_profile = split_overrides([*settings, *changes])
-        try:
-            rates = _drop_evidence(Profile.of(profile, for_profile).spec)
-            return Design.of(design, for_design).spec, rates
-        except SpecError:
-            return object()  # The value is valid only together with another varied value.
-
-    unchanged = load()
-    current = {}
-    for variation in variations:
-        for value in reversed(variation.values):  # An earlier value overwrites a later one.
-            if load(f"{variation.path}={value}") == unchanged:
-                current[variation.path] = value
-    return current
-
-
-def _drop_evidence(profile: ProfileSpec) -> ProfileSpec:
-    """Return a profile without its sources and the ranges of its rates, which ``--set`` drops."""
-    unsourced = {"source": ""}
-    faults = {}
-    for cause, fault in profile.faults.items():
-        every = (
-            Exponential(fault.every.mean_s) if isinstance(fault.every, Exponential) else fault.every
-        )
-        faults[cause] = fault.model_copy(update={**unsourced, "every": every})
-
-    planned = {name: work.model_copy(update=unsourced) for name, work in profile.planned.items()}
-    people = profile.people and profile.people.model_copy(update=unsourced)
-    return profile.model_copy(update={"faults": faults, "planned": planned, "people": people})
 
 
 class Sweep(Results):

@@ -160,7 +160,7 @@ def _build_groups(
     design: DesignSpec, profile: ProfileSpec, targets: Targets, crew: Crew | None
 ) -> Iterator[_Group]:
     for cause in sorted(profile.faults):
-        spec = profile.faults[cause]
+        spec = profile.faults[cause].scale_rate(profile.scale)
         names = resolve_targets(spec, design)
         if spec.together and names:
             groups = {cause: names}

@@ -220,9 +220,12 @@ def merge_faults(points: Sequence[StudyPoint]) -> ProfileSpec | None:
 
     faults: dict[str, FaultSpec] = {}
     varied = set()
+    scale = points[0].profile.scale
     for point in points:
         for cause, fault in point.profile.faults.items():
-            if cause in faults and fault.every != faults[cause].every:
+            has_other_rate = cause in faults and fault.every != faults[cause].every
+            has_other_scale = fault.every is not None and point.profile.scale != scale
+            if has_other_rate or has_other_scale:
                 varied.add(cause)
             faults[cause] = fault
 
@@ -252,7 +255,7 @@ def describe_frequency(cause: str, profile: ProfileSpec) -> str:
     if fault.every is None:
         text = f"{format_percent(fault.at_boot or 0.0)} of boots"
     else:
-        text = f"{targets}, {format_seconds(fault.every.mean_s)}"
+        text = f"{targets}, {format_seconds(fault.every.mean_s / profile.scale)}"
     if find_provenance(cause, fault).is_guess:
         text += " (guess)"
     return text
@@ -391,7 +394,7 @@ def _describe_links(design: DesignSpec, profile: ProfileSpec) -> str:
     links = [f"{first}-{second}" for first, second in combinations(design.sites, 2)]
     rates_per_s = dict.fromkeys(links, 0.0)
     cause_counts = Counter[str]()
-    for fault in profile.faults.values():
+    for fault in profile.scaled_faults.values():
         if fault.every is None:
             continue
         for link, cuts in _count_cuts(fault, design).items():
@@ -418,7 +421,8 @@ def _describe_main_cause(cause: str, name: str, profile: ProfileSpec) -> str:
     fault = profile.faults.get(cause)
     if fault is None or fault.every is None:
         return ""
-    rate = f"MTBF {format_seconds(fault.every.mean_s)} for {describe_targets(fault)}"
+    mtbf = format_seconds(fault.every.mean_s / profile.scale)
+    rate = f"MTBF {mtbf} for {describe_targets(fault)}"
     if find_provenance(cause, fault).is_guess:
         rate += ", a guess"
     return "\n".join([f"{cause} ({rate}).", *suggest_own_rate(cause, name, profile)])
@@ -431,7 +435,7 @@ def suggest_own_rate(cause: str, name: str, profile: ProfileSpec) -> Iterator[st
         return
 
     original = load_shipped_profile(name).faults.get(cause)
-    if original and original.every == fault.every:
+    if original and original.every == fault.every and profile.scale == 1:
         example = _choose_example_mtbf(fault.every.mean_s)
         yield f"To use your own rate: --set profile.{mtbf_path(cause, fault)}={example}"
 

@@ -148,7 +148,7 @@ def _estimate_rate(
 
 def _list_sources(space: FaultSpace, profile: ProfileSpec) -> Iterator[_Source]:
     """Yield each recurring fault of a profile on each of its targets."""
-    for _, spec in sorted(profile.faults.items()):
+    for _, spec in sorted(profile.scaled_faults.items()):
         if spec.every is None:
             continue
         for target_name in resolve_targets(spec, space.design):

@@ -1,0 +1,90 @@
+"""The current value of each swept parameter: the one that the design or the profile already has."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from math import isclose
+from typing import TYPE_CHECKING
+
+from sengu.experiments.api.designs import Design, Profile
+from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.spec.catalogue import split_overrides
+from sengu.sim.clock import parse_duration, to_seconds
+from sengu.sim.distributions import Exponential, Weibull
+from sengu.sim.distributions.text import describe_shape
+
+if TYPE_CHECKING:
+    from sengu.experiments.spec.profile import ProfileSpec
+    from sengu.experiments.study.analysis.sweep.grid import Variation
+    from sengu.models.assembly.design.design import DesignSpec
+    from sengu.sim.distributions import Distribution
+
+    _Inputs = tuple[DesignSpec, ProfileSpec]
+
+
+def find_current(
+    design: Design, profile: Profile, variations: Sequence[Variation], settings: Sequence[str]
+) -> dict[str, str]:
+    """Return, by path, the first value that changes neither the design nor the profile.
+
+    If there is none, an MTBF counts that is the profile's as printed: ``10y`` for 3650 days.
+    """
+
+    def load(*changes: str) -> _Inputs | None:
+        for_design, for_profile = split_overrides([*settings, *changes])
+        try:
+            rates = _drop_evidence(Profile.of(profile, for_profile).spec)
+            return Design.of(design, for_design).spec, rates
+        except SpecError:
+            return None  # The value is valid only together with another varied value.
+
+    unchanged = load()
+    if unchanged is None:
+        return {}
+
+    current = {}
+    for variation in variations:
+        loaded = {value: load(f"{variation.path}={value}") for value in variation.values}
+        equal = [value for value, inputs in loaded.items() if inputs == unchanged]
+        rounded = [
+            value for value, inputs in loaded.items() if inputs and _is_rounded(inputs, unchanged)
+        ]
+        if matches := equal or rounded:
+            current[variation.path] = matches[0]
+    return current
+
+
+def _drop_evidence(profile: ProfileSpec) -> ProfileSpec:
+    """Return a profile without its sources and the ranges of its rates, which ``--set`` drops."""
+    unsourced = {"source": ""}
+    faults = {}
+    for cause, fault in profile.faults.items():
+        every = fault.every
+        if isinstance(every, Exponential) or (isinstance(every, Weibull) and every.shape == 1):
+            every = Exponential(every.mean_s)
+        faults[cause] = fault.model_copy(update={**unsourced, "every": every})
+
+    planned = {name: work.model_copy(update=unsourced) for name, work in profile.planned.items()}
+    people = profile.people and profile.people.model_copy(update=unsourced)
+    return profile.model_copy(update={"faults": faults, "planned": planned, "people": people})
+
+
+def _is_rounded(changed: _Inputs, unchanged: _Inputs) -> bool:
+    """Return whether the only changes are MTBFs that were rounded to their printed values."""
+    design, profile = unchanged
+    _, changed_profile = changed
+
+    faults = dict(profile.faults)
+    for cause, fault in profile.faults.items():
+        new = changed_profile.faults.get(cause)
+        if new and new.every and fault.every and _is_printed_as(fault.every, new.every):
+            faults[cause] = fault.model_copy(update={"every": new.every})
+    return changed == (design, profile.model_copy(update={"faults": faults}))
+
+
+def _is_printed_as(old: Distribution, new: Distribution) -> bool:
+    """Return whether ``new`` has the shape of ``old``, and its exact or its printed mean."""
+    printed_s = to_seconds(parse_duration(format_seconds(old.mean_s).replace(",", "")))
+    has_mean = isclose(new.mean_s, printed_s) or isclose(new.mean_s, old.mean_s)
+    return has_mean and describe_shape(new) == describe_shape(old)
