@@ -1,6 +1,7 @@
 """Failure mode and effects analysis (FMEA): inject each fault, to find single points of failure.
 
 fault.py             a fault as a value; rates.py: the rate that a profile gives it
+loss_frequency.py    how often the loss of a host, or of part of a site, has an outcome
 failure_modes.py     the faults that a design can have
 symmetry.py          symmetry reduction: skips the faults of interchangeable hosts
 survey.py            injects each fault with several seeds

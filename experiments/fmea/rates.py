@@ -30,12 +30,22 @@ _NEARLY_ALL: Final = 0.95
 
 
 class _Origin(NamedTuple):
-    """The rate that one fault of the profile gives a row, and which of its incidents count."""
+    """The rate that one fault of the profile gives a row, and which of its incidents count.
+
+    ``per_year`` includes a site's loss of several hosts, and ``exact_per_year`` only that of all.
+    """
 
     name: str
     per_year: float
+    exact_per_year: float
     omits_short: bool
-    includes_partial: bool
+
+
+class LossRate(NamedTuple):
+    """The rate of outages of a host or site, and the probability that one hits each host."""
+
+    per_year: float
+    p_hit: float
 
 
 class FaultRates:
@@ -44,6 +54,7 @@ class FaultRates:
     def __init__(self, design: DesignSpec, profile: ProfileSpec) -> None:
         self._per_year: dict[Fault, float] = defaultdict(float)
         self._origins: dict[Fault, list[_Origin]] = defaultdict(list)
+        self._site_losses: dict[Fault, list[LossRate]] = defaultdict(list)
 
         for name, spec in profile.scaled_faults.items():
             if spec.every is None:
@@ -61,32 +72,43 @@ class FaultRates:
                 if not per_year or (is_site and fault.kind != spec.fault):
                     continue
 
-                host_share = spec.options.share or 1.0
+                exact_per_year = per_year
+                if is_site:
+                    p_hit = spec.options.share or 1.0
+                    exact_per_year = long_per_year * p_hit ** len(fault.list_hosts(design))
+                    self._site_losses[fault].append(LossRate(per_year=long_per_year, p_hit=p_hit))
+
                 origin = _Origin(
                     name=name,
                     per_year=per_year,
+                    exact_per_year=exact_per_year,
                     omits_short=p_long < _NEARLY_ALL,
-                    includes_partial=is_site and host_share < 1.0,
                 )
                 self._origins[fault].append(origin)
 
     def explain(self, faults: Collection[Fault]) -> tuple[float, str]:
         """Return the rate to print for some faults together, and what it counts.
 
-        Unlike in `per_year`, a site's other faults do not count as its loss.
+        Unlike in `per_year`, only an outage of all its hosts counts as the loss of a site.
         """
         origins: list[_Origin] = []
         for fault in faults:
             origins += self._origins.get(fault, ())
-        per_year = sum(origin.per_year for origin in origins)
+        per_year = sum(origin.exact_per_year for origin in origins)
 
         sources = list(dict.fromkeys(origin.name for origin in origins))
         notes = [join_words(sources)]
         if any(origin.omits_short for origin in origins):
             notes.append("lasting 1 min or more")
-        if any(origin.includes_partial for origin in origins):
-            notes.append("on two or more hosts")
+        if any(origin.exact_per_year < _NEARLY_ALL * origin.per_year for origin in origins):
+            notes.append("on all its hosts")
         return per_year, ", ".join(notes)
+
+    def list_losses(self, loss: Fault) -> list[LossRate]:
+        """Return the rates of a host's loss, or of the outages that may hit a site's hosts."""
+        if loss.sort == "site":
+            return self._site_losses.get(loss, [])
+        return [LossRate(per_year=each.per_year, p_hit=1.0) for each in self._origins.get(loss, ())]
 
     def name_source(self, fault: Fault) -> str:
         """Return the profile's fault that contributes most to a rate; empty if none does."""
