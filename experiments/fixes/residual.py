@@ -37,7 +37,7 @@ _SHOWN_COSTS: Final = 2
 """Heuristic: further ones are only counted."""
 
 _QUICK_RESTART_S: Final = 1.0
-"""The delay of the restarts in `quick_restarts`."""
+"""The delay of a quick restart in `vary_restarts`."""
 
 
 class RemainingCost(NamedTuple):

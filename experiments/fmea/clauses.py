@@ -7,7 +7,7 @@ from statistics import median
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.consequences import LASTING_RETURNS, LONG_S, Consequences
-from sengu.experiments.fmea.failure_modes import QUICK_RESTART, UPGRADE, FailureMode
+from sengu.experiments.fmea.failure_modes import CLEAN_RESTART, QUICK_RESTART, UPGRADE, FailureMode
 from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.wording import PERSON, OutageDuration, fault_row
 from sengu.experiments.phrases import join_first, join_words
@@ -48,6 +48,7 @@ _CLAUSES: Final = {
     "logins": "{} accepts no logins",
     "restart": "{} is restarted",
     QUICK_RESTART: "{} is restarted within 1 s at a bad moment",
+    CLEAN_RESTART: "{} is restarted cleanly",
     "reboot": "{} is rebooted",
     "shutdown": "{} is shut down",
     "drain": "the node of {} is drained",

@@ -46,6 +46,12 @@ RESTART: Final = "after 5s"
 QUICK_RESTART: Final = "quick-restart"
 """The fault name for a restart that takes a second, which a failover manager may not notice."""
 
+CLEAN_RESTART: Final = "clean-restart"
+"""The fault name for a restart without a crash, which needs no recovery and so ends sooner."""
+
+CLEAN_STOP: Final = "for 5s"
+"""Heuristic: the downtime of such a restart, as in `RESTART`."""
+
 RACE_DELAYS_NS: Final = tuple(step * 19 * NS_PER_S // 10 for step in range(3))
 """Heuristic: the moments of a quick restart, spread over a short check interval."""
 
@@ -277,8 +283,11 @@ def build_overlap(first: FailureMode, second: FailureMode) -> FailureMode:
     return _combine((first.fault, second.fault), (first, second))
 
 
-def quick_restarts(design: DesignSpec, faults: Iterable[FailureMode]) -> Iterator[FailureMode]:
-    """Yield a quick variant of each restart of a master among ``faults``."""
+def vary_restarts(design: DesignSpec, faults: Iterable[FailureMode]) -> Iterator[FailureMode]:
+    """Yield a quick and a clean variant of each restart of a master among ``faults``.
+
+    Both may end before the failover manager notices, so that the same server remains the master.
+    """
     servers = [program for program in design.programs() if program.system.stores_data]
     master_hosts = {(server.group, server.copies) for server in servers}
     masters = {
@@ -289,14 +298,19 @@ def quick_restarts(design: DesignSpec, faults: Iterable[FailureMode]) -> Iterato
 
     for mode in faults:
         command = mode.script[0]
-        if command.kind == "restart" and command.target in masters:
-            yield FailureMode(
-                faults=(mode.fault._replace(kind=QUICK_RESTART),),
-                orders=(mode.orders[0].replace(RESTART, "after 1s"),),
-                script=(replace(command, lasts_ns=NS_PER_S),),
-                passes=True,
-                delays_ns=RACE_DELAYS_NS,
-            )
+        if command.kind != "restart" or command.target not in masters:
+            continue
+
+        yield FailureMode(
+            faults=(mode.fault._replace(kind=QUICK_RESTART),),
+            orders=(mode.orders[0].replace(RESTART, "after 1s"),),
+            script=(replace(command, lasts_ns=NS_PER_S),),
+            passes=True,
+            delays_ns=RACE_DELAYS_NS,
+        )
+
+        clean_stop = _Template("down", command.target, CLEAN_STOP).build(list_targets(design))
+        yield clean_stop._replace(faults=(mode.fault._replace(kind=CLEAN_RESTART),))
 
 
 def lasting_stops(design: DesignSpec, processes: Sequence[str]) -> list[FailureMode]:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.fmea.clauses import build_label
 from sengu.experiments.fmea.consequences import LASTING_RETURNS
-from sengu.experiments.fmea.failure_modes import QUICK_RESTART, STOP_ALL, UPGRADE
+from sengu.experiments.fmea.failure_modes import CLEAN_RESTART, QUICK_RESTART, STOP_ALL, UPGRADE
 from sengu.experiments.fmea.outcome_cell import describe_trials
 from sengu.experiments.fmea.placements import UNTIL_MOVED
 from sengu.experiments.fmea.survival import rank_faults
@@ -30,6 +30,7 @@ _NOUNS: Final = {
     "hang": "a hang of {}",
     "restart": "a restart of {}",
     QUICK_RESTART: "a restart of {}",
+    CLEAN_RESTART: "a clean restart of {}",
     "reboot": "a reboot of {}",
     "shutdown": "a shutdown of {}",
     "disk-stall": "a stalled disk",

@@ -120,6 +120,20 @@ def test_a_cost_that_depends_on_timing_is_found():
     assert costs["quick-restart mysql@db1"].effect.endswith(" of 8 trials")
 
 
+def test_the_read_only_start_makes_a_clean_restart_fatal():
+    """The costs would suggest that only some restarts need an operator, but all clean ones do."""
+    change = ProposedChange("Start read-only", ("mysql.db.read-only=yes",))
+    evaluator = FixEvaluator(MYSQL, map, survey(MYSQL, "down db2", trials=8))
+    cost, *_ = (cost for cost in evaluator.regressions(change) if "restart" in cost.fault)
+
+    assert cost.is_serious
+    assert cost.mode.orders == ("down mysql@db1 at 60s for 5s",)
+    assert (
+        cost.text
+        == "when mysql on db1 is restarted cleanly, nobody can write until an operator acts"
+    )
+
+
 def test_a_sound_design_is_called_sound():
     """A good design would get a list of findings that nothing can fix."""
     outcomes = survey(SENTINEL, "down a", "down b", "cut east-west", "cut east-north")
