@@ -1,15 +1,15 @@
 """Assumed values for the keys that a design or a profile leaves out.
 
-REQUIRED has defaults for the keys that every design needs. TYPICAL has optional settings that most
-current deployments use. These apply only to a design that uses short forms or omits a required key;
-a complete design is taken literally. Defaults shared with drafts from configuration files are in
-``models/base/spec/assumed.py``.
+REQUIRED has defaults for the keys that every design needs, and IMPLIED those that follow from other
+blocks. TYPICAL has optional settings that most current deployments use. These apply only to a
+design that uses short forms or omits a required key; a complete design is taken literally. Defaults
+shared with drafts from configuration files are in ``models/base/spec/assumed.py``.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any, Final, NamedTuple
 
 from sengu.experiments.spec.profile import PeopleSpec
@@ -20,6 +20,7 @@ from sengu.models.assembly.design.blocks import HostSpec, NetworkSpec
 from sengu.models.assembly.design.client_paths import NAME_RESOLVERS, choose_path
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.design.unchecked import BlockContext, extract_names, get_block
+from sengu.models.base.people.operator import OperatorSpec
 from sengu.models.base.spec.assumed import (
     BOOT,
     NETWORK,
@@ -31,15 +32,18 @@ from sengu.models.base.spec.assumed import (
 )
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.consul.spec import CheckSpec, ConsulServiceSpec, ConsulSpec, HttpCheckSpec
+from sengu.models.consul_template.template import is_rendered
 from sengu.models.dnsmasq.spec import DnsmasqSpec
+from sengu.models.endpoint.spec import EndpointSpec
 from sengu.models.etcd.spec import EtcdSpec
 from sengu.models.haproxy.spec import HaproxySpec, ListenSpec
 from sengu.models.keepalived.spec import VrrpInstanceSpec
 from sengu.models.mysql.spec import MySqlSpec
 from sengu.models.mysqlfailover.spec import MonitorSpec
 from sengu.models.names.spec import NamesSpec
-from sengu.models.patroni.spec import PatroniSpec
+from sengu.models.patroni.spec import PatroniSpec, RewindSpec
 from sengu.models.postgresql.spec import PostgresqlSpec
+from sengu.models.redis.versions import KNOWS_LOADING, REDIS_RELEASES
 from sengu.models.resolver.spec import HostsFileSpec
 from sengu.models.sentinel.spec import SentinelSpec
 from sengu.models.vip_manager.spec import VipManagerSpec
@@ -96,9 +100,23 @@ def _default_quorum(context: BlockContext) -> int:
     return sentinels // 2 + 1
 
 
+def _sentinel_version(context: BlockContext) -> Any:
+    """Return the version of the monitored servers, since one release has both programs."""
+    version = context.block_at("redis", context.name).get("version")
+    try:
+        release = REDIS_RELEASES.read(version)
+    except ValueError:
+        return None
+
+    # An option that the servers' release lacks shows that the Sentinels are newer.
+    period = str(context.block.get("master-reboot-down-after-period", 0))
+    has_period = re.search("[1-9]", period) is not None
+    return None if has_period and not KNOWS_LOADING.applies_to(release) else version
+
+
 def _etcd_members(context: BlockContext) -> Any:
     """Choose three etcd members (one if there are too few hosts), preferring Patroni's hosts."""
-    has_other_dcs = "consul" in context.design or "kubernetes" in context.design
+    has_other_dcs = any(context.design.get(key) is not None for key in ("consul", "kubernetes"))
     if not context.block_at("patroni") or has_other_dcs:
         return None
 
@@ -124,8 +142,37 @@ _PROMOTING: Final = (
 """The keys of the blocks that promote replicas automatically; each is keyed by store name."""
 
 
+_RESTORE: Final = {"after": "1h"}
+
+
 def _manual_operator(context: BlockContext) -> Any:
     """Assign manual failover to each replicated store that has no automatic failover."""
+    manual = _list_manual_stores(context)
+    return {"promote-by-hand": manual, "restore-redundancy": _RESTORE} if manual else None
+
+
+def _keeps_assumed_duties(context: BlockContext) -> bool:
+    """Return whether an ``operator`` block says nothing that contradicts the assumed operator."""
+    is_on_call = context.block.get("on-call", True) in ("yes", "on", True)
+    assumed = _manual_operator(context) or {"restore-redundancy": _RESTORE}
+    duties = {
+        key: value for key, value in context.block.items() if key not in ("on-call", "alert-after")
+    }
+    agrees = all((value or None) == assumed.get(key) for key, value in duties.items())
+    return bool(context.block) and is_on_call and agrees
+
+
+def _duty_rule(duty: Callable[[BlockContext], Any], shown: str) -> Rule:
+    """Return the rule for a duty that stays assumed if a design only says when to page."""
+    return Rule(
+        lambda context: (duty(context) or None) if _keeps_assumed_duties(context) else None,
+        "as without an operator block",
+        f"{shown}, if the block only says when to page",
+    )
+
+
+def _list_manual_stores(context: BlockContext) -> list[str]:
+    """Return the replicated stores that no program fails over."""
     automatic = set()
     for name, endpoint in context.iter_blocks("endpoint"):
         if endpoint.get("provider") != "kubernetes":
@@ -138,10 +185,7 @@ def _manual_operator(context: BlockContext) -> Any:
         is_replicated = len(context.store_hosts(store)) > 1
         if is_replicated and not context.find_monitors(store) and store not in automatic:
             manual.append(store)
-
-    if not manual:
-        return None
-    return {"promote-by-hand": manual, "restore-redundancy": {"after": "1h"}}
+    return manual
 
 
 # PostgreSQL -----------------------------------------------------------------------------------
@@ -165,6 +209,16 @@ def _cnpg_wal_timeout(context: BlockContext) -> str | None:
 def _cnpg_services(context: BlockContext) -> Any:
     """Add the Service that the operator creates for the primary (``cluster-rw``)."""
     return {name: {"provider": "kubernetes"} for name in context.block_at("cloudnative-pg")} or None
+
+
+def _cnpg_provider(context: BlockContext) -> str | None:
+    return "kubernetes" if context.name in context.block_at("cloudnative-pg") else None
+
+
+def _default_rewind(context: BlockContext) -> str | None:
+    """Keep the assumed pg_rewind if the block only repeats the default of its alternative."""
+    removes = context.block.get("remove-data-directory-on-diverged-timelines")
+    return "yes" if removes in ("no", "off", False) else None
 
 
 # MySQL ----------------------------------------------------------------------------------------
@@ -264,7 +318,7 @@ def _default_check(context: BlockContext, key: str) -> Any:
     """Give a service without a check an HTTP check for an application, and else a script."""
     is_application = str(context.block.get("of")) in context.block_at("applications")
     wanted_key = "http-check" if is_application else "check"
-    has_check = "check" in context.block or "http-check" in context.block
+    has_check = any(context.block.get(kind) is not None for kind in ("check", "http-check"))
     return {} if key == wanted_key and not has_check else None
 
 
@@ -387,7 +441,7 @@ def _needs_hosts_entry(context: BlockContext, key: str, name: str, use: Mapping[
     """Return whether an entry of ``calls`` or ``stores`` gets its address from the hosts file."""
     is_direct = _is_found_by_name(context, name) and not _gets_listen_section(context, name)
     default_resolver = "system" if key == "calls" and is_direct else ""
-    has_own_path = "haproxy" in use or "lookup" in use
+    has_own_path = use.get("haproxy") or use.get("lookup")
     return not has_own_path and use.get("resolver", default_resolver) == "system"
 
 
@@ -402,6 +456,22 @@ def _default_hosts_file(context: BlockContext) -> Any:
     has_discovery = any(context.design.get(key) is not None for key in ("consul", "names"))
     is_needed = not context.called.isdisjoint(_hosts_entries(context) or ())
     return {} if is_needed and not has_discovery else None
+
+
+def _default_template(context: BlockContext) -> Any:
+    """Add consul-template if a client resolves a name of the hosts file that it generates."""
+    datacenter = str(context.block_at("consul").get("datacenter", "dc1"))
+    hand_written = context.block_at("hosts-file", "entries")
+
+    for _, application in context.iter_blocks("applications"):
+        for key in ("calls", "stores"):
+            for name in get_block(application, key):
+                use = get_block(application, key, name)
+                lookup = str(use.get("lookup") or name)
+                is_generated = lookup not in hand_written and is_rendered(lookup, datacenter)
+                if use.get("resolver") == "system" and is_generated:
+                    return {}
+    return None
 
 
 def _response_time(median: str, log_sd: float) -> Rule:
@@ -477,12 +547,32 @@ REQUIRED: Final[Rules] = {
 }
 """Defaults for required keys, by the spec of their block, in order of evaluation."""
 
+IMPLIED: Final[Rules] = {
+    SentinelSpec: {"version": Rule(_sentinel_version, "that of its Redis servers")},
+    NamesSpec: {
+        "consul-template": Rule(_default_template, "if a client reads a name that it generates")
+    },
+}
+"""Defaults for optional keys that follow from other blocks, also in a complete design."""
+
 TYPICAL: Final[Rules] = {
     DesignSpec: {
         "operator": Rule(
             _manual_operator,
             "because no program promotes a replica",
             "one who promotes a replica, if no program does",
+        )
+    },
+    OperatorSpec: {
+        "promote-by-hand": _duty_rule(_list_manual_stores, "those without automatic failover"),
+        "restore-redundancy": _duty_rule(lambda _: _RESTORE, "`after: 1h`"),
+    },
+    EndpointSpec: {"provider": Rule(_cnpg_provider, shown="`kubernetes` with CloudNativePG")},
+    RewindSpec: {
+        "use-pg-rewind": Rule(
+            _default_rewind,
+            "as in most configurations",
+            "`yes`, if this block only says that the data directory is not removed",
         )
     },
     MySqlSpec: {
@@ -520,7 +610,6 @@ TYPICAL: Final[Rules] = {
         ),
     },
     HttpCheckSpec: {"interval": Rule(PAGE["interval"])},
-    NamesSpec: {"consul-template": Rule({}, shown="a block with its defaults")},
     ListenSpec: {
         "check": Rule(
             _master_check,
@@ -553,17 +642,17 @@ def required_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
     return REQUIRED.get(model, {})
 
 
-def placement_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
+def implied_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
     """Return the defaults that apply even to a complete design.
 
-    The only such default is `restart`, for a Consul or etcd block that lists nothing but its hosts.
+    Besides `IMPLIED`, this is `restart`, for a Consul or etcd block that lists only its hosts.
 
     `consul: {servers: [a, b, c]}` says no more than `consul: [a, b, c]`, so its meaning must not
     depend on whether the rest of the design is complete. Other blocks are taken literally, because
     released designs omit `restart` to keep a server down.
     """
     if model not in (ConsulSpec, EtcdSpec):
-        return {}
+        return IMPLIED.get(model, {})
 
     restart = typical_defaults(model)["restart"]
     placement_keys = set(model.short_form or ())
@@ -576,7 +665,7 @@ def placement_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
 
 def typical_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
     """Return the defaults of a block in a short design, where every program has a supervisor."""
-    rules = dict(TYPICAL.get(model, {}))
+    rules = {**IMPLIED.get(model, {}), **TYPICAL.get(model, {})}
     if "restart" in model.model_fields:
         rules.setdefault("restart", Rule(RESTART_DELAY, "as systemd does"))
     return {**rules, **required_defaults(model)}

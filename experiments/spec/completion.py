@@ -13,7 +13,7 @@ from typing import Any, Final, NamedTuple
 from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.spec.assumptions import (
     Rule,
-    placement_defaults,
+    implied_defaults,
     required_defaults,
     typical_defaults,
 )
@@ -69,7 +69,7 @@ def complete_document(
         lacks_required_key = any(assumption.path != _TITLE_PATH for assumption in required)
         short = has_short_forms or lacks_required_key
 
-    optional_rules = typical_defaults if short else placement_defaults
+    optional_rules = typical_defaults if short else implied_defaults
     optional = list(_fill_defaults(design, model, optional_rules))
 
     return Completed(
@@ -96,7 +96,8 @@ def _fill_defaults(
                 block[key] = deepcopy(value)
                 yield Assumption((*path, key), value, rule.reason)
 
-        for key in known_keys((model,)):
+        # The default resolver of a client depends on `names` as it was written.
+        for key in sorted(known_keys((model,)), key=lambda key: key == "names"):
             if isinstance(block.get(key), dict):
                 yield from descend(block[key], child_shape((model,), key), (*path, key))
 
@@ -147,7 +148,7 @@ def format_assumptions(assumptions: Iterable[Assumption]) -> str:
 
 
 def list_assumed_values(assumptions: Iterable[Assumption]) -> list[str]:
-    """Return a phrase for each distinct assumed time or rate."""
+    """Return a phrase for each distinct assumed time, rate or inherited version."""
     values: list[tuple[Path, Any]] = []
     for assumption in assumptions:
         values += leaves(assumption.path, assumption.value)
@@ -155,6 +156,9 @@ def list_assumed_values(assumptions: Iterable[Assumption]) -> list[str]:
     phrases = [f"{path[-1]} {value}" for path, value in values if _QUANTITY.fullmatch(str(value))]
     if (("network", "unreachable-hosts"), "reported-in-site") in values:
         phrases.append("connecting to a dead host fails quickly only within its site")
+    for path, value in values:
+        if path[0] == "sentinel" and path[-1] == "version":
+            phrases.append(f"Sentinel {value} like its servers")
     return list(dict.fromkeys(phrases))
 
 

@@ -17,7 +17,7 @@ from pydantic.json_schema import GenerateJsonSchema, JsonSchemaValue, NoDefault
 from pydantic_core import SchemaError, SchemaSerializer
 from pydantic_core.core_schema import CoreSchema, ModelSchema, WithDefaultSchema
 
-from sengu.experiments.spec.assumptions import REQUIRED, Rule, typical_defaults
+from sengu.experiments.spec.assumptions import IMPLIED, REQUIRED, Rule, typical_defaults
 from sengu.experiments.spec.resolved import distribution_to_mapping
 from sengu.experiments.spec.short_forms import HOST_LIST_TABLES
 from sengu.models.base.spec.base import StrictModel
@@ -73,7 +73,9 @@ class _FileSchemaGenerator(GenerateJsonSchema):
         required = REQUIRED.get(model, {})
         _describe_assumed(block, required)
         for key, rule in typical_defaults(model).items():
-            if key not in required:
+            if key in IMPLIED.get(model, {}):
+                block["properties"][key]["description"] += f" Default: {rule.description}"
+            elif key not in required:
                 _describe_typical(block["properties"][key], rule)
         return block
 

@@ -38,7 +38,7 @@ from sengu.experiments.spec.nodes import (
 from sengu.experiments.spec.overrides import apply_override, override_mark, read_override, set_value
 from sengu.experiments.spec.positions import Place, key_mark, locate, root_place
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.spec.publishing import REASON
+from sengu.experiments.spec.publishing import REASON, TEMPLATE
 from sengu.experiments.spec.ranges import expand_ranges
 from sengu.experiments.spec.short_forms import expand_short_forms
 from sengu.experiments.spec.yaml_document import parse_document
@@ -160,17 +160,22 @@ def override_value(
     """Return the document with one override applied.
 
     If the override changes part of an assumed block, the rest of that block is preserved. If it
-    changes a resolver, whatever published the client's name stays in the design.
+    changes a resolver, whatever published the client's name stays in the design. So does an assumed
+    consul-template, unless the client turns to Consul's DNS, whose cache it would empty.
     """
     expanded = expand_short_forms(expand_ranges(document, model), model)
-    is_resolver = parse_override(override).path.endswith(".resolver")
-    if not is_resolver and _has_parents(expanded, override):
+    setting = parse_override(override)
+    is_in_names = setting.path.startswith("names.")
+    is_resolver = setting.path.endswith(".resolver") and not is_in_names
+    if not is_resolver and not is_in_names and _has_parents(expanded, override):
         return apply_override(expanded, model, override)  # No assumed block is affected.
 
+    keeps_template = is_in_names or (is_resolver and setting.value.strip() != "consul")
     for path, value, reason in complete_document(document, model, short=short).assumptions:
         is_parent = isinstance(value, dict) and override.startswith(f"{'.'.join(path)}.")
         publishes_name = reason == REASON and path[0] != "applications"
-        if is_parent or (is_resolver and publishes_name):
+        is_kept = keeps_template if path == TEMPLATE else is_resolver and publishes_name
+        if is_parent or is_kept:
             expanded = set_value(expanded, model, path, to_node(value, override_mark(override)))
     return apply_override(expanded, model, override)
 
@@ -212,8 +217,15 @@ def _coerce(node: Node, shape: Shape) -> Any:
             mapping = {}
             for key, entry in node.entries.items():
                 value = _coerce(entry.node, child_shape(shape, key))
+                if key == "version" and isinstance(value, float):
+                    value = _spell_version(entry.node, value)
                 mapping[key] = append_unit(key, value, shape)
             return mapping
+
+
+def _spell_version(node: Node, number: float) -> str | float:
+    """Return an unquoted version as it was written: 2.90 is not 2.9."""
+    return node.text if isinstance(node, ScalarNode) and node.text else number
 
 
 def _attribute_error(

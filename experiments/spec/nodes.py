@@ -8,7 +8,7 @@ can share a subtree.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any, TypeAlias
 
 from sengu.experiments.config_files.base.errors import Mark
@@ -17,10 +17,11 @@ from sengu.experiments.spec.scalars import Scalar
 
 @dataclass(frozen=True, slots=True)
 class ScalarNode:
-    """A string, number, boolean or null."""
+    """A string, number, boolean or null. ``text`` is its spelling, if it was parsed."""
 
     value: Scalar
     mark: Mark
+    text: str = field(default="", compare=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,6 +85,19 @@ def to_node(value: Any, mark: Mark) -> Node:
             return ListNode(tuple(to_node(item, mark) for item in value), mark)
         case _:
             return ScalarNode(value, mark)
+
+
+def relocate(node: Node, mark: Mark) -> Node:
+    """Return a copy of a node in which everything is at the position `mark`."""
+    match node:
+        case ScalarNode():
+            return replace(node, mark=mark)
+        case ListNode():
+            return ListNode(tuple(relocate(item, mark) for item in node.items), mark)
+        case MappingNode():
+            entries = node.entries.items()
+            moved = {key: Entry(mark, relocate(entry.node, mark)) for key, entry in entries}
+            return MappingNode(moved, mark)
 
 
 def collect_sources(node: Node) -> set[str]:

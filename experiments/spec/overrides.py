@@ -22,7 +22,7 @@ from sengu.experiments.spec.nodes import (
     Node,
     ScalarNode,
     record_spelling,
-    to_node,
+    relocate,
     to_plain,
 )
 from sengu.experiments.spec.positions import Place, path_text, root_place
@@ -136,7 +136,7 @@ def _parse_override_value(text: str, mark: Mark) -> Node:
         node = parse_value(text, mark.source)
     except SpecError as error:
         raise mark.error(f"{error.message} (in the value {format_value(text)})") from None
-    return to_node(None if node is None else to_plain(node), mark)
+    return ScalarNode(None, mark) if node is None else relocate(node, mark)
 
 
 def _replace(place: Place, parts: list[str], value: Node, mark: Mark) -> Node:

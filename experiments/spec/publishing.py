@@ -19,6 +19,8 @@ from sengu.models.consul.spec import DEREGISTER_SCRIPT, REGISTER_SCRIPT, HooksSp
 
 REASON: Final = "to publish the name that clients look up"
 
+TEMPLATE: Final = ("names", "consul-template")
+
 Path = tuple[str, ...]
 Derived = Iterator[tuple[Path, Any]]
 
@@ -66,11 +68,16 @@ def _derive_for_client(client: BlockContext) -> Derived:
     target = client.name
     use = client.block
     is_mysql = target in client.block_at("mysql")
+    has_no_template = client.block_at("names").get("consul-template", {}) is None
 
     if use.get("resolver") == "consul-template":
+        if has_no_template:
+            return
         yield (*client.path, "resolver"), "system"
         if "names" not in client.design:
             yield ("names",), {}
+        if "consul-template" not in client.block_at("names"):
+            yield TEMPLATE, {}
     elif not (is_mysql and _lacks_name(client)):
         return
 
@@ -85,7 +92,7 @@ def _derive_for_client(client: BlockContext) -> Derived:
         name = yield from _publish_service(client)
 
     if name and not use.get("lookup"):
-        if use["resolver"] == "consul":
+        if use["resolver"] == "consul" or has_no_template:
             name = f"{name}.node.{_datacenter(client)}.consul"
         yield (*client.path, "lookup"), name
 

@@ -154,7 +154,7 @@ class _Builder:
         try:
             text = join_surrogates(unmask_ranges(event.value))
             check_characters(text)
-            return ScalarNode(text if event.style else parse_plain_scalar(text), mark)
+            return ScalarNode(text if event.style else parse_plain_scalar(text), mark, text)
         except ValueError as error:
             raise mark.error(str(error)) from None
 

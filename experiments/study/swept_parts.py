@@ -67,7 +67,7 @@ def find_first_hosts(design: DesignSpec) -> set[str]:
     lines: list[Sequence[str]] = []
     if design.hosts_file:
         lines += design.hosts_file.entries.values()
-    if design.names:
+    if design.generates_hosts_file:
         for service, hosts in design.hosts_by_service.items():
             lines.append(design.line_order.get(service) or sorted(hosts))
     return {hosts[0] for hosts in lines}

@@ -123,6 +123,14 @@ def _check_lookup(
         remedy = "for a hosts file that is generated from Consul, write consul-template"
         raise FieldError((*place, "resolver"), f"{problem}; {remedy}")
 
+    is_short_name = use.lookup is not None and not use.lookup.rstrip(".").endswith(".consul")
+    needs_template = use.resolver == "consul-template" or (
+        use.resolver == "system" and is_short_name
+    )
+    if needs_template and design.names is not None and not design.generates_hosts_file:
+        problem = f"the name of '{name}' needs consul-template, which is null in names"
+        raise FieldError((*place, "resolver"), f"{problem}; remove that, or use resolver consul")
+
     if use.haproxy is not None:
         _check_listen(design, (*place, "haproxy"), use.haproxy, name)
     if use.resolver in ("consul", "system", "consul-template"):

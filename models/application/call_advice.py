@@ -21,6 +21,7 @@ if TYPE_CHECKING:
 _MAX_READ_TIMEOUT_S: Final = 5
 """Heuristic: the read timeout for nginx, unless its clients give up too early for that."""
 
+_TEMPLATE: Final = "names.consul-template={restart: 100ms}"
 _NAMES: Final = (
     "names={consul-template: {restart: 100ms}, dnsmasq: {init: systemd, restart: 100ms}}"
 )
@@ -109,7 +110,9 @@ def propose_generated_names(design: DesignSpec, system: System) -> Iterator[Prop
             "from an HTTP check every 5 s with a timeout of 2 s"
         )
 
-        new_blocks = [_NAMES] if design.names is None else []
+        new_blocks = []
+        if not design.generates_hosts_file:
+            new_blocks.append(_TEMPLATE if design.names else _NAMES)
         change = ProposedChange(
             text,
             (service, *new_blocks, *removal),

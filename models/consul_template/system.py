@@ -24,7 +24,6 @@ CONSUL_TEMPLATE: Final = System(
     omits="Keys in templates, splay and dedup are left out.",
     process="consul-template",
     selector="consul-templates",
-    host_selector="names-hosts",
     lanes={"names": {"current": "nominal", "stale": "wrong", "no dnsmasq": "failed"}},
     observer_lanes={"names": "names on a host"},
 )

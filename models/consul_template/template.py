@@ -8,6 +8,7 @@ in the file. The fixed lines at the top (localhost) are left out.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from functools import lru_cache
 from typing import Literal, Protocol
@@ -57,6 +58,15 @@ def render(nodes: Entries, services: Services, datacenter: str) -> tuple[Line, .
         for _, address in instances:
             lines.append(_make_line(address, dns_name))
     return tuple(lines)
+
+
+def is_rendered(name: str, datacenter: str) -> bool:
+    """Return whether a name has the form of those in the file."""
+    if not name.rstrip(".").endswith(".consul"):
+        return True  # the short name of a node
+
+    domain = rf"\.{re.escape(datacenter)}\.consul"
+    return re.fullmatch(rf"(.+\.node|[^.]+\.service){domain}", name, re.IGNORECASE) is not None
 
 
 # Interning the lines makes it fast to compare a file with its predecessor.

@@ -24,4 +24,5 @@ DNSMASQ: Final = System(
     omits="AAAA queries and the cloud's name servers are left out.",
     process="dnsmasq",
     selector="dnsmasqs",
+    host_selector="names-hosts",
 )

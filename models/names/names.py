@@ -20,7 +20,9 @@ from sengu.models.consul.cluster import ConsulCluster
 from sengu.models.consul.dns import DnsAnswer
 from sengu.models.consul_template.order import Ranking, rank_nodes
 from sengu.models.consul_template.program import ConsulTemplate
+from sengu.models.consul_template.spec import ConsulTemplateSpec
 from sengu.models.dnsmasq.server import Dnsmasq
+from sengu.models.dnsmasq.spec import DnsmasqSpec
 from sengu.models.names.spec import NamesSpec
 from sengu.models.resolver.runtimes import CachedName, Runtime, cached_name
 from sengu.models.resolver.system_resolver import SystemResolver
@@ -35,7 +37,7 @@ UDP_ANSWER_LIMIT: Final = 3
 
 
 class Names:
-    """The name resolution components, by host. Some hosts lack consul-template and dnsmasq."""
+    """The name resolution components, by host. A host may lack consul-template or dnsmasq."""
 
     def __init__(self) -> None:
         self.files: dict[str, HostsFile] = {}
@@ -108,8 +110,10 @@ def build_names(
         file = HostsFile(kernel, host)
         names.files[host] = file
         if host in selected:
-            ranking = rank_nodes(spec.consul_template.order, listed or {}, kernel, host)
-            _install(host, names, spec, table, consul, ranking)
+            _install_dnsmasq(host, names, spec.dnsmasq, table, consul)
+            if spec.consul_template is not None:
+                ranking = rank_nodes(spec.consul_template.order, listed or {}, kernel, host)
+                _install_template(host, names, spec.consul_template, table, consul, ranking)
 
         dnsmasq = names.dnsmasqs.get(host)
         dns = None if dnsmasq is None else dnsmasq.answer
@@ -118,9 +122,10 @@ def build_names(
         )
         consul.name_servers[host] = _make_name_server(hosts[host], dnsmasq)
 
-    for host in names.templates:
-        names.dnsmasqs[host].process.start()
-        names.templates[host].process.start()
+    for host, server in names.dnsmasqs.items():
+        server.process.start()
+        if host in names.templates:
+            names.templates[host].process.start()
     names.settle()
     return names
 
@@ -139,31 +144,35 @@ def _make_name_server(host: Host, dnsmasq: Dnsmasq | None) -> Callable[[str], Dn
     return ask
 
 
-def _install(
-    host: str,
-    names: Names,
-    spec: NamesSpec,
-    table: ProcessTable,
-    consul: ConsulCluster,
-    ranking: Ranking,
+def _install_dnsmasq(
+    host: str, names: Names, spec: DnsmasqSpec, table: ProcessTable, consul: ConsulCluster
 ) -> None:
-    """Create dnsmasq and consul-template on one host."""
-    file = names.files[host]
+    """Create the dnsmasq of one host."""
 
     def ask_agent(name: str) -> DnsAnswer:
         return consul.dns.answer(name, host)
 
-    process = table.make("dnsmasq", host, spec.dnsmasq.restart)
+    process = table.make("dnsmasq", host, spec.restart)
     flush = partial(consul.dns.flush, host)
-    dnsmasq = Dnsmasq(process, spec.dnsmasq, file, ask_agent, UDP_ANSWER_LIMIT, flush)
-    names.dnsmasqs[host] = dnsmasq
+    file = names.files[host]
+    names.dnsmasqs[host] = Dnsmasq(process, spec, file, ask_agent, UDP_ANSWER_LIMIT, flush)
 
+
+def _install_template(
+    host: str,
+    names: Names,
+    spec: ConsulTemplateSpec,
+    table: ProcessTable,
+    consul: ConsulCluster,
+    ranking: Ranking,
+) -> None:
+    """Create the consul-template of one host, which must have its dnsmasq already."""
     names.templates[host] = ConsulTemplate(
-        process=table.make("consul-template", host, spec.consul_template.restart),
-        spec=spec.consul_template,
+        process=table.make("consul-template", host, spec.restart),
+        spec=spec,
         datacenter=consul.spec.datacenter,
-        view=consul.listing(host, allow_stale=spec.consul_template.allows_stale),
-        write=file.write,
-        command=dnsmasq.restart,
+        view=consul.listing(host, allow_stale=spec.allows_stale),
+        write=names.files[host].write,
+        command=names.dnsmasqs[host].restart,
         ranking=ranking,
     )

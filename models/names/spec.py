@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, ClassVar
 from sengu.models.base.spec.base import FieldError, Name, StrictModel
 from sengu.models.base.spec.blocks import Place
 from sengu.models.base.system import PlacedProgram
-from sengu.models.consul_template.spec import ConsulTemplateSpec
+from sengu.models.consul_template.spec import ConsulTemplateSpec, Order
 from sengu.models.consul_template.system import CONSUL_TEMPLATE
 from sengu.models.dnsmasq.spec import DnsmasqSpec
 from sengu.models.dnsmasq.system import DNSMASQ
@@ -19,27 +19,40 @@ if TYPE_CHECKING:
 
 
 class NamesSpec(StrictModel):
-    """The distribution of names from Consul to the programs on each host."""
+    """The distribution of names from Consul to the programs on each host.
+
+    With this block, a client without a `resolver` reads a generated hosts file. It queries Consul's
+    DNS instead if `consul-template` is `null`, or if the block only sets options of DNS, such as
+    dnsmasq's `version` and the resolver's `timeout`.
+    """
 
     kind: ClassVar[str] = "names"
     short_form: ClassVar[tuple[str, ...] | None] = ("hosts",)
     hosts: tuple[Name, ...] | None = None
-    """Hosts with consul-template and dnsmasq. Other hosts use name servers that cannot resolve the
-    design's names. Default: all hosts
+    """Hosts with dnsmasq and any consul-template. Other hosts use name servers that cannot resolve
+    the design's names. Default: all hosts
     """
-    consul_template: ConsulTemplateSpec = ConsulTemplateSpec()
-    """The program that renders the hosts file."""
+    consul_template: ConsulTemplateSpec | None = None
+    """The program that renders the hosts file and then restarts dnsmasq, which empties its cache.
+    `null` means that it does not run.
+    """
     dnsmasq: DnsmasqSpec
     """The local name server."""
     resolver: ResolverSpec = ResolverSpec()
     """The C library's resolver."""
 
+    @property
+    def order(self) -> Order | None:
+        """The order of a service's lines in the hosts file; None if no file is generated."""
+        return None if self.consul_template is None else self.consul_template.order
+
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield the consul-template and dnsmasq processes of each host."""
+        """Yield the dnsmasq process of each host, and any consul-template."""
         selected = hosts if self.hosts is None else self.hosts
         for number, host in enumerate(selected):
             place = ("hosts", number)
-            yield PlacedProgram(CONSUL_TEMPLATE, place, "consul-template", host)
+            if self.consul_template is not None:
+                yield PlacedProgram(CONSUL_TEMPLATE, place, "consul-template", host)
             yield PlacedProgram(DNSMASQ, place, "dnsmasq", host)
 
     def check_references(self, design: DesignSpec, place: Place) -> None:

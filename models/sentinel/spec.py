@@ -42,9 +42,9 @@ class SentinelSpec(StrictModel):
         "failover_timeout": ("10s", "3min"),
     }
     version: RedisVersion = "7.0"
-    """The Redis version, such as `6.2.14`. `7.0` means 7.0.15, and `2015` means 2.8 and 3.0. In
-    versions up to 4.0.9, there is a 1 in 20 chance that Sentinel takes about 15 minutes to notice
-    an unresponsive server.
+    """The Sentinels' release, such as `6.2.14`. `7.0` means 7.0.15, and `2015` means 2.8 and
+    3.0. In versions up to 4.0.9, there is a 1 in 20 chance that Sentinel takes about 15 minutes to
+    notice an unresponsive server.
     """
     quorum: int = Field(ge=1)
     """The number of Sentinels that must agree that the master is down. A failover also needs the

@@ -45,6 +45,8 @@ def design_to_deployments(design: DesignSpec, find: Locator) -> Iterator[Deploym
         versions = {}
         if redis := design.redis.get(store) or design.redis_cluster.get(store):
             versions["redis"] = REDIS_RELEASES.release(redis.version)
+        if sentinel := design.sentinel.get(store):
+            versions["sentinel"] = REDIS_RELEASES.release(sentinel.version)
 
         marks = {} if store else site_marks
         yield Deployment(configs, sites, versions, is_design=True, site_marks=marks)

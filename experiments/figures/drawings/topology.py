@@ -134,7 +134,8 @@ def describe_omitted_parts(design: DesignSpec) -> Iterator[str]:
         yield f"a hand-written hosts file that lists {name} as {', '.join(hosts)}"
     if design.names is not None:
         where = "every host" if design.names.hosts is None else ", ".join(design.names.hosts)
-        yield f"consul-template and dnsmasq on {where}"
+        programs = "consul-template and dnsmasq" if design.generates_hosts_file else "dnsmasq"
+        yield f"{programs} on {where}"
     for name, application in design.applications.items():
         if application.stores:
             yield f"{name} writes to {join_words([*application.stores])}"

@@ -5,7 +5,7 @@ Short designs and configuration files both state a path only in part. `choose_pa
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Final, NamedTuple
 
 from sengu.models.assembly.design.unchecked import Block, BlockContext, extract_names, get_block
@@ -26,6 +26,16 @@ _OWN_RESOLVERS: Final = {
     "proxysql": "proxysql",
 }
 """The blocks that are named after a store and lead clients to it, in order of preference."""
+
+_NO: Final = ("no", "off", False)
+_HOSTS_FILE_OPTIONS: Final = {
+    ("dnsmasq", "init"): ("systemd",),
+    ("resolver", "hosts"): ("files dns",),
+    ("resolver", "call"): ("getaddrinfo",),
+    ("resolver", "multi"): _NO,
+    ("resolver", "nscd"): _NO,
+}
+"""The options of ``names`` that Consul's DNS alone does not use, each with its default."""
 
 
 class _VirtualIp(NamedTuple):
@@ -74,15 +84,34 @@ def _list_paths(
         if address.name == lookup or _belongs_to(context, address, target)
     ]
     yield from (path for path in direct if path["resolver"] == "vip-manager")
-    if "published" in context.block_at("mysql", target):
+    if context.block_at("mysql", target).get("published") is not None:
         node = context.block_at("mysql", target, "published").get("master-name", "foo-db-master")
         datacenter = context.block_at("consul").get("datacenter", "dc1")
         yield {"lookup": f"{node}.node.{datacenter}.consul", "resolver": "consul"}
-    by_name = {"resolver": "consul" if context.design.get("names") is None else "system"}
+    by_name = {"resolver": "system" if _is_about_hosts_file(context.design) else "consul"}
     if context.has_service(target) or lookup:
         yield by_name
     yield from direct
     yield {"resolver": "hosts"} if target in context.stores else by_name
+
+
+def _is_about_hosts_file(design: Block) -> bool:
+    """Return whether the ``names`` block suggests that clients read a generated hosts file.
+
+    Options of DNS alone, such as dnsmasq's version, do not: they apply to Consul's DNS too.
+    """
+    names = design.get("names")
+    if not isinstance(names, Mapping):
+        return False
+    if "consul-template" in names:
+        return names["consul-template"] is not None
+    if not names or names.get("hosts"):
+        return True
+
+    return any(
+        get_block(names, block).get(key, defaults[0]) not in defaults
+        for (block, key), defaults in _HOSTS_FILE_OPTIONS.items()
+    )
 
 
 def _leads_only_to_proxy(context: BlockContext, target: str, written: Block) -> bool:

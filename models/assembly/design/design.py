@@ -112,8 +112,8 @@ class DesignSpec(StrictModel):  # noqa: PLW1641 - its tables are not hashable
     consul: ConsulSpec | None = None
     """The Consul cluster, with an agent on every host."""
     names: NamesSpec | None = None
-    """The consul-template and dnsmasq processes that make Consul's names resolvable on the hosts.
-    They need a `consul` block. A client with `resolver: consul-template` implies them.
+    """The dnsmasq and consul-template processes that make Consul's names resolvable on the hosts.
+    They need a `consul` block. A client with `resolver: consul-template` implies both.
     """
     hosts_file: HostsFileSpec | None = None
     """Hand-written entries in `/etc/hosts`."""
@@ -194,9 +194,14 @@ class DesignSpec(StrictModel):  # noqa: PLW1641 - its tables are not hashable
         return [store for name in sorted(getattr(self, block)) for store in self.parts_of(name)]
 
     @property
+    def generates_hosts_file(self) -> bool:
+        """Whether consul-template runs."""
+        return self.names is not None and self.names.consul_template is not None
+
+    @property
     def has_shuffled_lines(self) -> bool:
         """Whether each host has its own random order of the lines in its hosts file."""
-        return self.names is not None and self.names.consul_template.order == "shuffled"
+        return self.names is not None and self.names.order == "shuffled"
 
     @property
     def hosts_by_service(self) -> dict[str, list[str]]:
@@ -211,12 +216,12 @@ class DesignSpec(StrictModel):  # noqa: PLW1641 - its tables are not hashable
     @property
     def line_order(self) -> dict[str, list[str]]:
         """`hosts_by_service` if hosts files follow its order; otherwise empty."""
-        is_as_listed = self.names is not None and self.names.consul_template.order == "as-listed"
+        is_as_listed = self.names is not None and self.names.order == "as-listed"
         return self.hosts_by_service if is_as_listed else {}
 
     @property
     def names_hosts(self) -> tuple[str, ...]:
-        """The hosts with consul-template and dnsmasq, sorted."""
+        """The hosts with dnsmasq and any consul-template, sorted."""
         programs = () if self.names is None else self.names.programs("names", self.hosts)
         return tuple(sorted({program.host for program in programs}))
 

@@ -200,6 +200,10 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("has no dependencies", ("applications.x={instances: {x1: db01}, stores: {}}",)),
     ("unknown data store 'x'; available", (f"{STORES}.x={USE}fixed}}",)),
     ("resolver 'system' needs a hosts-file entry", ("names=null",)),
+    (
+        "needs consul-template, which is null in names",
+        ("names.consul-template=null", f"{STORES}.shop-db={USE}consul-template}}"),
+    ),
     ("resolver 'sentinel' needs a sentinel block", (f"{STORES}.shop-db={USE}sentinel}}",)),
     ("unknown HAProxy listen section 'x'", (f"{STORES}.shop-db={USE}fixed, haproxy: x}}",)),
     (

@@ -18,8 +18,8 @@ applications:
 """
 NSCD = "names.resolver.nscd=yes"
 OLD = "names.dnsmasq.version=2.85"
-# Without consul-template, no restart of dnsmasq and no new hosts file empties a cache.
-LOST_INSTANCE = ("hang consul-template@w at 1s for 1h", "down a at 60s")
+# No client reads a generated name, so no consul-template runs that would empty a cache.
+LOST_INSTANCE = ("down a at 60s",)
 
 
 def downtimes_s(faults: tuple[str, ...], *sets: str, trials: int = 4) -> list[float]:

@@ -124,7 +124,7 @@ def _read_chains(arguments: argparse.Namespace) -> dict[str, Chain]:
         LabTrial(chain)
         needed |= {"redis-server"} if chain.spec.redis else {"patroni", "etcd", "haproxy"}
         needed |= {*CONSUL_PROGRAMS} if chain.spec.consul else set()
-        needed |= {"consul-template"} if chain.spec.names else set()
+        needed |= {"consul-template"} if chain.spec.generates_hosts_file else set()
     if not arguments.runs:
         return chains
     if missing := sorted(program for program in needed if shutil.which(program) is None):

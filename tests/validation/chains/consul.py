@@ -1,7 +1,7 @@
 """Real Consul, consul-template and dnsmasq, configured from a design.
 
 Together with glibc (``resolver.py``) they form the path from a Redis master to its name. A design
-without a ``names`` block gets only dnsmasq, as the cache in front of each agent.
+without consul-template gets only dnsmasq, as the cache in front of each agent.
 """
 
 from __future__ import annotations
@@ -71,9 +71,10 @@ class ConsulNames:
             raise ValueError("the lab supports one Consul service, and no external nodes")
         if design.names and (design.names.dnsmasq.init != "bare" or design.names.resolver.nscd):
             raise ValueError("the lab runs dnsmasq without an init system (bare), and no nscd")
-        if design.names and design.names.consul_template.order != "by-name":
+        if design.names and design.names.order not in ("by-name", None):
             raise ValueError("the lab's template supports only the order by-name")
-        self.consul, self.names, self.service = design.consul, design.names, service
+        self.consul, self.service = design.consul, service
+        self.names = design.names if design.generates_hosts_file else None
         self.hosts, self.addresses = hosts, hosts.network.addresses
         self.redis_hosts = (design.redis[store].master, *design.redis[store].replicas)
         self.template_hosts = tuple(self.names.hosts or design.hosts) if self.names else ()
@@ -171,7 +172,7 @@ class ConsulNames:
         return script
 
     def _start_template(self, host: str) -> None:
-        assert self.names is not None
+        assert self.names is not None and self.names.consul_template is not None
         spec = self.names.consul_template
         text = _TEMPLATE.replace("DATACENTER", self.consul.datacenter)
         template = self.hosts.write(host, "hosts.ctmpl", text)

@@ -53,7 +53,8 @@ def _explain_unpublished(route: Route) -> tuple[str, str] | None:
     uncovered = client_hosts - set(design.names_hosts)
     if route.use.resolver == "system" and uncovered:
         hosts = listed({*design.names_hosts, *uncovered})
-        return f"no consul-template runs on {listed(uncovered)}", f"hosts: [{hosts}] in names"
+        program = "consul-template" if design.generates_hosts_file else "dnsmasq"
+        return f"no {program} runs on {listed(uncovered)}", f"hosts: [{hosts}] in names"
 
     if question.kind == "service":
         service = consul.services.get(question.name)
@@ -176,8 +177,11 @@ def _unused_consul_parts(design: DesignSpec, routes: Sequence[Route]) -> Iterato
 
     instead = _suggest_consul(routes)
     reads_hosts_file = any(route.use.resolver == "system" for route in routes)
-    if design.names and not reads_hosts_file:
-        yield _unused(("names",), "the hosts file that consul-template writes", instead)
+    if design.generates_hosts_file and not reads_hosts_file:
+        unused = "the hosts file that consul-template writes"
+        yield _unused(
+            ("names", "consul-template"), unused, f"consul-template: null in names, or {instead}"
+        )
 
     asked = _asked_names(routes)
     may_have_other_users = design.patroni or design.vip_manager or design.scripts

@@ -354,8 +354,7 @@ def _build_names_block(draft: Draft) -> dict[str, Any]:
     dnsmasq_block = _build_dnsmasq_block(draft, command)
 
     block: dict[str, Any] = _template_hosts(draft)
-    if template_block:
-        block["consul-template"] = template_block
+    block["consul-template"] = template_block
     block["dnsmasq"] = dnsmasq_block
     return block
 

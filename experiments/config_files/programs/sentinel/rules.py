@@ -289,12 +289,14 @@ def sentinel_forgets_to_ping(deployment: Deployment) -> Iterator[Breach]:
     """Find Sentinels older than 4.0.10.
 
     The version comes from ``--version``, or from option names that Redis 5 no longer writes.
+    Only a design can give the Sentinels another version than their servers.
     """
-    older = deployment.older("redis", "4.0.10")
+    program = "sentinel" if deployment.release("sentinel") else "redis"
+    older = deployment.older(program, "4.0.10")
     for config in deployment.of(SENTINEL_FILES):
         known_slave = config.root.last("sentinel", "known-slave")
         if older:
-            release = deployment.release("redis")
+            release = deployment.release(program)
             assert release is not None
             values = f"version {release.number} < 4.0.10"
             yield Breach(config.root.mark, values, "Redis 4.0.10 or later")

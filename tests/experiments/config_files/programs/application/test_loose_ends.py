@@ -25,6 +25,7 @@ PATRONI = "postgresql: {db: [a, b, c]}\npatroni: [db]\n"
 CONSUL = "consul: [b, c, w]\n"
 SERVICE = "consul: {servers: [b, c, w], services: [db]}\n"
 NAMES = "names: {}\n"
+TEMPLATE = "names: {consul-template: {}}\n"
 PROXY = "haproxy: {lb: [c, w]}\n"
 
 
@@ -86,7 +87,11 @@ def test_no_shipped_design_has_a_loose_end() -> None:
     ("text", "line", "part"),
     [
         (write(REDIS + SERVICE), 4, "Consul"),
-        (write(REDIS + SERVICE + NAMES, "consul"), 5, "the hosts file that consul-template writes"),
+        (
+            write(REDIS + SERVICE + TEMPLATE, "consul"),
+            5,
+            "the hosts file that consul-template writes",
+        ),
         (write(REDIS + SERVICE + PATRONI.replace("db", "pg")), 4, "the Consul service db"),
         (
             write(PUBLISHED + CONSUL + "postgresql: [w]\npatroni: [postgresql]\n", "hosts"),
@@ -170,11 +175,12 @@ def test_other_commands_report_an_unpublished_name_and_run(tmp_path: Path) -> No
         ("{}", "sentinel.db.quorum", False),
         ("consul", "consul.services.db.check.interval", False),
         ("consul", "names.consul-template.order", True),
+        ("consul", "names.dnsmasq.version", False),
     ],
 )
 def test_a_setting_of_an_unused_part_is_unread(use: str, setting: str, is_unread: bool) -> None:
     """If this fails, a sweep calls hourly health checks harmless, or ignores a real effect."""
-    design = sengu.parse_design(write(REDIS + SERVICE + NAMES, use)).spec
+    design = sengu.parse_design(write(REDIS + SERVICE + TEMPLATE, use)).spec
     assert bool(find_unread_part(design, setting)) == is_unread
 
 
