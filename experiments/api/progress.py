@@ -122,6 +122,7 @@ def _ignore_part(part: Part) -> None:
 
 _LISTENER: Final = ContextVar[Listener | None]("listener", default=_ignore_part)
 _COLLECTORS: Final = ContextVar[tuple[list[Part], ...]]("overheard", default=())
+_IS_MUTED: Final = ContextVar[bool]("muted", default=False)
 
 
 @contextmanager
@@ -222,7 +223,7 @@ def show_progress(total: int, *, silent: bool = False, label: str = _RUNS) -> It
     Progress appears below the cell in Jupyter, and otherwise on stderr. In a pipe or in CI, a
     single line gives the estimate.
     """
-    if silent or _LISTENER.get() is None:
+    if silent or _IS_MUTED.get() or _LISTENER.get() is None:
         yield Progress()
     elif _is_jupyter():
         line = _NotebookProgressBar(total, label)
@@ -249,6 +250,40 @@ def show_phase(label: str) -> Iterator[Callable[[float], None]]:
     """Like `show_progress`, in percent; yields a callback that takes the share that is done."""
     with show_progress(100, label=label) as progress:
         yield progress.make_gauge()
+
+
+@contextmanager
+def mute_progress() -> Iterator[None]:
+    """Show no progress bar and no remaining time during the block."""
+    token = _IS_MUTED.set(True)
+    try:
+        yield
+    finally:
+        _IS_MUTED.reset(token)
+
+
+@contextmanager
+def show_status(status: str, *, in_pipe: bool) -> Iterator[None]:
+    """Show a line during the block, where `show_progress` would; a pipe gets it only on request."""
+    if _LISTENER.get() is None:
+        yield
+    elif _is_jupyter():
+        handle: Any = import_module("IPython.display").DisplayHandle()
+        handle.display({"text/plain": status}, raw=True)
+        try:
+            yield
+        finally:
+            handle.update({}, raw=True)
+    elif sys.stderr.isatty():
+        from rich.console import Console
+        from rich.spinner import Spinner
+
+        with show_display(TransientDisplay(Console(stderr=True), Spinner("line", status))):
+            yield
+    else:
+        if in_pipe:
+            print_status(status)
+        yield
 
 
 def _is_jupyter() -> bool:

@@ -8,7 +8,7 @@ from itertools import islice
 
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.progress import show_phase
-from sengu.experiments.fixes.cached_plan import recall_plan
+from sengu.experiments.fixes.cached_plan import recall_details, recall_plan
 from sengu.experiments.fixes.candidates import undoes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.confirmation import estimate_effect
@@ -30,15 +30,19 @@ def plan_changes(
     year: YearlyTotal | None,
     on_plan: Callable[[Plan], object] = lambda plan: None,
     *,
-    with_others: bool = True,
+    with_details: bool = True,
 ) -> Plan:
     """Return the recommended changes. ``on_plan`` gets each draft, so that Ctrl-C loses none.
 
-    Separate fixes are searched for ``with_others``, or if there is no step.
+    ``with_details`` adds each step's costs and example, the alternative, and separate fixes. A
+    design that gets no step gets separate fixes anyway.
     """
     plan = recall_plan(evaluator, findings, year, on_plan) if year else Plan()
+    if with_details and year:
+        plan = recall_details(evaluator, findings, year, plan)
+
     plan = replace(plan, findings=findings[:SHOWN])
-    if with_others or not plan.steps:
+    if with_details or not plan.steps:
         plan = _credit_included_fixes(evaluator, _fix_others(evaluator, plan))
 
     confirmed_findings = []

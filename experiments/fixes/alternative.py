@@ -6,14 +6,17 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from sengu.experiments.annual.estimate import YearlyTotal
-from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.api.progress import show_phase
 from sengu.experiments.fixes.candidates import undoes
 from sengu.experiments.fixes.changed_design import merge_changes
+from sengu.experiments.fixes.costs import list_final_costs
 from sengu.experiments.fixes.fatal_losses import is_cured, replay_losses
-from sengu.experiments.fixes.steps import PlanSteps, get_settings
+from sengu.experiments.fixes.ordering import sort_steps
+from sengu.experiments.fixes.steps import PlanSteps, count_purchases, get_settings, make_steps
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.failovers import choose_failover_seeds
+from sengu.experiments.fmea.placements import INITIAL, Placement
+from sengu.experiments.fmea.regressions import Regression
 from sengu.experiments.fmea.survival import FatalLosses
 from sengu.models.base.system import ProposedChange
 
@@ -27,6 +30,7 @@ class Alternative(NamedTuple):
         settings: their overrides.
         year: the annual estimate with all of them.
         added_hosts, added_sites: what they need beyond the unchanged design.
+        costs: the single faults that are worse than in the unchanged design, the worst first.
     """
 
     sites: tuple[str, ...]
@@ -35,20 +39,28 @@ class Alternative(NamedTuple):
     year: YearlyTotal
     added_hosts: int
     added_sites: int
+    costs: tuple[Regression, ...] = ()
+
+
+class AlternativeParts(NamedTuple):
+    """The pruned recipe while everything is still spread, and all options of the whole recipe."""
+
+    changes: tuple[ProposedChange, ...] = ()
+    options: tuple[ProposedChange, ...] = ()
 
 
 def find_alternative(
     evaluator: FixEvaluator,
-    spread_changes: Sequence[ProposedChange],
-    options: Sequence[ProposedChange],
+    parts: AlternativeParts,
     steps: PlanSteps,
+    placements: Sequence[Placement] = (INITIAL,),
 ) -> Alternative | None:
     """Return the pruned recipe that is still spread, if it survives a site that ``steps`` do not.
 
-    It gets the recommended settings too, and those ``options`` that a site's loss needs.
+    It gets the recommended settings too, and those options that a site's loss needs. Its costs are
+    looked for with the masters in each of some ``placements``.
     """
-    original = evaluator.design.spec
-    if len(original.sites) < 2:
+    if len(evaluator.design.spec.sites) < 2:
         return None
 
     with show_phase("survival of a site") as set_share:
@@ -56,11 +68,11 @@ def find_alternative(
         if not advised.sites:
             return None
 
-        changes = list(spread_changes)
+        changes = list(parts.changes)
         for step in steps:
             if _can_add(evaluator, changes, step.remedy.change):
                 changes.append(step.remedy.change)
-        for option in options:
+        for option in parts.options:
             if _can_add(evaluator, changes, option) and _cures_site(evaluator, changes, option):
                 changes.append(option)
 
@@ -70,16 +82,20 @@ def find_alternative(
             survived = _list_cured_sites(advised, fatal)
             if not survived:
                 return None
+
+        costs = list_final_costs(evaluator, settings, placements)
         year = evaluator.confirm(settings, set_share).after
 
-    design = evaluator.require(Scenario(settings))
+    ordered = sort_steps(evaluator, make_steps(evaluator, changes))
+    purchases = count_purchases(evaluator, settings)
     return Alternative(
         sites=survived,
-        steps=tuple(changes),
+        steps=tuple(step.remedy.change for step in ordered),
         settings=settings,
         year=year,
-        added_hosts=len(list_paid_hosts(design)) - len(list_paid_hosts(original)),
-        added_sites=len(design.sites) - len(original.sites),
+        added_hosts=purchases.hosts,
+        added_sites=purchases.sites,
+        costs=tuple(costs),
     )
 
 

@@ -9,13 +9,16 @@ from typing import Final, cast
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.annual.harm import MEASURED
 from sengu.experiments.api.cache_keys import describe_arguments
-from sengu.experiments.api.progress import show_phase
+from sengu.experiments.api.stages import expect_stages, show_stage
 from sengu.experiments.cache.memoize import cached
 from sengu.experiments.config_files.base.instructions import Step
+from sengu.experiments.fixes.alternative import Alternative, find_alternative
+from sengu.experiments.fixes.before_purchase import estimate_before_purchase
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.confirmation import estimate_effect
-from sengu.experiments.fixes.costs import mark_dependencies
+from sengu.experiments.fixes.costs import assign_final_costs
 from sengu.experiments.fixes.credit import Credit, credit_steps
+from sengu.experiments.fixes.details import examine_steps
 from sengu.experiments.fixes.errors import (
     CheckError,
     ErrorFix,
@@ -23,10 +26,10 @@ from sengu.experiments.fixes.errors import (
     list_remaining_errors,
 )
 from sengu.experiments.fixes.incident_sample import IncidentSample
-from sengu.experiments.fixes.plan import Plan, search_plan
+from sengu.experiments.fixes.plan import CLOSING, SEARCH_STAGES, TRYING, Plan, search_plan
 from sengu.experiments.fixes.residual import RemainingCost, Residual, find_residual
 from sengu.experiments.fixes.rises import AnnualRise
-from sengu.experiments.fixes.steps import PlanStep, get_settings
+from sengu.experiments.fixes.steps import PlanStep, PlanSteps, get_settings, list_placements
 from sengu.experiments.fixes.unlisted import UnlistedTargets
 from sengu.experiments.fixes.vetoes import Veto
 from sengu.experiments.fmea.consequences import Consequences
@@ -71,29 +74,39 @@ def recall_plan(
     on_plan: Callable[[Plan], object],
 ) -> Plan:
     """Return the plan without its findings. It is searched for only if the cache lacks it."""
-    plan = _make_plan(evaluator.fork(), findings, year, on_plan)
-    if plan.alternative:
-        year = estimate_effect(evaluator, plan.alternative.settings).after
-        plan = replace(plan, alternative=plan.alternative._replace(year=year))
+    with expect_stages(*SEARCH_STAGES):
+        plan = _make_plan(evaluator.fork(), findings, year, on_plan)
     if plan.residual is None:
         return plan
 
-    steps: list[PlanStep] = []
-    for step in plan.steps:
-        changed = ChangedEvaluator(evaluator, get_settings(steps))
-        steps.append(_replace_lines(step, changed.list_steps(step.remedy.change)))
-
-    residual = _replace_design(plan.residual, evaluator.require(Scenario(plan.settings)))
-    effect = estimate_effect(evaluator, plan.settings)
-    plan = replace(plan, steps=tuple(steps), effect=effect, residual=residual)
+    plan = replace(
+        plan,
+        steps=_restore_lines(evaluator, plan.steps),
+        effect=estimate_effect(evaluator, plan.settings),
+        residual=_replace_design(plan.residual, evaluator.require(Scenario(plan.settings))),
+    )
     on_plan(replace(plan, residual=None))
     return plan
 
 
+def recall_details(
+    evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, plan: Plan
+) -> Plan:
+    """Add each step's costs and example, and the alternative, to the result of `recall_plan`."""
+    steps, alternative = _make_details(evaluator.fork(), findings, year, plan)
+    if alternative:
+        year = estimate_effect(evaluator, alternative.settings).after
+        alternative = alternative._replace(year=year)
+    return replace(plan, steps=_restore_lines(evaluator, steps), alternative=alternative)
+
+
 def _make_key(
-    evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, on_plan: object
+    evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, ignored: object
 ) -> object:
-    """Describe the evaluator's public attributes, and what identifies the findings and the year."""
+    """Describe the evaluator's public attributes, and what identifies the findings and the year.
+
+    The last argument is a callback, or the plan, which follows from the others.
+    """
     options = {name: value for name, value in vars(evaluator).items() if not name.startswith("_")}
     options["profile"] = evaluator.profile
     return (
@@ -116,31 +129,36 @@ def _make_plan(
     The result omits what `recall_plan` restores: the changed design, its annual estimates, and the
     lines for the real programs, which may quote configuration files.
     """
-    with show_phase("sample of incidents"):
+    with show_stage(TRYING):
         sample = IncidentSample(evaluator, year)
     plan = search_plan(evaluator, findings, sample, on_plan)
     on_plan(plan)
-
-    alternative = None
-    if plan.alternative:
-        alternative = plan.alternative._replace(year=cast("YearlyTotal", None))
     if not plan.steps:
-        return replace(plan, errors=list_remaining_errors(evaluator, ()), alternative=alternative)
+        return replace(plan, errors=list_remaining_errors(evaluator, ()))
 
-    with show_phase("remaining faults"):
-        credits = credit_findings(evaluator, plan, findings[:SHOWN], sample)
-        steps = tuple(mark_dependencies(evaluator, plan.steps))
+    with show_stage(CLOSING):
+        steps = assign_final_costs(evaluator, plan.steps, list_placements(findings))
         residual = find_residual(evaluator, steps, plan.effect, findings)
+        return replace(
+            plan,
+            steps=_strip_lines(steps),
+            effect=None,
+            credits=credit_findings(evaluator, plan, findings[:SHOWN], sample),
+            residual=_replace_design(residual, cast("DesignSpec", None)),
+            before_purchase=estimate_before_purchase(evaluator, steps),
+        )
 
-    bare_steps = tuple(_replace_lines(step, ()) for step in steps)
-    bare_residual = _replace_design(residual, cast("DesignSpec", None))
-    return Plan(
-        bare_steps,
-        credits=credits,
-        residual=bare_residual,
-        vetoes=plan.vetoes,
-        alternative=alternative,
-    )
+
+@cached(_make_key, records=_RECORDS)
+def _make_details(
+    evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, plan: Plan
+) -> tuple[PlanSteps, Alternative | None]:
+    """Return the examined steps and the alternative, without what `recall_details` restores."""
+    steps = examine_steps(evaluator, plan.steps, findings)
+    alternative = find_alternative(evaluator, plan.spare_parts, steps, list_placements(findings))
+    if alternative:
+        alternative = alternative._replace(year=cast("YearlyTotal", None))
+    return _strip_lines(steps), alternative
 
 
 def credit_findings(
@@ -156,6 +174,18 @@ def credit_findings(
         if finding.reason or (finding.annual and plan.effect):
             credits[number] = credit_steps(finding, evaluator, stages, plan.effect, sample)
     return credits
+
+
+def _strip_lines(steps: PlanSteps) -> PlanSteps:
+    return tuple(_replace_lines(step, ()) for step in steps)
+
+
+def _restore_lines(evaluator: FixEvaluator, steps: PlanSteps) -> PlanSteps:
+    restored = []
+    for index, step in enumerate(steps):
+        earlier = ChangedEvaluator(evaluator, get_settings(steps[:index]))
+        restored.append(_replace_lines(step, earlier.list_steps(step.remedy.change)))
+    return tuple(restored)
 
 
 def _replace_lines(step: PlanStep, lines: tuple[Step, ...]) -> PlanStep:

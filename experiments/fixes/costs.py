@@ -1,17 +1,21 @@
-"""Replay the costs of a step after later steps, which may have removed them.
+"""The costs of the steps: those that the final design has, and those that a later step removes.
 
-A *cost* of a step is a `Regression`: a fault whose outcome the step makes worse.
+A *cost* is a `Regression`: a fault whose outcome a change makes worse.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from bisect import bisect_left
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Final
 
-from sengu.experiments.fixes.steps import PlanStep
+from sengu.experiments.fixes.steps import PlanStep, PlanSteps, get_settings
 from sengu.experiments.fmea.changes import is_reduced, worsened_harm
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.failure_modes import FailureMode
+from sengu.experiments.fmea.placements import Placement
 from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.regressions import Regression, find_regression
 from sengu.experiments.fmea.survey import BATCH_SEEDS, FaultOutcome
@@ -21,10 +25,46 @@ CLEAN_TRIALS: Final = 60
 """After so many trials without a harm, its probability is below 5 % (the rule of three)."""
 
 
-def mark_dependencies(evaluator: FixEvaluator, steps: Sequence[PlanStep]) -> Iterator[PlanStep]:
-    """Yield each step, with ``completed_by`` set to the later step that removes its worst cost."""
-    for number, step in enumerate(steps, 1):
-        yield step._replace(completed_by=_find_completion(evaluator, steps, number))
+def list_final_costs(
+    evaluator: FixEvaluator, settings: Settings, placements: Iterable[Placement]
+) -> list[Regression]:
+    """Return the single faults that are worse with some overrides than without; the worst first."""
+    costs: list[Regression] = []
+    for placement in placements:
+        costs += evaluator.list_worse_faults(settings, (), placement)
+
+    by_fault: dict[FailureMode, Regression] = {}
+    for cost in sorted(costs, key=lambda cost: cost.priority):
+        by_fault.setdefault(cost.mode, cost)
+    return list(by_fault.values())
+
+
+def assign_final_costs(
+    evaluator: FixEvaluator, steps: PlanSteps, placements: Iterable[Placement]
+) -> PlanSteps:
+    """Check the design with all steps, and give each cost to the step from which on it appears."""
+    costs_by_index = defaultdict[int, list[Regression]](list)
+    for cost in list_final_costs(evaluator, get_settings(steps), placements):
+        costs_by_index[_find_origin(evaluator, steps, cost)].append(cost)
+
+    checked = []
+    for index, step in enumerate(steps):
+        costs = tuple(costs_by_index[index])
+        remedy = step.remedy._replace(regressions=costs, worst_cost=costs[0] if costs else None)
+        checked.append(step._replace(remedy=remedy))
+    return tuple(checked)
+
+
+def _find_origin(evaluator: FixEvaluator, steps: PlanSteps, cost: Regression) -> int:
+    """Return the index of a step with which a cost appears, by bisection."""
+    needs_all_seeds = _is_intermittent(cost) or _is_brief_outage(cost)
+    seeds = evaluator.seeds if needs_all_seeds else evaluator.seeds[:1]
+
+    def has_cost(step: PlanStep) -> bool:
+        outcome = evaluator.replay_one(Scenario(step.settings, cost.placement), cost.mode, seeds)
+        return outcome is not None and _appears_in(cost, outcome)
+
+    return bisect_left(steps, True, hi=len(steps) - 1, key=has_cost)
 
 
 def replay_cost(
@@ -66,17 +106,18 @@ def replay_costs(
             yield remaining
 
 
-def _find_completion(evaluator: FixEvaluator, steps: Sequence[PlanStep], number: int) -> int:
-    """Return the number of the first step that removes the worst cost of step ``number``, or 0."""
-    cost = steps[number - 1].remedy.worst_cost
+def find_completion(
+    evaluator: FixEvaluator, steps: PlanSteps, index: int, cost: Regression | None
+) -> int:
+    """Return the number of the first step that removes a cost of the step at ``index``, or 0."""
     if cost is None or _is_brief_outage(cost):
         return 0
     if not _is_removed(evaluator, steps[-1], cost):
         return 0  # The final design still has it.
 
-    for later_number, later_step in enumerate(steps[number:], number + 1):
+    for number, later_step in enumerate(steps[index + 1 :], index + 2):
         if _is_removed(evaluator, later_step, cost):
-            return later_number
+            return number
     return 0
 
 

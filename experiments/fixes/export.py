@@ -75,6 +75,7 @@ def export_alternative(
         "survives": [*alternative.sites],
         "changes": [change.text for change in alternative.steps],
         "needs": {"hosts": alternative.added_hosts, "sites": alternative.added_sites},
+        "costs": [cost.text for cost in alternative.costs],
         "set": [*alternative.settings],
         "annual": estimate_effect(evaluator, alternative.settings).to_json(),
     }

@@ -1,73 +1,88 @@
-"""A safe order of the steps: one that harms alone stands beside the step that removes its cost."""
+"""A safe order of the steps: by their kind, as `ChangeKind` lists them. It needs no simulation."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import Final
+from collections.abc import Iterator, Sequence
+from itertools import product
 
-from sengu.experiments.fixes.changed_design import merge_changes
-from sengu.experiments.fixes.costs import mark_dependencies
-from sengu.experiments.fixes.search import StepSearch
-from sengu.experiments.fixes.steps import PlanSteps, get_settings
-from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
-
-_ROUNDS: Final = 3
-"""Heuristic: the times that the steps are sorted. In a new place, a step may have a new cost."""
-
-
-def order_steps(search: StepSearch, steps: PlanSteps) -> PlanSteps:
-    """Return the same steps with each harmful one beside its partner, where that order is valid."""
-    for _ in range(_ROUNDS):
-        steps = _move_to_partners(search, steps)
-    return steps
+from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.steps import PlanStep, PlanSteps, count_purchases, restate_step
+from sengu.experiments.fixes.subjects import split_subjects
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.spec.overrides import read_override
+from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.system import ChangeKind, ProposedChange
 
 
-def _move_to_partners(search: StepSearch, steps: PlanSteps) -> PlanSteps:
-    """Sort the steps by their present costs, and check those that have moved."""
-    order = _sort_by_partner(search.evaluator, tuple(mark_dependencies(search.evaluator, steps)))
-    moved = [place for place, index in enumerate(order) if place != index]
-    if not moved:
-        return steps
+def sort_steps(evaluator: FixEvaluator, steps: PlanSteps) -> PlanSteps:
+    """Return steps with one subject each, in a safe order, that end with the same design.
 
-    start = moved[0]
-    stop = moved[-1] + 1
-
-    # From the last moved step on, the designs are the same. Equal settings reuse their trials.
-    reordered = tuple(steps[index] for index in order[start:stop])
-    changes = [step.remedy.change for step in reordered]
-    *checked, last = search.check_again(steps[:start], reordered, changes)
-    old_last = steps[stop - 1]
-    last = last._replace(settings=old_last.settings, annual_cost=reordered[-1].annual_cost)
-    return *checked, last, *steps[stop:]
-
-
-def _sort_by_partner(evaluator: FixEvaluator, steps: PlanSteps) -> list[int]:
-    """Return the indices of some steps, with each partner and those that it completes as a group.
-
-    A group waits for its last step, whose cure may rest on all earlier ones. But later steps may
-    rest on a new host or site, so a group that buys one takes the place of that step.
+    They have no costs and no examples, since those depend on the order.
     """
-    last_of = list(range(len(steps)))
-    for index in reversed(last_of):
-        if steps[index].completed_by:
-            last_of[index] = last_of[steps[index].completed_by - 1]
+    if not steps:
+        return ()
 
-    order = list(range(len(steps)))
-    for last in sorted(set(last_of)):
-        group = [index for index in order if last_of[index] == last]
-        anchor = next((index for index in group if steps[index].purchases), last)
-        before = [index for index in order[: order.index(anchor)] if index not in group]
-        after = [index for index in order[order.index(anchor) :] if index not in group]
+    final = steps[-1]
+    ordered = _order(evaluator, list(_split_steps(evaluator, steps)))
+    if not ordered or set(ordered[-1].settings) != set(final.settings):
+        ordered = _order(evaluator, list(steps), keeps_order=True)
 
-        grouped = [*before, *group, *after]
-        if grouped != order and _is_valid(evaluator, steps, grouped):
-            order = grouped
-    return order
+    # The same overrides, in the same order, reuse the trials of the final design.
+    *earlier, last = ordered
+    is_still_last = last.remedy.change == final.remedy.change
+    annual_cost = final.annual_cost if is_still_last else ""
+    return *earlier, last._replace(settings=final.settings, annual_cost=annual_cost)
 
 
-def _is_valid(evaluator: FixEvaluator, steps: PlanSteps, order: Sequence[int]) -> bool:
-    """Return whether the steps can be made in some order, and end with the same design."""
-    changes = [steps[index].remedy.change for index in order]
-    stages = [merge_changes(changes[:count]) for count in range(1, len(changes) + 1)]
-    is_same = set(stages[-1]) == set(get_settings(steps))
-    return is_same and all(evaluator.build(Scenario(settings)) for settings in stages)
+def _split_steps(evaluator: FixEvaluator, steps: PlanSteps) -> Iterator[PlanStep]:
+    before: Settings = ()
+    for step in steps:
+        design = evaluator.require(Scenario(before))
+        for change in split_subjects(step.remedy.change, design):
+            yield step._replace(remedy=step.remedy._replace(change=change))
+        before = step.settings
+
+
+def _order(
+    evaluator: FixEvaluator, waiting: list[PlanStep], *, keeps_order: bool = False
+) -> list[PlanStep]:
+    """Take the valid step of the earliest kind, until none is left; empty if that is impossible."""
+    ordered: list[PlanStep] = []
+    current = ChangedEvaluator(evaluator, ())
+    while waiting:
+        changes = [step.remedy.change for step in waiting]
+        index = 0 if keeps_order else _choose_next(current, changes)
+        if index is None:
+            return []
+
+        ordered.append(restate_step(current, waiting.pop(index), changes[index]))
+        current = ChangedEvaluator(evaluator, ordered[-1].settings)
+    return ordered
+
+
+def _choose_next(evaluator: ChangedEvaluator, changes: Sequence[ProposedChange]) -> int | None:
+    """Return the index of the next change. Among those of one kind, the search's order stays."""
+    purchases: list[int] = []
+    for index in sorted(range(len(changes)), key=lambda index: changes[index].kind):
+        change = changes[index]
+        if purchases and change.kind > ChangeKind.PURCHASE:
+            break
+
+        builds_on_another = any(_overlap(change, earlier) for earlier in changes[:index])
+        if builds_on_another or evaluator.build(Scenario(change.settings)) is None:
+            continue
+
+        buys = max(count_purchases(evaluator, change.settings)) > 0
+        if not buys or change.kind > ChangeKind.PURCHASE:
+            return index
+        purchases.append(index)
+    return min(purchases, default=None)
+
+
+def _overlap(first: ProposedChange, second: ProposedChange) -> bool:
+    """Return whether two changes set the same key, so that their order decides its value."""
+    for settings in product(first.settings, second.settings):
+        one, other = (read_override(setting, DesignSpec) for setting in settings)
+        if one.replaces(other.keys) or other.replaces(one.keys):
+            return True
+    return False

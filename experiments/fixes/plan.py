@@ -10,24 +10,27 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import reduce
+from typing import Final
 
-from sengu.experiments.api.progress import show_phase
-from sengu.experiments.fixes.alternative import Alternative, find_alternative
-from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.api.stages import show_stage
+from sengu.experiments.fixes.alternative import Alternative, AlternativeParts
+from sengu.experiments.fixes.before_purchase import BeforePurchase
 from sengu.experiments.fixes.confirmation import confirm_first, estimate_effect
 from sengu.experiments.fixes.credit import Credit
+from sengu.experiments.fixes.dependencies import mark_dependencies
+from sengu.experiments.fixes.doubtful_steps import drop_doubtful_step
 from sengu.experiments.fixes.errors import RemainingError
 from sengu.experiments.fixes.incident_sample import IncidentSample
 from sengu.experiments.fixes.joined_fixes import lacks_failover, list_joined_fixes
-from sengu.experiments.fixes.ordering import order_steps
-from sengu.experiments.fixes.pruning import drop_step
+from sengu.experiments.fixes.ordering import sort_steps
+from sengu.experiments.fixes.pruning import drop_step, find_reduced_harm
 from sengu.experiments.fixes.ranking import MIN_GAIN_S
-from sengu.experiments.fixes.recipe import Recipe, build_recipe, name_change, omit_parts
+from sengu.experiments.fixes.recipe import NEW_SITE, Recipe, build_recipe, name_change, omit_parts
 from sengu.experiments.fixes.recipe_pruning import (
     check_recipe,
+    count_added,
     prune_options,
     prune_recipe,
-    prune_site,
 )
 from sengu.experiments.fixes.required_steps import add_required_steps
 from sengu.experiments.fixes.residual import Residual
@@ -43,6 +46,15 @@ from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.base.changes import combine
 from sengu.models.base.system import ProposedChange
 
+TRYING: Final = "trying all usual safeguards together"
+PRUNING: Final = "removing the safeguards that do not pay"
+CHECKING: Final = "simulating a year and each fault with the rest"
+IMPROVING: Final = "looking for further changes"
+CLOSING: Final = "finding what remains and what gets worse"
+
+SEARCH_STAGES: Final = (TRYING, PRUNING, CHECKING, IMPROVING, CLOSING)
+"""The stages as the status shows them."""
+
 
 @dataclass(frozen=True)
 class Plan:
@@ -57,7 +69,9 @@ class Plan:
         further_flaws: flaws that are not among ``findings``, each with its separate fix.
         errors: the errors of `sengu check` if there is no step; otherwise ``residual`` has them.
         vetoes: the changes that were ranked first, but failed the check against single faults.
-        alternative: other changes that survive the loss of a site, if the steps do not.
+        before_purchase: what the steps before the first purchase achieve, if a harm falls.
+        alternative: other changes that survive the loss of a site, if the steps do not. Like the
+            steps' examples, it is only in a plan with details; it is built from ``spare_parts``.
     """
 
     steps: PlanSteps = ()
@@ -68,7 +82,9 @@ class Plan:
     further_flaws: tuple[Finding, ...] = ()
     errors: tuple[RemainingError, ...] = ()
     vetoes: tuple[Veto, ...] = ()
+    before_purchase: BeforePurchase | None = None
     alternative: Alternative | None = None
+    spare_parts: AlternativeParts = field(default_factory=AlternativeParts)
 
     @property
     def reduced_by(self) -> dict[int, int]:
@@ -103,45 +119,68 @@ def search_plan(
     sample: IncidentSample,
     on_plan: Callable[[Plan], object],
 ) -> Plan:
-    """Return the confirmed steps.
+    """Return the confirmed steps, sorted and marked.
 
     ``findings`` and ``sample`` are those of the unchanged design. ``on_plan`` gets each confirmed
     plan, and before the first of them, the steps so far.
     """
-    history = SearchHistory(original_s=weigh_year(sample.year))
-    first = StepSearch(evaluator, sample, findings, history, lambda steps: on_plan(Plan(steps)))
 
-    # Build the recipe, prune it, and check what is left against the single faults.
-    with show_phase("textbook design"):
+    def show_draft(steps: PlanSteps) -> None:
+        on_plan(Plan(_arrange(evaluator, steps)))
+
+    history = SearchHistory(original_s=weigh_year(sample.year))
+    first = StepSearch(evaluator, sample, findings, history, on_step=show_draft)
+
+    with show_stage(TRYING):
         recipe = build_recipe(evaluator)
-    spread_recipe = prune_options(first, _sample_recipe(first, recipe))
-    steps = _select_steps(first, spread_recipe)
-    steps = confirm_first(first, (), [steps], is_site_judged=True)
-    if not steps:
-        history.samples[:] = [sample]
+        sampled_recipe = _sample_recipe(first, recipe)
+
+    with show_stage(PRUNING):
+        spread_recipe = prune_options(first, sampled_recipe)
+        pruned_recipe = prune_recipe(first, spread_recipe)
+
+    with show_stage(CHECKING):
+        steps = confirm_first(first, (), [_choose_site(first, pruned_recipe)], is_site_judged=True)
+        if not steps:
+            history.samples[:] = [sample]
 
     # Run forward passes until one changes nothing. The recipe's new site is already judged.
-    plan = Plan()
-    search = first
-    while True:
-        if steps:
-            plan = Plan(steps, estimate_effect(evaluator, get_settings(steps)))
+    with show_stage(IMPROVING):
+        revised: PlanSteps | None = steps
+        while revised is not None:
+            plan = _make_plan(evaluator, revised)
             on_plan(plan)
-            search = _start_pass(evaluator, plan.settings, history)
+            search = _start_pass(first, plan.settings) if plan.steps else first
+            revised = _run_pass(search, plan.steps, with_sites=not recipe.adds_site)
 
-        attempts = _list_attempts(search, plan.steps, with_sites=not recipe.adds_site)
-        steps = confirm_first(search, plan.steps, attempts)
-        if not steps:
-            break
+        return replace(
+            plan,
+            steps=_add_reasons(search, plan.steps),
+            vetoes=select_vetoes(history.vetoes, plan.settings),
+            spare_parts=AlternativeParts(changes=spread_recipe.changes, options=recipe.options),
+        )
 
-    with show_phase("order of the steps"):
-        ordered = order_steps(first, plan.steps)
-    return replace(
-        plan,
-        steps=ordered,
-        vetoes=select_vetoes(history.vetoes, plan.steps),
-        alternative=find_alternative(evaluator, spread_recipe.changes, recipe.options, ordered),
-    )
+
+def _arrange(evaluator: FixEvaluator, steps: PlanSteps) -> PlanSteps:
+    """Sort some steps, and mark those that need a later one."""
+    return mark_dependencies(evaluator, sort_steps(evaluator, steps))
+
+
+def _make_plan(evaluator: FixEvaluator, steps: PlanSteps) -> Plan:
+    if not steps:
+        return Plan()
+
+    effect = estimate_effect(evaluator, get_settings(steps))
+    return Plan(steps=_arrange(evaluator, steps), effect=effect)
+
+
+def _add_reasons(search: StepSearch, steps: PlanSteps) -> PlanSteps:
+    """Name the harm that each step reduces most. A required step has its own reason."""
+    explained = []
+    for index, step in enumerate(steps):
+        harm = "" if step.is_required else find_reduced_harm(search, steps, index)
+        explained.append(step._replace(reduced_harm=harm or step.reduced_harm))
+    return tuple(explained)
 
 
 def _sample_recipe(search: StepSearch, recipe: Recipe) -> Recipe:
@@ -162,62 +201,97 @@ def _sample_recipe(search: StepSearch, recipe: Recipe) -> Recipe:
         return recipe
 
     # No figure of that year is printed, so a rough estimate will do.
-    with show_phase("sample of the textbook design") as set_share:
-        year = estimate_year(
-            design,
-            evaluator.profile,
-            evaluator.seeds.start,
-            rough=True,
-            relative_to=first.year,
-            on_progress=set_share,
-            map_over=evaluator.map_over,
-        )
-        sample = IncidentSample(evaluator, year, recipe.settings)
+    year = estimate_year(
+        design,
+        evaluator.profile,
+        evaluator.seeds.start,
+        rough=True,
+        relative_to=first.year,
+        map_over=evaluator.map_over,
+    )
+    sample = IncidentSample(evaluator, year, recipe.settings)
     if sample.cases:
         search.history.samples.append(sample)
     return recipe
 
 
-def _select_steps(search: StepSearch, recipe: Recipe) -> PlanSteps:
-    """Return the steps of the pruned and checked recipe."""
-    recipe = prune_site(search, prune_recipe(search, recipe))
-    recipe, steps = check_recipe(search, recipe)
-    if not steps:
-        return ()
+def _choose_site(search: StepSearch, recipe: Recipe) -> PlanSteps:
+    """Return the checked steps of a pruned recipe, without its new site unless that pays.
 
-    steps = add_required_steps(search, steps)
-    search.on_step(steps)
+    The samples choose which design is estimated first, so that one year is usually enough.
+    """
     if not recipe.adds_site:
-        return steps
+        return _complete_steps(search, recipe)
 
-    # The check may have removed what made the site pay, and a rough estimate can miss a rare harm.
-    year = estimate_effect(search.evaluator, get_settings(steps)).after
-    recipe = prune_site(search, recipe, year)
-    return steps if recipe.adds_site else _select_steps(search, recipe)
+    evaluator = search.evaluator
+    smaller = prune_recipe(search, omit_parts(evaluator, recipe, NEW_SITE))
+    price_s = count_added(evaluator, recipe, smaller) * search.history.host_price_s
+
+    # Only the recipe's own year has the faults of the site. They cost at most all that is left.
+    first = search.sample
+    left_s = _project_harm_s(search.history.samples[-1], recipe.settings)
+    gains_s = first.measure(smaller.settings, recipe.settings) - first.measure(recipe.settings)
+    if gains_s.sum() - left_s >= price_s:
+        return _complete_steps(search, recipe)
+
+    without_site = _complete_steps(search, smaller)
+    without_site_s = _estimate_harm_s(search, without_site)
+    if without_site_s - left_s < price_s:
+        return without_site
+
+    with_site = _complete_steps(search, recipe)
+    gain_s = without_site_s - _estimate_harm_s(search, with_site)
+    return with_site if gain_s >= price_s else without_site
 
 
-def _start_pass(evaluator: FixEvaluator, settings: Settings, history: SearchHistory) -> StepSearch:
-    """Take the findings and a sample from the year of the design with some overrides."""
-    year = estimate_effect(evaluator, settings).after
-    with show_phase("sample of incidents"):
-        findings = explain_year(ChangedEvaluator(evaluator, settings), year)
-        sample = IncidentSample(evaluator, year, settings)
-    return StepSearch(evaluator, sample, findings, history)
+def _project_harm_s(sample: IncidentSample, settings: Settings) -> float:
+    """Return the weighted harm of a sample's year, plus what other overrides add in the sample."""
+    added_s = sample.measure(settings, sample.settings) - sample.measure(sample.settings)
+    return weigh_year(sample.year) + float(added_s.sum())
 
 
-def _improve(search: StepSearch, steps: PlanSteps, *, with_sites: bool) -> PlanSteps:
+def _complete_steps(search: StepSearch, recipe: Recipe) -> PlanSteps:
+    """Return the steps of a recipe that pass the single faults, and the required steps."""
+    steps = check_recipe(search, recipe)
+    if steps:
+        steps = add_required_steps(search, steps)
+        search.on_step(steps)
+    return steps
+
+
+def _estimate_harm_s(search: StepSearch, steps: PlanSteps) -> float:
+    if not steps:
+        return search.history.original_s
+    return weigh_year(estimate_effect(search.evaluator, get_settings(steps)).after)
+
+
+def _start_pass(first: StepSearch, settings: Settings) -> StepSearch:
+    """Take a sample from the year of the design with some overrides."""
+    year = estimate_effect(first.evaluator, settings).after
+    sample = IncidentSample(first.evaluator, year, settings)
+    return StepSearch(first.evaluator, sample, first.findings, first.history)
+
+
+def _run_pass(search: StepSearch, steps: PlanSteps, *, with_sites: bool) -> PlanSteps | None:
+    """Return the steps after one pass; None if it changes nothing."""
+    fewer_steps = drop_doubtful_step(search, steps)
+    if fewer_steps is not None:
+        return fewer_steps
+
+    attempts = _list_attempts(search, steps, with_sites=with_sites)
+    return confirm_first(search, steps, attempts) or None
+
+
+def _improve(search: StepSearch, start: PlanSteps, *, with_sites: bool) -> PlanSteps:
     """Add steps while one qualifies, and drop those that they overtake, until neither happens."""
-    while True:
-        steps = search.add_steps(steps, with_sites=with_sites)
-
-        with show_phase("check of the steps") as set_share:
-            steps = add_required_steps(search, steps)
-            set_share(1 / 2)
-            revised = drop_step(search, steps)
-
-        if revised is None:
-            return steps
-        steps = revised
+    steps = search.add_steps(start, with_sites=with_sites)
+    while steps != start:
+        steps = add_required_steps(search, steps)
+        fewer_steps = drop_step(search, steps)
+        if fewer_steps is None:
+            break
+        steps = search.add_steps(fewer_steps, with_sites=with_sites)
+    return steps
 
 
 def _list_attempts(
@@ -235,7 +309,10 @@ def _list_attempts(
 
     # The recipe adds no first failover manager, and a race cannot join one with its replica.
     if not search.sample.cases or not start or lacks_failover(search.evaluator, start):
-        for steps in list_joined_fixes(search.evaluator, start, search.findings):
+        findings = search.findings
+        if start:
+            findings = explain_year(search.apply(start), search.sample.year)
+        for steps in list_joined_fixes(search.evaluator, start, findings):
             yield from _shorten(search, steps, start)
 
     yield add_required_steps(search, start)

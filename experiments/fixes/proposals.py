@@ -11,7 +11,6 @@ from sengu.experiments.fixes.error_line import describe_errors
 from sengu.experiments.fmea.annual_effect import OBJECTIONS
 from sengu.experiments.fmea.annual_rows import write_downtime
 from sengu.experiments.fmea.evaluator import Settings
-from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.regressions import list_costs
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.spec.draft_location import DRAFT_NAME, suggest_directory
@@ -161,10 +160,6 @@ def describe_steps(plan: Plan) -> list[Proposal]:
     for number, step in enumerate(plan.steps, 1):
         earlier_steps = plan.steps[: number - 1]
         findings = [finding for finding, credit in plan.credits.items() if number in credit.steps]
-        harm = ""
-        if step.example:
-            harm = METRIC_OF_HARM[step.example.before.harm].name
-
         proposal = Proposal(
             label=str(number),
             remedy=step.remedy,
@@ -172,7 +167,7 @@ def describe_steps(plan: Plan) -> list[Proposal]:
             results=tuple(_describe_step(step, earlier_steps)),
             findings=tuple(findings),
             completed_by=step.completed_by,
-            harm=harm,
+            harm=step.reduced_harm,
             aims=tuple(_describe_aims(step)),
         )
         proposals.append(proposal)

@@ -4,23 +4,36 @@ from __future__ import annotations
 
 from functools import reduce
 from itertools import pairwise
+from typing import NamedTuple
 
 from sengu.experiments.annual.harm import Floats
-from sengu.experiments.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.decisions.materiality import ANNUAL_SHARE, WEIGHTS_S
 from sengu.experiments.fixes.candidates import measure_change, proposed_changes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.incident_sample import IncidentSample
 from sengu.experiments.fixes.ranking import MIN_GAIN_S, select_avoidable
 from sengu.experiments.fixes.required_steps import is_needed
 from sengu.experiments.fixes.search import StepSearch
-from sengu.experiments.fixes.steps import PlanStep, PlanSteps, get_settings
+from sengu.experiments.fixes.steps import (
+    PlanStep,
+    PlanSteps,
+    append_restated,
+    get_settings,
+    list_placements,
+)
 from sengu.experiments.fixes.vetoes import find_veto
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
-from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.changes import combine
 from sengu.models.base.system import ProposedChange
+
+
+class Remainder(NamedTuple):
+    """The changes after an omitted step, and the overrides of all other steps."""
+
+    changes: list[ProposedChange]
+    settings: Settings
 
 
 def drop_step(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
@@ -30,14 +43,15 @@ def drop_step(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
         if step.remedy.change.settings in search.history.dropped:
             continue  # It has returned, so something needs it.
 
-        remainder = _omit_step(search.evaluator, steps, index)
+        remainder = omit_step(search.evaluator, steps, index)
         if remainder is None:
             continue
 
-        later_changes, without = remainder
-        if _can_drop(search, step, settings, without):
+        if _can_drop(search, step, settings, remainder.settings):
             search.history.dropped.add(step.remedy.change.settings)
-            return search.check_again(steps[:index], steps[index + 1 :], later_changes)
+            return append_restated(
+                search.evaluator, steps[:index], steps[index + 1 :], remainder.changes
+            )
     return None
 
 
@@ -46,12 +60,32 @@ def measure_marginal_gain_s(search: StepSearch, steps: PlanSteps, index: int) ->
 
     If a later step depends on it, return the joint gain of this step and all later ones.
     """
-    remainder = _omit_step(search.evaluator, steps, index)
-    if remainder is None:
-        without = get_settings(steps[:index])
-    else:
-        _, without = remainder
-    return float(_measure_gains_s(search.sample, get_settings(steps), without).sum())
+    return float(_measure_marginal_gains_s(search.sample, search.evaluator, steps, index).sum())
+
+
+def find_reduced_harm(search: StepSearch, steps: PlanSteps, index: int) -> str:
+    """Return the name of the harm that a step reduces most, given all the others; or empty.
+
+    The samples are tried in turn, since a harm may be only in those from just before the step.
+    """
+    for sample in search.history.samples:
+        gains_s = _measure_marginal_gains_s(sample, search.evaluator, steps, index)
+        if gains_s.max() >= MIN_GAIN_S:
+            return list(WEIGHTS_S)[int(gains_s.argmax())].name
+    return ""
+
+
+def _measure_marginal_gains_s(
+    sample: IncidentSample, evaluator: FixEvaluator, steps: PlanSteps, index: int
+) -> Floats:
+    """Return the gain of one step in each harm of `WEIGHTS_S`."""
+    remainder = omit_step(evaluator, steps, index)
+    without = remainder.settings if remainder else get_settings(steps[:index])
+
+    settings = get_settings(steps)
+    with_step_s = sample.measure(settings, sample.settings)
+    gains_s: Floats = (sample.measure(without, settings) - with_step_s).sum(axis=0)
+    return gains_s
 
 
 def find_shortfall_s(
@@ -103,8 +137,7 @@ def _can_drop(search: StepSearch, step: PlanStep, settings: Settings, without: S
         return False
 
     # The drop is checked like a step that leads from one design to the other.
-    placements = [INITIAL, step.example.before.placement] if step.example else [INITIAL]
-    for placement in dict.fromkeys(placements):
+    for placement in list_placements(search.findings):
         costs = evaluator.list_worse_faults(without, settings, placement)
         remedy = Remedy(step.remedy.change, result="", regressions=tuple(costs))
         if find_veto(evaluator, PlanStep(remedy, without, example=None), gain_s=-worth_s):
@@ -119,10 +152,8 @@ def _measure_gains_s(sample: IncidentSample, settings: Settings, without: Settin
     return gains_s
 
 
-def _omit_step(
-    evaluator: FixEvaluator, steps: PlanSteps, index: int
-) -> tuple[list[ProposedChange], Settings] | None:
-    """Return the changes after an omitted step, and all overrides; None if one depends on it."""
+def omit_step(evaluator: FixEvaluator, steps: PlanSteps, index: int) -> Remainder | None:
+    """Return what is left without a step; None if a later one depends on it."""
     changes = []
     settings = get_settings(steps[:index])
     for previous, step in pairwise(steps[index:]):
@@ -137,7 +168,7 @@ def _omit_step(
 
     if set(settings) >= set(steps[index].remedy.change.settings):
         return None
-    return changes, settings
+    return Remainder(changes, settings)
 
 
 def choose_hosts_again(

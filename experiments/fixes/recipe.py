@@ -23,7 +23,7 @@ from sengu.experiments.fixes.tiebreakers import count_majorities, list_monitor_m
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.spec.catalogue import read_path
 from sengu.models.base.changes import list_new_hosts
-from sengu.models.base.system import ProposedChange
+from sengu.models.base.system import ChangeKind, ProposedChange
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -176,11 +176,11 @@ def _list_options(evaluator: ChangedEvaluator, is_allowed: _Filter) -> Iterator[
         is_safeguard = option in safeguards
         if not is_safeguard and adds_error(evaluator, change):
             continue
-        if not is_safeguard and change.against != "lost writes":
+        if change.kind != ChangeKind.WRITE_GUARD:
             yield change
             continue
 
-        # A safeguard refuses writes without a replica. If possible, no site may become fatal.
+        # Such a safeguard refuses writes without a replica. If possible, no site may become fatal.
         yield from list_redundant_variants(evaluator, change, is_allowed, sites=design.sites)
         if variant := preserve_redundancy(evaluator, change, is_allowed):
             yield variant

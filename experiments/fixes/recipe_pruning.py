@@ -4,16 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from sengu.experiments.annual.estimate import YearlyTotal
-from sengu.experiments.api.prices import list_paid_hosts
-from sengu.experiments.api.progress import show_phase
+from sengu.experiments.fixes.costs import assign_final_costs
+from sengu.experiments.fixes.ordering import sort_steps
 from sengu.experiments.fixes.pruning import find_shortfall_s, measure_marginal_gain_s
 from sengu.experiments.fixes.recipe import NEW_SITE, Recipe, list_parts, name_change, omit_parts
 from sengu.experiments.fixes.search import StepSearch
-from sengu.experiments.fixes.steps import PlanSteps, check_step, get_settings
-from sengu.experiments.fixes.vetoes import Veto, find_veto, keep_remaining_costs
-from sengu.experiments.fmea.annual_effect import weigh_year
-from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fixes.steps import (
+    PlanSteps,
+    count_purchases,
+    get_settings,
+    list_placements,
+    make_steps,
+)
+from sengu.experiments.fixes.vetoes import Veto, find_veto, omit_rated_costs
+from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.models.base.system import ProposedChange
 
 
 def prune_options(search: StepSearch, recipe: Recipe) -> Recipe:
@@ -28,50 +33,34 @@ def prune_recipe(search: StepSearch, recipe: Recipe) -> Recipe:
     return recipe
 
 
-def prune_site(search: StepSearch, recipe: Recipe, year: YearlyTotal | None = None) -> Recipe:
-    """Return a pruned recipe without its new site, unless annual estimates show that it pays.
-
-    Samples cannot judge it: they may lack its own faults, or the loss that it helps against.
-    The estimates are rough, except for the recipe's ``year`` if that is given.
-    """
-    if not recipe.adds_site:
-        return recipe
-
+def check_recipe(search: StepSearch, recipe: Recipe) -> PlanSteps:
+    """Return the steps of a pruned recipe, without the changes that fail the single faults."""
     evaluator = search.evaluator
-    smaller = prune_recipe(search, omit_parts(evaluator, recipe, NEW_SITE))
-    with show_phase("price of a new site"):
-        if year is None:
-            year, without = evaluator.estimate_years(recipe.settings, smaller.settings, rough=True)
-        else:
-            (without,) = evaluator.estimate_years(smaller.settings, rough=True)
-
-    purchases = _count_purchases(evaluator, recipe) - _count_purchases(evaluator, smaller)
-    gain_s = weigh_year(without) - weigh_year(year)
-    return recipe if gain_s >= purchases * search.history.host_price_s else smaller
-
-
-def check_recipe(search: StepSearch, recipe: Recipe) -> tuple[Recipe, PlanSteps]:
-    """Return a pruned recipe without the changes that fail the single faults, and its steps."""
-    while True:
-        with show_phase("check of the steps") as set_share:
-            steps: PlanSteps = ()
-            for change in recipe.changes:
-                step = check_step(search.apply(steps), change, search.findings)
-
-                # If it only moves a harm, that is among its costs, and a later step may remove it.
-                steps = (*steps, step._replace(remedy=step.remedy._replace(objection="")))
-                set_share(len(steps) / len(recipe.changes))
-            veto = next(_list_vetoes(search, steps), None)
-
+    while recipe.changes:
+        steps = sort_steps(evaluator, make_steps(evaluator, recipe.changes))
+        checked = assign_final_costs(evaluator, steps, list_placements(search.findings))
+        veto = next(_list_vetoes(search, checked), None)
         if veto is None:
-            return recipe, steps
+            return steps
+
         search.history.vetoes.append(veto)
-        vetoed = recipe.changes[[step.remedy.change for step in steps].index(veto.change)]
-        recipe = prune_recipe(search, omit_parts(search.evaluator, recipe, name_change(vetoed)))
+        vetoed = max(recipe.changes, key=lambda change: _count_shared(change, veto.change))
+        recipe = prune_recipe(search, omit_parts(evaluator, recipe, name_change(vetoed)))
+    return ()
+
+
+def count_added(evaluator: FixEvaluator, recipe: Recipe, smaller: Recipe) -> int:
+    """Count the hosts that only the larger recipe buys. Heuristic: a site counts as a host."""
+    purchases = count_purchases(evaluator, recipe.settings)
+    return sum(purchases) - sum(count_purchases(evaluator, smaller.settings))
+
+
+def _count_shared(change: ProposedChange, other: ProposedChange) -> int:
+    return len(set(change.settings).intersection(other.settings))
 
 
 def _list_vetoes(search: StepSearch, steps: PlanSteps) -> Iterator[Veto]:
-    """Yield the vetoes of some steps, for the costs that the design with all of them still has.
+    """Yield the vetoes of some steps, which have the costs of the design with all of them.
 
     A new site gets none, since the annual estimate judges it.
     """
@@ -80,7 +69,7 @@ def _list_vetoes(search: StepSearch, steps: PlanSteps) -> Iterator[Veto]:
         if step.remedy.added_sites:
             continue
 
-        in_final_design = keep_remaining_costs(evaluator, step, get_settings(steps))
+        in_final_design = omit_rated_costs(evaluator, step, get_settings(steps))
         if not find_veto(evaluator, in_final_design, gain_s=0.0):
             continue  # It passes whatever its gain, which takes longer to measure.
 
@@ -93,17 +82,22 @@ def _prune(search: StepSearch, recipe: Recipe, list_names: Callable[[Recipe], li
     """Try once to omit each part, including those that replace an omitted one."""
     evaluator = search.evaluator
     tried: set[str] = set()
-    with show_phase("pruning of the textbook design") as set_share:
-        while untried := [name for name in list_names(recipe) if name not in tried]:
-            set_share(len(tried) / (len(tried) + len(untried)))
-            tried.add(untried[0])
-            smaller = omit_parts(evaluator, recipe, untried[0])
-            if recipe.adds_site and not smaller.adds_site:
-                continue  # `prune_site` decides that.
+    while untried := [name for name in list_names(recipe) if name not in tried]:
+        name = untried[0]
+        tried.add(name)
+        change = next(change for change in recipe.changes if name in list_parts(change))
+        if change.settings in search.history.paid:
+            continue
 
-            purchases = _count_purchases(evaluator, recipe) - _count_purchases(evaluator, smaller)
-            if find_shortfall_s(search, recipe.settings, smaller.settings, purchases) is not None:
-                recipe = smaller
+        smaller = omit_parts(evaluator, recipe, name)
+        if recipe.adds_site and not smaller.adds_site:
+            continue  # Annual estimates decide that.
+
+        purchases = count_added(evaluator, recipe, smaller)
+        if find_shortfall_s(search, recipe.settings, smaller.settings, purchases) is not None:
+            recipe = smaller
+        elif not change.changes_topology:
+            search.history.paid.add(change.settings)
     return recipe
 
 
@@ -116,9 +110,3 @@ def _list_part_names(recipe: Recipe) -> list[str]:
     """Return the options, and then what may only serve them: hosts and spreading."""
     parts = [part for change in reversed(recipe.changes) for part in list_parts(change)]
     return [name for name in dict.fromkeys(parts) if name != NEW_SITE]
-
-
-def _count_purchases(evaluator: FixEvaluator, recipe: Recipe) -> int:
-    """Count the hosts of a recipe's design. Heuristic: a site counts as a host."""
-    design = evaluator.require(Scenario(recipe.settings))
-    return len(list_paid_hosts(design)) + len(design.sites)

@@ -222,6 +222,9 @@ def _check_harmless(
     search: StepSearch, evaluator: ChangedEvaluator, change: ProposedChange, min_gain_s: float = 0.0
 ) -> PlanStep | None:
     """Return a change as a step, unless it raises a harm or has an unacceptable cost."""
+    if change.settings in search.history.disproven:
+        return None
+
     sample = search.sample
     before_s = sample.measure(evaluator.settings, sample.settings).sum(axis=0)
     after_s = sample.measure(evaluator.add(change.settings), evaluator.settings).sum(axis=0)

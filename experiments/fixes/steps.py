@@ -1,8 +1,8 @@
-"""One step of the recommended changes, checked against all single faults."""
+"""One step of the recommended changes, and its check against all single faults."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 from sengu.experiments.api.prices import list_paid_hosts
@@ -51,8 +51,9 @@ class PlanStep(NamedTuple):
     Attributes:
         remedy: the change alone, with its costs and its lines for the real programs.
         settings: the overrides of the original design, including the earlier steps.
-        example: None if neither a finding nor a single fault shows the gain.
+        example: None if it was not looked for, or if no finding and no single fault shows the gain.
         completed_by: the number of a later step that removes its most serious cost; or 0.
+        reduced_harm: the name of the annual harm that it reduces most, given all other steps.
         annual_cost: for a step that an annual estimate has judged alone, what rises; a clause.
         fixed_rules: for a step against errors of `sengu check`, the names of their rules.
         shortens_failover: it is a step against a slow failover.
@@ -67,6 +68,7 @@ class PlanStep(NamedTuple):
     fixed_rules: tuple[str, ...] = ()
     shortens_failover: bool = False
     cures_losses: bool = False
+    reduced_harm: str = ""
 
     @property
     def is_required(self) -> bool:
@@ -82,6 +84,13 @@ class PlanStep(NamedTuple):
 PlanSteps = tuple[PlanStep, ...]
 
 
+class Purchases(NamedTuple):
+    """The hosts and sites that a change adds."""
+
+    hosts: int
+    sites: int
+
+
 def get_settings(steps: Sequence[PlanStep]) -> Settings:
     """Return the overrides of the design with all of some steps."""
     return steps[-1].settings if steps else ()
@@ -93,31 +102,84 @@ def list_new_steps(steps: PlanSteps, earlier: PlanSteps) -> list[PlanStep]:
     return [step for step in steps if step.remedy.change not in known]
 
 
+def count_purchases(evaluator: FixEvaluator, settings: Settings) -> Purchases:
+    """Count the hosts and sites that some valid overrides add to the evaluator's design."""
+    design = evaluator.design.spec
+    changed = evaluator.require(Scenario(settings))
+    hosts = len(list_paid_hosts(changed)) - len(list_paid_hosts(design))
+    return Purchases(hosts=hosts, sites=len(changed.sites) - len(design.sites))
+
+
+def make_step(evaluator: ChangedEvaluator, change: ProposedChange) -> PlanStep:
+    """Return a valid change as a step, without simulating it."""
+    change = omit_applied(change, evaluator.settings, evaluator.design.spec)
+    purchases = count_purchases(evaluator, change.settings)
+    remedy = Remedy(
+        change=change,
+        result="",
+        steps=evaluator.list_steps(change),
+        added_hosts=purchases.hosts,
+        added_sites=purchases.sites,
+    )
+    return PlanStep(remedy=remedy, settings=evaluator.add(change.settings), example=None)
+
+
+def make_steps(evaluator: FixEvaluator, changes: Iterable[ProposedChange]) -> PlanSteps:
+    """Return some changes as steps in that order, without simulating them."""
+    steps: PlanSteps = ()
+    for change in changes:
+        current = ChangedEvaluator(evaluator, get_settings(steps))
+        steps = (*steps, make_step(current, change))
+    return steps
+
+
+def restate_step(evaluator: ChangedEvaluator, step: PlanStep, change: ProposedChange) -> PlanStep:
+    """Return a step in another place, where it makes ``change``. It keeps only its reasons."""
+    return make_step(evaluator, change)._replace(
+        fixed_rules=step.fixed_rules,
+        shortens_failover=step.shortens_failover,
+        cures_losses=step.cures_losses,
+        reduced_harm=step.reduced_harm,
+    )
+
+
+def append_restated(
+    evaluator: FixEvaluator,
+    steps: PlanSteps,
+    later_steps: PlanSteps,
+    changes: Sequence[ProposedChange],
+) -> PlanSteps:
+    """Append later steps, each with its entry of ``changes``."""
+    for step, change in zip(later_steps, changes, strict=True):
+        current = ChangedEvaluator(evaluator, get_settings(steps))
+        steps = (*steps, restate_step(current, step, change))
+    return steps
+
+
 def check_step(
     evaluator: ChangedEvaluator, change: ProposedChange, findings: Sequence[Finding]
 ) -> PlanStep:
     """Simulate a valid change against all single faults, and choose its example."""
-    design = evaluator.design.spec
-    change = omit_applied(change, evaluator.settings, design)
-    changed = evaluator.require(Scenario(change.settings))
+    step = make_step(evaluator, change)
+    change = step.remedy.change
     example = _find_example(evaluator, change, findings)
     if example:
         costs = list_regressions(example.before, evaluator, change)
     else:
         costs = tuple(evaluator.regressions(change))
 
-    remedy = Remedy(
-        change=change,
-        result="",
-        regressions=costs,
-        steps=evaluator.list_steps(change),
-        worst_cost=costs[0] if costs else None,
-        added_hosts=len(list_paid_hosts(changed)) - len(list_paid_hosts(design)),
-        added_sites=len(changed.sites) - len(design.sites),
-    )
+    remedy = step.remedy._replace(regressions=costs, worst_cost=costs[0] if costs else None)
     if example and change.changes_topology and _only_moves(evaluator, change, example.before):
         remedy = remedy._replace(objection="moved")
-    return PlanStep(remedy=remedy, settings=evaluator.add(change.settings), example=example)
+
+    reduced_harm = METRIC_OF_HARM[example.before.harm].name if example else ""
+    return step._replace(remedy=remedy, example=example, reduced_harm=reduced_harm)
+
+
+def list_placements(findings: Sequence[Finding]) -> list[Placement]:
+    """Return where the masters are in the design, and in its first findings that have a rate."""
+    rated = [finding.placement for finding in findings[: 2 * SHOWN] if finding.per_year]
+    return list(dict.fromkeys((INITIAL, *rated)))
 
 
 def _only_moves(evaluator: FixEvaluator, change: ProposedChange, finding: Finding) -> bool:

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from typing import NamedTuple
 
-from sengu.experiments.fixes.costs import replay_costs
 from sengu.experiments.fixes.remedies import list_new_losses
 from sengu.experiments.fixes.steps import PlanStep
 from sengu.experiments.fmea.annual_effect import HOST_GAIN_S, Objection
@@ -51,29 +50,25 @@ def find_veto(evaluator: FixEvaluator, step: PlanStep, gain_s: float) -> Veto | 
     return None
 
 
-def keep_remaining_costs(evaluator: FixEvaluator, step: PlanStep, settings: Settings) -> PlanStep:
-    """Return a step with the serious costs that a later design, with ``settings``, still has.
+def omit_rated_costs(evaluator: FixEvaluator, step: PlanStep, settings: Settings) -> PlanStep:
+    """Return a step as part of the design with ``settings``, with the costs that can veto it.
 
-    A fault that was fatal before the step is left to the annual estimate, if it has a rate.
+    A fault that was already fatal is left to the annual estimate, if it has a rate.
     """
     rates = FaultRates(evaluator.require(Scenario(settings)), evaluator.profile)
-    serious = []
+    costs = []
     for cost in step.remedy.regressions:
         was_fatal = fault_row(cost.before).is_lasting
-        if cost.is_serious and not (was_fatal and rates.covers(cost.mode.fault)):
-            serious.append(cost)
-
-    step = step._replace(remedy=step.remedy._replace(regressions=tuple(serious)))
-    costs = tuple(replay_costs(evaluator, step, settings, rates))
-    return step._replace(remedy=step.remedy._replace(regressions=costs), settings=settings)
+        if not (was_fatal and rates.covers(cost.mode.fault)):
+            costs.append(cost)
+    return step._replace(remedy=step.remedy._replace(regressions=tuple(costs)), settings=settings)
 
 
-def select_vetoes(vetoes: Iterable[Veto], steps: Sequence[PlanStep]) -> tuple[Veto, ...]:
-    """Return the last veto of each change on the way to some steps, unless they make it anyway."""
-    stages = [(), *(step.settings for step in steps)]
+def select_vetoes(vetoes: Iterable[Veto], settings: Settings) -> tuple[Veto, ...]:
+    """Return the last veto of each change on the way to some overrides, unless they include it."""
     by_change = {}
     for veto in vetoes:
-        settings = frozenset(veto.change.settings)
-        if veto.base in stages and not settings.issubset(stages[-1]):
-            by_change[settings] = veto
+        vetoed = frozenset(veto.change.settings)
+        if set(veto.base).issubset(settings) and not vetoed.issubset(settings):
+            by_change[vetoed] = veto
     return tuple(by_change.values())

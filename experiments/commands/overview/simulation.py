@@ -267,7 +267,7 @@ def _advise(
                 show([*list_steps_so_far(draft), advice.table.format()])
 
             keep_draft(Plan())
-            plan = plan_changes(evaluator, findings, year, keep_draft, with_others=everything)
+            plan = plan_changes(evaluator, findings, year, keep_draft, with_details=everything)
             keep_draft(plan)
             if everything:
                 plan = fix_fatal_faults(evaluator, plan, findings)

@@ -23,7 +23,7 @@ def advise(path: str, profile: str, seed: int, overrides: Sequence[str]) -> list
     design = Design.of(path, overrides)
     faults = analyse_design(design, seed=seed, workers=1, profile=sengu.profile(profile).spec)
     findings = faults._analysis.findings
-    plan = plan_changes(faults._evaluator, findings, faults._year, with_others=False)
+    plan = plan_changes(faults._evaluator, findings, faults._year, with_details=False)
     return list(plan.settings)
 
 

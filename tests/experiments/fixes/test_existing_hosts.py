@@ -139,7 +139,7 @@ def test_the_witness_moves_before_its_replica():
     profile = sengu.profile({"faults": ISOLATIONS}).spec
     faults = analyse_design(WITNESS, trials=1, workers=1, profile=profile)
     findings = faults._analysis.findings
-    plan = plan_changes(faults._evaluator, findings, faults._year, with_others=False)
+    plan = plan_changes(faults._evaluator, findings, faults._year, with_details=False)
 
     texts = [step.remedy.change.text for step in plan.steps]
     replica = next(text for text in texts if text.endswith("add a replica of shop on c"))

@@ -50,7 +50,7 @@ KNOWN_GOOD = {
 def advise(path, profile, seed=0):
     faults = analyse_design(Design.of(path), seed=seed, workers=1, profile=profile)
     findings = faults._analysis.findings
-    return plan_changes(faults._evaluator, findings, faults._year, with_others=False)
+    return plan_changes(faults._evaluator, findings, faults._year, with_details=False)
 
 
 @pytest.mark.parametrize(

@@ -276,7 +276,7 @@ def test_one_host_and_one_site_give_the_textbook_result(name, seed):
     design = Design.of(YARDSTICK / f"{name}.yaml")
     faults = analyse_design(design, seed=seed, workers=1, profile=profile)
     findings = faults._analysis.findings
-    advice = plan_changes(faults._evaluator, findings, faults._year, with_others=False)
+    advice = plan_changes(faults._evaluator, findings, faults._year, with_details=False)
     assert advice.purchases == (1, 1)
     assert weigh_year(advice.effect.after) < 45
     assert not advice.residual.survival.losses

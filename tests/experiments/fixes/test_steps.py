@@ -119,7 +119,7 @@ def test_json_includes_the_earlier_steps(faults):
 def test_separate_fixes_can_be_left_out(faults):
     """The screen would wait for a search that it does not print, or deny that a fix exists."""
     plan = plan_changes(
-        faults._evaluator, faults._analysis.findings, faults._year, with_others=False
+        faults._evaluator, faults._analysis.findings, faults._year, with_details=False
     )
     assert plan.settings == faults._plan.settings
     assert not any(finding.is_searched for finding in plan.findings)

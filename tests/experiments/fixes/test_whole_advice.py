@@ -60,7 +60,11 @@ def test_a_loss_of_all_data_hides_no_other_harm():
     faults = analyse_design(design, trials=1, workers=1, profile=profile)
     drafts = []
     plan = plan_changes(
-        faults._evaluator, faults._analysis.findings, faults._year, drafts.append, with_others=False
+        faults._evaluator,
+        faults._analysis.findings,
+        faults._year,
+        drafts.append,
+        with_details=False,
     )
 
     assert plan.effect.after.mean_of("split_brain_s") < 5
@@ -138,5 +142,5 @@ def test_a_harmful_first_fix_does_not_spoil_the_others():
     profile = sengu.profile({"faults": rates}).spec
     faults = analyse_design(design, trials=2, workers=1, profile=profile)
     findings = faults._analysis.findings
-    plan = plan_changes(faults._evaluator, findings, faults._year, with_others=False)
+    plan = plan_changes(faults._evaluator, findings, faults._year, with_details=False)
     assert plan.effect.after.mean_of("split_brain_s") < 5
