@@ -110,7 +110,9 @@ class Plan:
 
     def merge(self, count: int) -> ProposedChange:
         """Return the first steps as one change."""
-        return reduce(combine, (step.remedy.change for step in self.steps[:count]))
+        steps = self.steps[:count]
+        merged = reduce(combine, (step.remedy.change for step in steps))
+        return merged._replace(settings=get_settings(steps))
 
 
 def search_plan(
@@ -231,10 +233,15 @@ def _choose_site(search: StepSearch, recipe: Recipe) -> PlanSteps:
     first = search.sample
     left_s = _project_harm_s(search.history.samples[-1], recipe.settings)
     gains_s = first.measure(smaller.settings, recipe.settings) - first.measure(recipe.settings)
-    if gains_s.sum() - left_s >= price_s:
-        return _complete_steps(search, recipe)
+    affordable_s = float(gains_s.sum()) - price_s
+    if left_s <= affordable_s:
+        with_site = _complete_steps(search, recipe)
+        if _estimate_harm_s(search, with_site) <= affordable_s:
+            return with_site
 
-    without_site = _complete_steps(search, smaller)
+    # An option may have paid only together with the site.
+    search.history.paid.clear()
+    without_site = _complete_steps(search, prune_recipe(search, smaller))
     without_site_s = _estimate_harm_s(search, without_site)
     if without_site_s - left_s < price_s:
         return without_site

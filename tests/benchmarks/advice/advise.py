@@ -23,7 +23,9 @@ def advise(path: str, profile: str, seed: int, overrides: Sequence[str]) -> list
     design = Design.of(path, overrides)
     faults = analyse_design(design, seed=seed, workers=1, profile=sengu.profile(profile).spec)
     findings = faults._analysis.findings
-    plan = plan_changes(faults._evaluator, findings, faults._year, with_details=False)
+    # The only keyword-only argument, which asks for the details, had another name before 0.17.0.
+    without_details = dict.fromkeys(plan_changes.__kwdefaults__, False)
+    plan = plan_changes(faults._evaluator, findings, faults._year, **without_details)
     return list(plan.settings)
 
 

@@ -16,7 +16,7 @@ from sengu.experiments.fixes.incident_sample import Case
 from sengu.experiments.fixes.ranking import Race
 from sengu.experiments.fixes.required_steps import add_required_steps
 from sengu.experiments.fixes.search import SearchHistory, StepSearch
-from sengu.experiments.fixes.steps import PlanStep, get_settings
+from sengu.experiments.fixes.steps import PlanStep, append_restated, get_settings
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.placements import INITIAL
@@ -47,6 +47,11 @@ def make_steps(*settings):
         PlanStep(Remedy(ProposedChange(setting, (setting,)), ""), settings[:number], None)
         for number, setting in enumerate(settings, 1)
     )
+
+
+def restate(search, steps):
+    """Return the same steps with their lines for the real programs."""
+    return append_restated(search.evaluator, (), steps, [step.remedy.change for step in steps])
 
 
 def make_search(*samples, overrides=()):
@@ -114,7 +119,7 @@ def test_an_ineffective_change_is_retried_on_another_target(source, is_retried):
 def test_a_step_is_dropped_unless_it_pays(gains_s, is_dropped):
     """The advice would keep a step that a later one replaces, or lose one that has done its job."""
     search = make_search(*(saving(PERSIST, gain_s) for gain_s in gains_s))
-    expected = make_steps(RETRY) if is_dropped else None
+    expected = restate(search, make_steps(RETRY)) if is_dropped else None
     assert pruning.drop_step(search, make_steps(PERSIST, RETRY)) == expected
 
 

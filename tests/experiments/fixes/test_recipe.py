@@ -1,4 +1,4 @@
-"""The textbook design, its pruning, the order of its steps, upgrades, and the alternative."""
+"""The textbook design, its pruning, upgrades, and the alternative."""
 
 from pathlib import Path
 from types import SimpleNamespace
@@ -10,20 +10,18 @@ import sengu
 from sengu.experiments.annual.sampling import Injection
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.faults.answer import analyse_design
-from sengu.experiments.fixes import ordering, plan, recipe_pruning
+from sengu.experiments.fixes import plan
 from sengu.experiments.fixes.advice import plan_changes
-from sengu.experiments.fixes.alternative import find_alternative
+from sengu.experiments.fixes.alternative import AlternativeParts, find_alternative
 from sengu.experiments.fixes.candidates import candidate_fixes, proposed_changes
-from sengu.experiments.fixes.costs import mark_dependencies
 from sengu.experiments.fixes.incident_sample import Case
 from sengu.experiments.fixes.joined_fixes import lacks_failover
-from sengu.experiments.fixes.ordering import order_steps
 from sengu.experiments.fixes.pruning import drop_step
 from sengu.experiments.fixes.recipe import NEW_SITE, Recipe, build_recipe, omit_parts
 from sengu.experiments.fixes.recipe_pruning import check_recipe, prune_recipe
 from sengu.experiments.fixes.required_steps import add_required_steps
 from sengu.experiments.fixes.search import SearchHistory, StepSearch
-from sengu.experiments.fixes.steps import check_step
+from sengu.experiments.fixes.steps import get_settings
 from sengu.experiments.fmea.annual_effect import weigh_year
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.placements import INITIAL
@@ -57,6 +55,19 @@ def make_search(design, downtime_s=lambda settings: 100, trials=1, profile=None)
 
 def make_changes(*settings):
     return tuple(ProposedChange(setting, (setting,)) for setting in settings)
+
+
+def choose_site(search, monkeypatch, *, rough_s, with_site_s, without_site_s):
+    """Return the overrides that stay, given the recipe's rough year and the two full estimates."""
+
+    def estimate_harm_s(search, steps):
+        return with_site_s if MOVE in get_settings(steps) else without_site_s
+
+    recipe = prune_recipe(search, build_recipe(search.evaluator))
+    monkeypatch.setattr(plan, "_project_harm_s", lambda *_: rough_s)
+    monkeypatch.setattr(plan, "_estimate_harm_s", estimate_harm_s)
+    monkeypatch.setattr(plan, "add_required_steps", lambda search, steps: steps)
+    return get_settings(plan._choose_site(search, recipe))
 
 
 def test_the_recipe_spreads_before_it_sets_options():
@@ -102,33 +113,25 @@ def test_a_recipe_without_its_site_keeps_its_options():
 def test_changes_that_help_only_together_stay_if_they_pay(gain_s, is_kept, monkeypatch):
     """Pruning would lose such a pair, keep a useless option, or buy a site below its price."""
     search = make_search(SHOP, lambda made: 100 - gain_s * ({MOVE, PERSIST} <= set(made)))
-    monkeypatch.setattr(search.evaluator, "estimate_years", lambda *_, rough: [100 - gain_s, 100])
-    monkeypatch.setattr(recipe_pruning, "weigh_year", float)
-
-    pruned = recipe_pruning.prune_site(search, prune_recipe(search, build_recipe(search.evaluator)))
-    assert pruned.settings == ((MOVE, PERSIST) if is_kept else ())
+    harm_s = 100 - gain_s
+    kept = choose_site(search, monkeypatch, rough_s=harm_s, with_site_s=harm_s, without_site_s=100)
+    assert kept == ((MOVE, PERSIST) if is_kept else ())
 
 
 @pytest.mark.parametrize(("harm_s", "is_kept"), [(100, True), (480, False), (900, False)])
 def test_annual_estimates_decide_on_a_new_site(harm_s, is_kept, monkeypatch):
     """A site would be bought although its own faults cost more than it saves."""
     search = make_search(SHOP, lambda settings: 100 if MOVE in settings else 500)
-    monkeypatch.setattr(search.evaluator, "estimate_years", lambda *_, rough: [harm_s, 500])
-    monkeypatch.setattr(recipe_pruning, "weigh_year", float)
-
-    recipe = prune_recipe(search, build_recipe(search.evaluator))
-    assert recipe.adds_site
-    assert recipe_pruning.prune_site(search, recipe).adds_site is is_kept
+    assert prune_recipe(search, build_recipe(search.evaluator)).adds_site
+    kept = choose_site(search, monkeypatch, rough_s=harm_s, with_site_s=harm_s, without_site_s=500)
+    assert (MOVE in kept) is is_kept
 
 
 def test_the_full_estimate_can_still_reject_a_site(monkeypatch):
     """A site would stay for a gain that only the rough estimate shows."""
     search = make_search(SHOP, lambda settings: 100 if MOVE in settings else 500)
-    monkeypatch.setattr(search.evaluator, "estimate_years", lambda *_, rough: [500])
-    monkeypatch.setattr(recipe_pruning, "weigh_year", float)
-
-    recipe = prune_recipe(search, build_recipe(search.evaluator))
-    assert not recipe_pruning.prune_site(search, recipe, year=480).adds_site
+    kept = choose_site(search, monkeypatch, rough_s=100, with_site_s=480, without_site_s=500)
+    assert MOVE not in kept
 
 
 def test_the_recipe_gives_up_no_site():
@@ -171,28 +174,9 @@ def test_a_design_without_a_sample_gets_that_of_its_recipe():
 def test_a_kept_change_is_checked_on_the_final_design(partner, is_vetoed):
     """The recipe would add a fatal fault for a small gain, or lose a change for a cured cost."""
     search = make_search(ONE_SITE, lambda made: 100 - 20 * (GUARD in made))
-    _, steps = check_recipe(search, Recipe(options=make_changes(GUARD, *partner)))
+    steps = check_recipe(search, Recipe(options=make_changes(GUARD, *partner)))
     assert [veto.change.text for veto in search.history.vetoes] == ([GUARD] if is_vetoed else [])
     assert len(steps) == (0 if is_vetoed else 2)
-
-
-def test_a_harmful_step_stands_beside_its_partner():
-    """A user who follows the order would run for days with a fatal loss of the only replica."""
-    search = make_search(ONE_SITE)
-    steps = ()
-    for change in make_changes(GUARD, PERSIST, REPLICA):
-        steps = (*steps, check_step(search.apply(steps), change, []))
-
-    ordered = list(mark_dependencies(search.evaluator, order_steps(search, steps)))
-    assert [step.remedy.change.text for step in ordered] == [PERSIST, GUARD, REPLICA]
-    assert [step.completed_by for step in ordered] == [0, 3, 0]
-
-
-def test_the_steps_are_sorted_again_after_a_move(monkeypatch):
-    """A step that harms only in its new place would stand far from its partner."""
-    better_order = {"abc": "bac", "bac": "bca", "bca": "bca"}
-    monkeypatch.setattr(ordering, "_move_to_partners", lambda search, steps: better_order[steps])
-    assert order_steps(None, "abc") == "bca"
 
 
 @pytest.mark.parametrize(
@@ -258,11 +242,22 @@ def test_an_alternative_must_survive_a_site(site, survives):
     """The price of surviving a site would be that of a design that loses another one instead."""
     profile = sengu.profile({"faults": {"crash": {"fault": "kill", "on": "stores", "mtbf": "1y"}}})
     evaluator = FixEvaluator(SHOP, map, profile=profile.spec)
-    alternative = find_alternative(evaluator, make_changes(f"hosts.c.site={site}"), (), ())
+    parts = AlternativeParts(changes=make_changes(f"hosts.c.site={site}"))
+    alternative = find_alternative(evaluator, parts, ())
     assert (alternative is not None) == survives
     if survives:
         assert alternative.sites == ("west",)
         assert (alternative.added_hosts, alternative.added_sites) == (0, 1)
+
+
+@pytest.mark.slow
+def test_an_alternative_reports_what_it_makes_worse():
+    """It would hide a new outage that is more frequent than the loss which it survives."""
+    profile = sengu.profile({"faults": {"crash": {"fault": "kill", "on": "stores", "mtbf": "1y"}}})
+    evaluator = FixEvaluator(SHOP, map, profile=profile.spec)
+    parts = AlternativeParts(changes=make_changes(MOVE, "redis.shop.restart=null"))
+    alternative = find_alternative(evaluator, parts, ())
+    assert any(cost.mode.fault.sort == "process" for cost in alternative.costs)
 
 
 @pytest.mark.slow
@@ -280,4 +275,4 @@ def test_one_host_and_one_site_give_the_textbook_result(name, seed):
     assert advice.purchases == (1, 1)
     assert weigh_year(advice.effect.after) < 45
     assert not advice.residual.survival.losses
-    assert advice.alternative is None
+    assert find_alternative(faults._evaluator, advice.spare_parts, advice.steps) is None

@@ -12,7 +12,7 @@ from sengu.experiments.config_files.base.instructions import describe_risks
 from sengu.experiments.fixes.advice import fix_worst_flaw
 from sengu.experiments.fixes.candidates import proposed_changes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
-from sengu.experiments.fixes.costs import CLEAN_TRIALS, mark_dependencies, replay_cost
+from sengu.experiments.fixes.costs import CLEAN_TRIALS, find_completion, replay_cost
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.proposals import describe_separate_fixes
 from sengu.experiments.fixes.report import format_changes
@@ -114,9 +114,9 @@ def test_a_cost_that_returns_is_not_removed(evaluator, guard):
         guard._replace(remedy=guard.remedy._replace(worst_cost=cost)),
         step_with(GUARD, REPLICA),
     ]
-    assert next(mark_dependencies(evaluator, steps)).completed_by == 2
+    assert find_completion(evaluator, steps, 0, cost) == 2
     steps.append(step_with("redis.shop.min-replicas-to-write=2", REPLICA))
-    assert next(mark_dependencies(evaluator, steps)).completed_by == 0
+    assert find_completion(evaluator, steps, 0, cost) == 0
 
 
 @pytest.mark.parametrize(

@@ -17,7 +17,7 @@ from sengu.experiments.fixes.cached_plan import credit_findings
 from sengu.experiments.fixes.candidates import proposed_changes, undoes
 from sengu.experiments.fixes.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.confirmation import confirm_first
-from sengu.experiments.fixes.costs import mark_dependencies
+from sengu.experiments.fixes.details import examine_steps
 from sengu.experiments.fixes.incident_sample import IncidentSample
 from sengu.experiments.fixes.plan import Plan, _shorten
 from sengu.experiments.fixes.proposals import (
@@ -33,7 +33,7 @@ from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
 from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
 from sengu.experiments.fmea.finding_builder import describe_harm
 from sengu.experiments.fmea.remedy import Remedy
-from sengu.experiments.results.metrics import SPLIT_BRAIN
+from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.base.stores.cause import Cause
@@ -83,11 +83,11 @@ def make_steps(evaluator, *settings):
 def test_the_fix_of_a_finding_has_the_year_of_its_own_steps(faults):
     """A program would get no `remedy.annual` unless the fix includes the last step."""
     plan = faults._plan
-    assert plan.reduced_by[1] < len(plan.steps)
-    annual = faults.findings[0].remedy.annual
+    assert plan.reduced_by[2] < len(plan.steps)
+    annual = faults.findings[1].remedy.annual
     assert annual.before is plan.effect.before
-    assert SPLIT_BRAIN in annual.better
-    assert "split_brain_s" in annual.gains
+    assert DOWNTIME in annual.better
+    assert "down_s" in annual.gains
     assert weigh_year(annual.after) > weigh_year(plan.effect.after)
 
 
@@ -147,7 +147,7 @@ def test_a_step_that_needs_the_next_says_so():
     settings = "redis.shop.min-replicas-to-write=1", "redis.shop.replicas=[b, c]"
     design = Design.of(SHOP, ["hosts=[a, b, c]"])
     evaluator = FixEvaluator(design, map, analyse_design(design, trials=1, workers=1).outcomes)
-    steps = tuple(mark_dependencies(evaluator, make_steps(evaluator, *settings)))
+    steps = examine_steps(evaluator, make_steps(evaluator, *settings), [])
     first, second = (" ".join(step.list_remarks()) for step in describe_steps(Plan(steps)))
     assert "Do not stop here: step 2 removes" in first
     assert "Do not stop" not in second

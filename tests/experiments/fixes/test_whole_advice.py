@@ -12,7 +12,7 @@ from sengu.experiments.api.designs import Design
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.candidates import omit_applied, proposed_changes
-from sengu.experiments.fixes.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.changed_design import ChangedEvaluator, merge_changes
 from sengu.experiments.fixes.confirmation import estimate_effect
 from sengu.experiments.fixes.incident_sample import Case
 from sengu.experiments.fixes.plan import Plan
@@ -70,7 +70,7 @@ def test_a_loss_of_all_data_hides_no_other_harm():
     assert plan.effect.after.mean_of("split_brain_s") < 5
     assert plan.effect == estimate_effect(faults._evaluator, plan.settings)
     for draft in drafts:
-        assert set(draft.settings) == set(draft.merge(len(draft.steps)).settings)
+        assert set(draft.settings) == set(merge_changes(step.remedy.change for step in draft.steps))
 
 
 @pytest.mark.parametrize(
@@ -112,7 +112,8 @@ def test_only_vetoes_on_the_way_to_the_plan_are_named():
     """A change would be both advised and rejected, or rejected after a step that is not advised."""
     relevant = Veto(MOVE, PERSIST.settings, objection="moved")
     steps = (make_step(PERSIST),)
-    vetoes = select_vetoes([Veto(PERSIST), Veto(MOVE), relevant, Veto(GUARD, MOVE.settings)], steps)
+    tried = [Veto(PERSIST), Veto(MOVE), relevant, Veto(GUARD, MOVE.settings)]
+    vetoes = select_vetoes(tried, PERSIST.settings)
     assert vetoes == (relevant,)
 
     plan = Plan(steps, vetoes=vetoes)
