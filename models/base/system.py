@@ -124,7 +124,7 @@ class ProposedChange(NamedTuple):
         slower_ns: the added latency of each write.
         price: a description of any cost that simulating single faults does not reveal.
         note: what else an operator must do to apply it.
-        precaution: the part of ``note`` without which it loses data, in a few words.
+        precaution: the part of ``note`` without which it loses data, as a whole sentence.
         automated_by: an override that makes the ``precaution`` needless.
         labels: a few words for each of its edits; by default, the key of its first setting.
         requires: a part of the real system that it needs, and that the design does not state.

@@ -44,7 +44,7 @@ _SUSPICION_MULT_4: Final = RELEASES.since("0.9.0")
 # 12617).
 AUTOPILOT_ON_FOLLOWERS: Final = RELEASES.since("1.12.0")
 # The first release that has each option, from Consul's changelog.
-_FIRST_RELEASE: Final = {
+FIRST_RELEASE: Final = {
     "deregister_critical_service_after": "0.7.0",
     "min_ttl": "1.3.0",
     "success_before_passing": "1.7.0",
@@ -389,7 +389,7 @@ class ConsulSpec(StrictModel):
         for place, block in blocks.items():
             if block is None:
                 continue
-            for name, first in _FIRST_RELEASE.items():
+            for name, first in FIRST_RELEASE.items():
                 if _is_changed(block, name) and not RELEASES.since(first).applies_to(self.version):
                     problem = f"Consul {self.version} has no {name}"
                     raise FieldError((*place, name), f"{problem}; it needs {first} or later")

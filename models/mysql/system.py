@@ -133,7 +133,7 @@ def propose_semi_sync_timeout(design: DesignSpec, system: System) -> Iterator[Pr
         if group.semi_sync != "off" and group.semi_sync_never_times_out:
             option = f"rpl-semi-sync-{group.roles[0]}-timeout"
             yield ProposedChange(
-                text=f"Set {option.replace('-', '_')} to 10000 in MySQL {name}",
+                text=f"Set the semi-sync timeout of MySQL {name} to 10 seconds",
                 settings=(f"mysql.{name}.{option}=10s",),
                 price="after the timeout, a failover can lose acknowledged writes",
                 kind=ChangeKind.TIMER,

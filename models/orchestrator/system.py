@@ -42,7 +42,8 @@ def propose_advised_settings(design: DesignSpec, system: System) -> Iterator[Pro
         yield from reset_hosts(f"{prefix}.promotion-rules", barred, "the promotion rule", "neutral")
         if servers.net_timeout_ns > from_seconds(10):
             settings = tuple(f"mysql.{name}.{option}" for option in FAST_DETECTION)
-            option = f"{servers.roles[1]}_net_timeout"
+            # 8.0 has the new name only since 8.0.26.
+            option = "replica_net_timeout" if servers.version == "8.4" else "slave_net_timeout"
             yield ProposedChange(
                 f"Set {option} to 4 on the replicas of {name}", settings, kind=ChangeKind.TIMER
             )

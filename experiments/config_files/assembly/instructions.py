@@ -25,7 +25,6 @@ from sengu.experiments.config_files.base.instructions import (
     phrase_in_words,
     read_duration,
     require,
-    warn,
 )
 from sengu.models.base.spec.quantities import file_key
 
@@ -99,7 +98,7 @@ def list_steps(
             steps.append(Step(f"{NO_TEXT} {block}: {error}"))
         programs = _list_programs(after, block, change.name)
         if any(restarts.values()) and "restart" in renderer.warnings:
-            steps.append(warn(renderer.warnings["restart"]))
+            steps.append(renderer.warn_about("restart"))
         steps += _list_supervisor_steps(programs, restarts, change)
         supervisor = find_renderer(block).supervisor
         if supervisor and any(restarts.values()) and not change.is_new:
@@ -214,12 +213,19 @@ def _list_host_steps(before: DesignSpec, after: DesignSpec) -> Iterator[Step]:
 def _list_supervisor_steps(
     programs: list[PlacedProgram], restarts: Values, change: BlockChange
 ) -> Iterator[Step]:
-    """Yield the systemd settings that restart a crashed program (systemd.service(5))."""
+    """Yield the systemd settings that restart a crashed program (systemd.service(5)).
+
+    ``systemctl edit`` reloads systemd's configuration (systemctl(1)).
+    """
     for path in (path for path, delay in restarts.items() if delay):
         own = [program for program in programs if path[0] in ("restart", program.process)]
         system = own[0].system
         unit = system.stops.strip("'*") or system.unit or system.process or "UNIT"
-        text = f"in the systemd unit of {system.plural} (systemctl edit {unit})"
+        hosts = ", ".join(dict.fromkeys(program.host for program in own))
+        text = (
+            f"in the systemd unit of {system.plural} on {hosts} (systemctl edit {unit}); "
+            "needs no restart"
+        )
         delay = () if change.is_new else (f"RestartSec={_format_restart(change.new, path)}",)
         yield Step(text, ("[Service]", "Restart=always", *delay), f"{unit}.service")
 

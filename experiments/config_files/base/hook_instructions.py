@@ -41,14 +41,17 @@ def list_new_actions(change: BlockChange, hook: str) -> list[str]:
     return [action for action in new if action not in old]
 
 
-def describe_scripts(change: BlockChange, key: str, hook: str, link: str = "") -> Iterator[Step]:
-    """Yield what the user's new scripts in a hook must do; ``hook`` is its real name."""
+def describe_script(change: BlockChange, key: str, subject: str, link: str) -> Iterator[Step]:
+    """Yield what the user's new script in a hook must do; ``subject`` ends in "a script"."""
+    actions = list_new_actions(change, key)
+    if not actions:
+        return
+
+    duties = "; next, ".join(_DUTIES[action] for action in actions)
     timeout_s = change.new.fencing.timeout / 1e9
-    for action in list_new_actions(change, key):
-        state = f"{hook} begins with a script that must {_DUTIES[action]}"
-        yield require(f"{state}; it gives up after {timeout_s:g} s", link)
-        if action == POWER_OFF:
-            yield warn_of_side_effect(_HEALTHY_MASTER)
+    yield require(f"{subject} that must {duties}; it gives up after {timeout_s:g} s", link)
+    if POWER_OFF in actions:
+        yield warn_of_side_effect(_HEALTHY_MASTER)
 
 
 def describe_power_control(change: BlockChange, *, aborts: bool) -> Iterator[Step]:

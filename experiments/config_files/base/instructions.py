@@ -14,7 +14,7 @@ from __future__ import annotations
 import json
 import re
 import textwrap
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from importlib.util import find_spec
 from pathlib import PurePath
 from pkgutil import resolve_name
@@ -28,6 +28,7 @@ if TYPE_CHECKING:
     from sengu.experiments.config_files.base.differences import Difference
     from sengu.experiments.config_files.base.directives import Directive
     from sengu.experiments.config_files.base.programs import ConfiguredProgram
+    from sengu.models.base.spec.releases import Releases
 
 Path = tuple[str, ...]
 """The keys that lead from a block of a design to a value."""
@@ -53,8 +54,8 @@ class Step(NamedTuple):
         file: the name of the file; empty for commands.
         is_risk: whether the text states a harm that the change can do to a healthy system. It is
             printed wherever the change is recommended, even without the other steps.
-        precaution: what an operator must do or know to avoid that harm, in about one line. The
-            first screen prints only this.
+        precaution: what an operator must do to avoid that harm. The first screen prints only this,
+            so it is a whole sentence, without the capital and the full stop.
         is_limit: the text states an intended refusal of writes.
     """
 
@@ -115,6 +116,11 @@ class BlockChange(NamedTuple):
         return self.old is None and self.new is not None
 
     @property
+    def states_version(self) -> bool:
+        """Whether the block has a ``version`` of its own, not the default."""
+        return self.new is not None and "version" in self.new.model_fields_set
+
+    @property
     def where(self) -> str:
         """The hosts, as a phrase."""
         return f"on {', '.join(self.hosts) or 'each host'}"
@@ -154,9 +160,12 @@ class Renderer:
         advice: the target state for each key that is no real option, with its ``{value}``.
         warnings: for each option, how turning it on can stop a healthy system. A lint rule that
             advises the option prints the same text.
-        brief_warnings: the summary of each long warning.
+        precautions: the precaution for each of these warnings.
         supervisor: the target state on which a restart delay in its systemd unit depends.
         risks: for each timeout, the harm of a shorter ``{value}`` that no simulation shows.
+        title: the name of the program, for ``first_releases``.
+        first_releases: the first release that has each option, unless all supported ones have it.
+        releases: the releases that a design's ``version`` can name.
     """
 
     file: ClassVar[str] = ""
@@ -178,9 +187,12 @@ class Renderer:
     by_host: ClassVar[Mapping[str, str]] = {}
     advice: ClassVar[Mapping[str, str]] = {}
     warnings: ClassVar[Mapping[str, str]] = {}
-    brief_warnings: ClassVar[Mapping[str, str]] = {}
+    precautions: ClassVar[Mapping[str, str]] = {}
     supervisor: ClassVar[Step | None] = None
     risks: ClassVar[Mapping[str, str]] = {}
+    title: ClassVar[str] = ""
+    first_releases: ClassVar[Mapping[str, str]] = {}
+    releases: ClassVar[Releases | None] = None
 
     def name(self, path: Path, version: str = "") -> str:
         """Return the name of an option in a version of the program."""
@@ -223,13 +235,25 @@ class Renderer:
         """Return the version that some files imply, if it affects the text."""
         return ""
 
+    def predates(self, change: BlockChange, release: str) -> bool | None:
+        """Return whether the real program is older than a release; None if that is unknown."""
+        if self.releases is None or not change.states_version:
+            return None
+
+        if change.deployment and change.program:  # A draft may have assumed its version.
+            answers = (change.deployment.older(name, release) for name in change.program.versions)
+            if all(answer is None for answer in answers):
+                return None
+        return not self.releases.since(release).applies_to(change.version)
+
     def steps(self, change: BlockChange) -> Iterator[Step]:
         """Yield all steps of a change: warnings, members, options, and other requirements."""
         for path, value in change.values.items():
             if value and path[-1] in self.warnings:
-                yield warn(self.warnings[path[-1]], self.brief_warnings.get(path[-1], ""))
+                yield self.warn_about(path[-1])
         yield from self.change_members(change)
         _, change = change.split(*self.members, "version")
+        change = yield from self._check_releases(change)
         described, change = change.split(*self.advice)
         own, options = change.split(*self.by_host)
         if options.values:
@@ -241,6 +265,33 @@ class Renderer:
             key = next(key for key in reversed(path) if key in self.advice)
             word = ("off", "on")[value] if isinstance(value, bool) else value
             yield require(self.advice[key].format(value=word))
+
+    def warn_about(self, key: str) -> Step:
+        """Return the warning for turning an option on."""
+        return warn(self.warnings[key], self.precautions[key])
+
+    def _check_releases(self, change: BlockChange) -> Generator[Step, None, BlockChange]:
+        """Yield the release that each newer option needs; return the change without those too new.
+
+        A line for such an option would keep the program from starting, or be ignored.
+        """
+        supported = {}
+        for path, value in change.values.items():
+            release = self.first_releases.get(path[-1])
+            is_too_new = self.predates(change, release) if release and value is not None else False
+            name = self.name(path, change.version)
+            needed = f"{self.title} {release} or later"
+            if is_too_new:
+                yield require(
+                    f"{needed} runs {change.where}, with {name} set to {self.value(path, value)}",
+                    precaution=f"upgrade to {needed} first, because yours has no {name}",
+                )
+                continue
+
+            supported[path] = value
+            if is_too_new is None:
+                yield Step(f"{name} needs {needed}")
+        return change._replace(values=supported)
 
     def list_drift_warnings(self, difference: Difference, deployment: Deployment) -> Iterator[str]:
         """Yield the warnings for giving all servers one of the values that an option has now."""
@@ -280,8 +331,13 @@ class Renderer:
         """Yield the lines that the program's file must contain."""
         yield self.edit(change, self.format_lines(change), self.section)
 
-    def edit(self, change: BlockChange, lines: tuple[str, ...], section: str = "") -> Step:
-        """Return some lines below their place: the user's files, or else the usual one."""
+    def edit(
+        self, change: BlockChange, lines: tuple[str, ...], section: str = "", *, position: str = ""
+    ) -> Step:
+        """Return some lines below their place: the user's files, or else the usual one.
+
+        They replace any other value of their options, unless ``position`` says where they go.
+        """
         places = [place for path in change.values for place in self.locate(change, path)]
         names = {place.file for place in places}
         where = format_places(places) or self.file
@@ -292,7 +348,9 @@ class Renderer:
         if section:
             where = f"{section} of {where}"
         file = PurePath(min(names)).name if names else self.file
-        if not (places and all(place.is_insertion for place in places)):
+        if position:
+            where += f", {position}"
+        elif not (places and all(place.is_insertion for place in places)):
             where += ", in place of any other value"
         return Step(f"in {where}; {self.activation}", lines, file)
 

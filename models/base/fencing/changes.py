@@ -47,7 +47,7 @@ def propose_power_off(
             "split brain",
             note="this needs a management network (IPMI) or a cloud API that works during a "
             "partition. An operator must power the host on again, with its server read-only",
-            precaution="restart that server read-only",
+            precaution="after a power-off, start the old master read-only",
             automated_by=f"mysql.{store}.read-only=yes",
             labels=("fencing",),
             brief=f"Power off the old master of {store} in {hook.key}",

@@ -319,4 +319,4 @@ def test_a_moved_monitor_gets_its_sysctls_on_the_new_host() -> None:
     both = combine(move, sysctls)
     assert "db1" not in both.text.partition("net.ipv4")[2] + both.note
     steps = list_steps(design.spec, sengu.Design.of(design, both.settings).spec)
-    assert any("sysctl.conf on app" in step.text for step in steps)
+    assert any("90-mysqlfailover.conf on app" in step.text for step in steps)

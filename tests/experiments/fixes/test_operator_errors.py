@@ -261,7 +261,7 @@ def test_semi_sync_warns_that_the_replicas_need_it_first(enabled: str) -> None:
     settings = (f"mysql.db.{key}={enabled}" for key in keys)
     before = Design.of(ORCHESTRATOR, [*settings, "mysql.db.rpl-semi-sync-master-timeout=10s"])
     text = "\n".join(format_steps(list_steps(before.spec, ORCHESTRATOR.spec)))
-    assert ("plugin_load_add = semisync_source.so" in text) == (enabled == "no")
+    assert ("plugin_load_add = semisync_master.so" in text) == (enabled == "no")
     assert "# warning: unless the replicas get semi-sync first, commits wait for ever" in text
     assert "mysql -e" not in text
 

@@ -27,7 +27,8 @@ def _unit(command: str) -> str:
     return f"[Service]\nExecStart=/usr/bin/{command}\nRestart=no\n"
 
 
-def _mysql(more: str = "") -> dict[str, str]:
+def mysql_pair(more: str = "") -> dict[str, str]:
+    """Return the files of two MySQL servers, each with ``more`` lines."""
     return {
         f"db{number}/my.cnf": f"[mysqld]\nserver_id = {number}\nreport_host = db{number}\n"
         f"log_bin = binlog\nrelay_log = relay\n{more}"
@@ -35,7 +36,7 @@ def _mysql(more: str = "") -> dict[str, str]:
     }
 
 
-_GTIDS: Final = "gtid_mode = ON\nenforce_gtid_consistency = ON\nlog_slave_updates = ON\n"
+GTIDS: Final = "gtid_mode = ON\nenforce_gtid_consistency = ON\nlog_slave_updates = ON\n"
 _SEMI_SYNC: Final = (
     "plugin_load_add = semisync_source.so\nplugin_load_add = semisync_replica.so\n"
     "rpl_semi_sync_source_enabled = ON\nrpl_semi_sync_replica_enabled = ON\n"
@@ -69,7 +70,7 @@ mysql_servers=({{address="{A}", port=3306, hostgroup=1}}, {{address="{B}", port=
   {{address="{C}", port=3306, hostgroup=1}})
 mysql_galera_hostgroups=({{writer_hostgroup=1, backup_writer_hostgroup=2, reader_hostgroup=3}})
 """
-_ORCHESTRATOR: Final = '{"RecoverMasterClusterFilters": ["*"], "DataCenterPattern": "(dc.)"}'
+ORCHESTRATOR: Final = '{"RecoverMasterClusterFilters": ["*"], "DataCenterPattern": "(dc.)"}'
 _CLUSTER: Final = """apiVersion: postgresql.cnpg.io/v1
 kind: Cluster
 metadata: {name: orders}
@@ -98,14 +99,14 @@ DEPLOYMENTS: Final[Mapping[str, Files]] = {
         {"consul.json": _CONSUL.replace("{", _NO_STALE, 1), "service.json": _SERVICE},
         {"consul": "1.7.3"},
     ),
-    "mysql-semi-sync": Files(_mysql(_SEMI_SYNC), {"mysql": "8.0.33"}),
-    "mysql": Files(_mysql(), {"mysql": "8.0.33"}),
+    "mysql-semi-sync": Files(mysql_pair(_SEMI_SYNC), {"mysql": "8.0.33"}),
+    "mysql": Files(mysql_pair(), {"mysql": "8.0.33"}),
     "orchestrator": Files(
-        {**_mysql(_GTIDS), "orchestrator.conf.json": _ORCHESTRATOR},
+        {**mysql_pair(GTIDS), "orchestrator.conf.json": ORCHESTRATOR},
         {"mysql": "8.0.33"},
     ),
     "mysqlfailover": Files(
-        {**_mysql(f"{_GTIDS}master_info_repository = TABLE\n"), "monitor.sh": MONITOR},
+        {**mysql_pair(f"{GTIDS}master_info_repository = TABLE\n"), "monitor.sh": MONITOR},
         {"mysql": "5.7.20"},
     ),
     "group-replication": Files(

@@ -91,7 +91,7 @@ def _edit_haproxy(text: str, step: Step) -> str:
     if step.text.startswith("at the end"):
         return _append(text, step)
     if step.text.startswith("in the check"):
-        text = re.sub(r"  option .*\n", "", text)
+        text = re.sub(r" *(option|tcp-check|http-check) .*\n", "", text)
     below = "frontend" if step.text.startswith("in defaults") else "  server"
     return text.replace(below, _append("", step) + below, 1)
 

@@ -111,14 +111,17 @@ def _change(design: Design, *settings: str) -> Design | None:
         return None
 
 
-def list_fixes(sources: Iterable[str] = (*DEPLOYMENTS, *DESIGNS)) -> list[Fix]:
+def list_fixes(
+    sources: Iterable[str] = (*DEPLOYMENTS, *DESIGNS),
+    deployments: Mapping[str, Files] = DEPLOYMENTS,
+) -> list[Fix]:
     """Return an example of each kind of fix, from the first deployment or design that has one."""
     seen: set[str] = set()
     fixes: list[Fix] = []
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")
         for source in sources:
-            files = DEPLOYMENTS.get(source)
+            files = deployments.get(source)
             design = _read(files) if files else _Unbuilt.of(*DESIGNS[source])
             own = [*_list_proposals(source, design, files, seen)]
             tried = set(seen)
@@ -126,7 +129,7 @@ def list_fixes(sources: Iterable[str] = (*DEPLOYMENTS, *DESIGNS)) -> list[Fix]:
                 for name in filter(partial(is_changeable, block), block.fields):
                     if (kind := name_option(block, name)) not in tried:
                         tried.add(kind)
-                        own += _break_and_fix(source, design, block, name, seen)
+                        own += _break_and_fix(source, design, files, block, name, seen)
             # A bad option, or a fix, may be what another proposal looks for.
             for fix in [*own]:
                 own += _list_proposals(source, fix.before, fix.files, seen)
@@ -179,10 +182,10 @@ def _name_key(setting: str) -> str:
 
 
 def _break_and_fix(
-    source: str, design: Design, block: OptionBlock, name: str, seen: set[str]
+    source: str, design: Design, files: Files | None, block: OptionBlock, name: str, seen: set[str]
 ) -> list[Fix]:
     """Give an option a value that the generator changes, in the files too, and return its fix."""
-    key, files = file_key(name), DEPLOYMENTS.get(source)
+    key = file_key(name)
     for value in (None, *_list_other_values(block, name)):
         before = design if value is None else _change(design, f"{block.path}.{key}={value}")
         if before is None:

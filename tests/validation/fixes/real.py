@@ -290,7 +290,7 @@ def _apply_to_running(fix: Fix, directory: Path) -> bool:
             outputs.append(run("patronictl", *edit, stdin="\n".join(step.lines)))
         elif not step.file:
             own = (line for line in step.lines if " -h " not in line or f" -h {A} " in line)
-            outputs += (run("sh", "-c", line) for line in own)
+            outputs += (run("sh", "-c", line.replace(" PORT ", " 6379 ")) for line in own)
     if errors := [output for output in outputs if re.search(r"\bERR\b", output)]:
         raise RefusedError(errors[0])
     return bool(outputs)

@@ -40,16 +40,21 @@ def find_missing(program: str) -> list[str]:
     return [name for name in ("unshare", "ip", *PROGRAMS[program].needs) if not shutil.which(name)]
 
 
-def run_real(program: str) -> dict[str, str]:
-    """Try the fixes of a program in a new network namespace, and return the result of each kind."""
+def run_isolated(module: str, *arguments: str) -> bytes:
+    """Run a module in a new network namespace, and return its output."""
     unshare = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
     if os.geteuid():
         unshare += ["--user", "--map-root-user"]
-    command = [*unshare, sys.executable, "-m", "tests.validation.fixes.real", program]
+    command = [*unshare, sys.executable, "-m", module, *arguments]
     process = subprocess.run(
         command, cwd=Path(__file__).parents[3], stdout=subprocess.PIPE, check=True
     )
-    results: dict[str, str] = json.loads(process.stdout)
+    return process.stdout
+
+
+def run_real(program: str) -> dict[str, str]:
+    """Try the fixes of a program in a new network namespace, and return the result of each kind."""
+    results: dict[str, str] = json.loads(run_isolated("tests.validation.fixes.real", program))
     return results
 
 

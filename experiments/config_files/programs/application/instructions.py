@@ -91,7 +91,7 @@ class _ApplicationRenderer(Renderer):
             elif key == "retry-interval" and rates and new.client:
                 continue  # The library's default follows the load of an instance.
             elif key == "runtime" and old.runtime == "jvm":
-                text = f"in the file java.security of {change.name}'s JVM; -D has no effect"
+                text = f"in java.security of {change.name}'s JVM; needs a restart; -D has no effect"
                 yield Step(text, JVM_PROPERTIES, "java.security")
             elif (key, value) in _BEHAVIOUR:
                 yield require(f"the clients of {target} in {change.name} {_BEHAVIOUR[key, value]}")

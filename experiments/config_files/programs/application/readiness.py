@@ -17,8 +17,8 @@ from sengu.experiments.config_files.base.instructions import (
     require,
     warn,
 )
-from sengu.experiments.config_files.programs.haproxy.instructions import RENDERER as HAPROXY
 
+_FILE: Final = "haproxy.cfg"
 _PAGE: Final = "/ready"
 _INDENT: Final = "    "
 
@@ -37,13 +37,13 @@ def write_readiness_check(change: BlockChange) -> Iterator[Step]:
         lines += _format_fallback_backend(change)
         others += f", and copy those to {_name_fallback(name)}"
 
-    place = f"if HAProxy is in front of {name}: in {HAPROXY.file}, in place of its backend"
-    yield Step(f"{place} ({others}); {HAPROXY.activation}", lines, HAPROXY.file)
+    place = f"if HAProxy is in front of {name}: in {_FILE}, in place of its backend"
+    yield Step(f"{place} ({others}); needs a restart of HAProxy", lines, _FILE)
 
     rule = f"use_backend {_name_fallback(name)} if {{ nbsrv({name}) eq 0 }}"
     if fails_open:
         place = f"in the frontend of {name}; if a use_backend rule selects {name}"
-        yield Step(f"{place}, above that rule and with its condition too", (rule,), HAPROXY.file)
+        yield Step(f"{place}, above that rule and with its condition too", (rule,), _FILE)
     elif old and old.fail_open:
         yield require(f"no frontend uses {_name_fallback(name)}")
 
@@ -70,7 +70,10 @@ def _describe_page(change: BlockChange) -> Iterator[Step]:
     if change.new.readiness_check.fail_open:
         text += ", and uses all instances while none is ready"
     else:
-        yield warn("an instance that does not serve the check gets no requests")
+        yield warn(
+            "an instance that does not serve the check gets no requests",
+            f"deploy {_PAGE} on every instance before the load balancer checks it",
+        )
     yield require(f"{text}. The instances that stay ready can bear all the load")
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import Final
+from typing import ClassVar, Final
 
 from sengu.experiments.config_files.base.instructions import (
     BlockChange,
@@ -15,16 +15,25 @@ from sengu.experiments.config_files.base.instructions import (
 )
 from sengu.experiments.config_files.programs.cloudnative_pg.reader import NESTED_OPTIONS
 from sengu.experiments.config_files.programs.postgresql.instructions import PostgresqlRenderer
+from sengu.models.cloudnative_pg.spec import HAS_DATA_DURABILITY, RELEASES
 
 
 def _edit_cluster(change: BlockChange, fields: Mapping[str, str]) -> Step:
     spec = nest((name.split("."), value) for name, value in fields.items())
-    return Step(f"in the Cluster {change.name}", format_yaml({"spec": spec}), "cluster.yaml")
+    text = f"in the Cluster {change.name}; the operator applies it, and restarts pods if needed"
+    return Step(text, format_yaml({"spec": spec}), "cluster.yaml")
 
 
 class _ClusterRenderer(Renderer):
     members = ("operator",)
     joining = "the operator's Deployment has replicas: 2, with anti-affinity between nodes"
+    title = "CloudNativePG"
+    releases = RELEASES
+    # In 1.27, failoverQuorum is an annotation (release notes of 1.28).
+    first_releases: ClassVar = {
+        "data-durability": HAS_DATA_DURABILITY.first[0],
+        "failover-quorum": "1.28.0",
+    }
 
     def name(self, path: Path, version: str = "") -> str:
         option = path[-1]

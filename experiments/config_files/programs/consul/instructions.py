@@ -22,7 +22,8 @@ from sengu.experiments.config_files.base.instructions import (
 from sengu.experiments.config_files.base.places import Place, find_places, format_places
 from sengu.experiments.config_files.programs.consul.reader import CONSUL_FILES
 from sengu.experiments.config_files.programs.consul.services import registrations
-from sengu.models.consul.spec import RELEASES
+from sengu.models.base.spec.quantities import file_key
+from sengu.models.consul.spec import FIRST_RELEASE, RELEASES
 
 _PLACES: Final = {
     ("raft-multiplier",): ("performance", "raft_multiplier"),
@@ -56,6 +57,9 @@ class _ConsulRenderer(Renderer):
         "exit-code": "the script of the check exits with {value} when it fails",
         "script": "the script of the check is the variant {value} of docs/models/consul.md",
     }
+    title = "Consul"
+    releases = RELEASES
+    first_releases: ClassVar = {file_key(name): first for name, first in FIRST_RELEASE.items()}
     risks: ClassVar = {
         "timeout": "an instance that answers later than {value} leaves DNS",
         "probe-interval": "packet loss or load can mark a live member as failed",

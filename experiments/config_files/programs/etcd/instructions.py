@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from pathlib import PurePath
 from typing import ClassVar, Final
 
 from sengu.experiments.config_files.base.instructions import (
@@ -31,8 +32,23 @@ class _EtcdRenderer(Renderer):
 
     def change_members(self, change: BlockChange) -> Iterator[Step]:
         if change.added and change.old:
-            yield from map(warn, list_growth_warnings(len(change.old.members)))
+            for warning in list_growth_warnings(len(change.old.members)):
+                yield warn(warning, "start each new etcd member at once, or etcd loses its quorum")
         yield from super().change_members(change)
+
+    def format_lines(self, change: BlockChange) -> tuple[str, ...]:
+        """Return the options as the user's file has them: in YAML, as variables or as flags."""
+        files = (place.file for path in change.values for place in self.locate(change, path))
+        file = min(files, default=self.file)
+        suffix = PurePath(file).suffix
+        is_manifest = change.deployment and change.deployment.is_manifest(file)
+
+        options = self.spell(change).items()
+        if is_manifest or suffix in (".service", ".sh"):
+            return tuple(f"--{name}={value}" for name, value in options)
+        if suffix in (".yml", ".yaml"):
+            return super().format_lines(change)
+        return tuple(f"ETCD_{name.upper().replace('-', '_')}={value}" for name, value in options)
 
 
 RENDERER: Final = _EtcdRenderer()

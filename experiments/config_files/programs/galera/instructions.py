@@ -27,9 +27,11 @@ class _GaleraRenderer(Renderer):
     leaving = "the node on {hosts} has left the cluster cleanly"
     procedure = f"{_MANUAL}/node-provisioning.html"
     by_host: ClassVar = {"weights": "pc-weight"}
+    # Source: MariaDB's manual, "Restarting the Cluster".
     advice: ClassVar = {
-        "begins-alone": "each node lists all members in wsrep_cluster_address, and only the first "
-        "start of the whole cluster uses --wsrep-new-cluster"
+        "begins-alone": "each node lists all members in wsrep_cluster_address, and none starts "
+        "with --wsrep-new-cluster by itself. After a clean shutdown of all nodes, an operator must "
+        "bootstrap the most advanced one with that option"
     }
     risks: ClassVar = {"evs-suspect-timeout": "a node that lags by {value} under load is evicted"}
 
@@ -62,8 +64,8 @@ class _GaleraRenderer(Renderer):
 
     def write(self, change: BlockChange) -> Iterator[Step]:
         entries = ";".join(f"{name}={value}" for name, value in self.spell(change).items())
-        yield self.edit(change, (f'wsrep_provider_options = "{entries}"',))
-        yield Step("keep the other entries of that line, since only the last such line counts")
+        position = "with the other entries of any such line, since only the last one counts"
+        yield self.edit(change, (f'wsrep_provider_options = "{entries}"',), position=position)
 
 
 RENDERER: Final = _GaleraRenderer()

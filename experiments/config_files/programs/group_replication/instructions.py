@@ -22,6 +22,14 @@ class _GroupRenderer(MySqlRenderer):
     leaving = "the member on {hosts} has left it"
     procedure = f"{MANUAL}/8.0/en/group-replication-adding-instances.html"
     warnings: ClassVar = {"super-read-only": READ_ONLY_WARNING}
+    precautions: ClassVar = {
+        "super-read-only": "put super_read_only in my.cnf; do not set it on the running primary"
+    }
+    # Source: "Expel Timeout" in the manual of MySQL 8.0.
+    first_releases: ClassVar = {
+        "group-replication-member-expel-timeout": "8.0.13",
+        "group-replication-autorejoin-tries": "8.0.16",
+    }
     risks: ClassVar = {
         "group-replication-member-expel-timeout": "a large transaction can get a member expelled"
     }
@@ -33,7 +41,7 @@ class _GroupRenderer(MySqlRenderer):
             yield from super().change_members(change)
             return
 
-        yield warn(NEW_MEMBER_WARNING)
+        yield warn(NEW_MEMBER_WARNING, "add the member with MySQL Shell, or Router ignores it")
         yield require(
             f"the group and the cluster's metadata have the members {', '.join(change.hosts)}",
             "https://dev.mysql.com/doc/mysql-shell/8.0/en/add-instances-cluster.html",

@@ -28,6 +28,15 @@ _CHECK: Final = ("check", "uri", "expect")
 _CLUSTERCHECK: Final = "https://github.com/olafz/percona-clustercheck"
 _LOGIN: Final = (r"tcp-check send AUTH\ PASSWORD\r\n", "tcp-check expect string +OK")
 
+# Source: "default-server" and "option httpchk" in ``doc/configuration.txt`` of 2.6.
+_ABOVE_SERVERS: Final = (
+    "as a further line directly above the first server line; remove these options from the "
+    "server lines"
+)
+_ONLY_CHECK: Final = (
+    "in place of any other option, tcp-check or http-check line that defines a check"
+)
+
 # The usual ports of Patroni's REST API, and of clustercheck.
 _PATRONI_PORT: Final = 8008
 _CLUSTERCHECK_PORT: Final = 9200
@@ -41,6 +50,8 @@ class _HaproxyRenderer(Renderer):
     # Open connections stay with the old process, which runs no checks (``src/check.c``).
     activation = "needs a restart: after a reload, open connections keep the old settings"
     joining = "HAProxy runs on {hosts} with the same file, and each application uses its local one"
+    title = "HAProxy"
+    first_releases: ClassVar = {"init-state": "3.1"}
     advice: ClassVar = {"backup": "the new server lines have the keyword backup"}
     risks: ClassVar = {
         "timeout-server": "a query that takes {value}, or a connection idle for as long, is cut",
@@ -87,16 +98,15 @@ class _HaproxyRenderer(Renderer):
                 yield from self._write_check(change._replace(values=check), listen)
             if server.values:
                 line = f"default-server {' '.join(self.format_lines(server))}"
-                yield Step("default-server applies only to the servers below it")
-                yield self.edit(server, (line,), f"the section {listen}")
+                yield self.edit(server, (line,), f"the section {listen}", position=_ABOVE_SERVERS)
 
     def _write_check(self, change: BlockChange, listen: str) -> Iterator[Step]:
         section: Any = change.new.listen[listen]
         place = f"the check of the section {listen}"
 
         if section.check == "tcp-check":
-            yield warn(AUTH_WARNING)
-            yield self.edit(change, format_role_check(section.expect), place)
+            yield warn(AUTH_WARNING, "if Redis has a password, the check must send AUTH first")
+            yield self.edit(change, format_role_check(section.expect), place, position=_ONLY_CHECK)
             yield Step(f"with a password, the check begins with: {' and '.join(_LOGIN)}")
         elif section.check == "httpchk":
             yield from self._write_http_check(change, section, place)
@@ -113,15 +123,18 @@ class _HaproxyRenderer(Renderer):
         request = section.uri
         if is_store:
             port = _PATRONI_PORT if is_patroni else _CLUSTERCHECK_PORT
-            lines.append(f"default-server port {port}")
+            lines.append(f"http-check connect port {port}")
             request = f"{section.uri} on port {port}"
 
-        yield warn(CHECK_WARNING.format(request))
+        precaution = f"make sure that every server answers {request} before HAProxy checks it"
+        yield warn(CHECK_WARNING.format(request), precaution)
         if section.of in change.design.galera:
             yield require("each node serves clustercheck", _CLUSTERCHECK)
         elif is_store and not is_patroni:
             yield require(f"each server answers {request} with 200 if it is writable")
-        yield self.edit(change, tuple(lines), place)
+        yield self.edit(change, tuple(lines), place, position=_ONLY_CHECK)
+        if is_store:  # ``doc/configuration.txt`` of 2.1 has no such rule.
+            yield Step(f"before HAProxy 2.2, replace the last line by port {port} on each server")
 
 
 def format_role_check(role: str = "role:master", *, logs_in: bool = False) -> tuple[str, ...]:

@@ -62,6 +62,8 @@ class _KeepalivedRenderer(Renderer):
     separator = "_"
     flags = ("nopreempt",)
     members = ("priority",)
+    title = "keepalived"
+    first_releases: ClassVar = {"higher-prio-send-advert": "1.3.5"}  # ``vrrp/vrrp_parser.c``
     advice: ClassVar = {"state": "every host has state BACKUP"}
     risks: ClassVar = {"timeout": "a check that takes {value} under load moves the address"}
 
@@ -100,7 +102,8 @@ class _KeepalivedRenderer(Renderer):
 
     def write(self, change: BlockChange) -> Iterator[Step]:
         if ("advert-int",) in change.values and not change.with_commands:
-            yield warn(_INTERVAL_WARNING)
+            precaution = "stop keepalived on the other hosts while you change advert_int"
+            yield warn(_INTERVAL_WARNING, precaution)
 
         scripts, instance = change.split("track-script")
         nopreempt, instance = instance.split("nopreempt")
@@ -127,7 +130,7 @@ class _KeepalivedRenderer(Renderer):
         if command:
             script, notes = _choose_script(change, name)
             body = (f'script "{script}"', *body)
-            yield warn(SCRIPT_WARNING)
+            yield warn(SCRIPT_WARNING, "make sure that the script succeeds on every host first")
             yield from notes
 
         if name in change.old.track_script:
@@ -149,7 +152,7 @@ def _choose_script(change: BlockChange, name: str) -> tuple[str, list[Step]]:
     if checks_haproxy and spec.asks == "alive":
         return HAPROXY_IS_ALIVE, []
     if checks_haproxy and spec.asks == "answers":
-        text = f"at the end of haproxy.cfg {change.where}; HAProxy must serve it first"
+        text = f"at the end of haproxy.cfg {change.where}; restart HAProxy before keepalived"
         return _HAPROXY_ANSWERS, [Step(text, _MONITOR, "haproxy.cfg"), _SCRIPT_SECURITY]
 
     script = f"/usr/local/bin/check-{name}"

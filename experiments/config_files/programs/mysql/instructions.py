@@ -1,4 +1,4 @@
-"""The text of a change for MySQL: the lines of ``my.cnf``."""
+"""The text of a change for MySQL and MariaDB: the lines of ``my.cnf``."""
 
 from __future__ import annotations
 
@@ -7,15 +7,26 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from sengu.experiments.config_files.base.instructions import (
     BlockChange,
+    MissingTextError,
     Path,
     Renderer,
     Step,
     caution,
+    phrase_in_words,
     require,
     warn,
 )
-from sengu.experiments.config_files.programs.mysql.reader import ENDLESS_TIMEOUT_MS, mysql_servers
-from sengu.models.mysql.versions import command_for_version
+from sengu.experiments.config_files.programs.mysql.dialect import (
+    NEW_NAMES,
+    Dialect,
+    find_plugin_side,
+    rename,
+)
+from sengu.experiments.config_files.programs.mysql.reader import (
+    ENDLESS_TIMEOUT_MS,
+    SYNONYM,
+    mysql_servers,
+)
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
@@ -23,6 +34,7 @@ if TYPE_CHECKING:
     from sengu.experiments.config_files.base.directives import Directive
 
 MANUAL: Final = "https://dev.mysql.com/doc/refman"
+_MARIADB_MANUAL: Final = "https://mariadb.com/kb/en"
 _SKIPS_ROWS: Final = "changing gtid_mode by a restart can make a replica skip rows without an error"
 SEMI_SYNC_WARNING: Final = "unless the replicas get semi-sync first, commits wait"
 READ_ONLY_WARNING: Final = (
@@ -30,32 +42,34 @@ READ_ONLY_WARNING: Final = (
     "made writable"
 )
 
-_CHANNEL: Final = ("master-connect-retry", "master-retry-count")
-"""The options of ``CHANGE MASTER TO``, which ``my.cnf`` does not have."""
-
 _SWITCHES: Final = ("rpl-semi-sync-master-enabled", "rpl-semi-sync-slave-enabled")
 _TIMEOUT: Final = "rpl-semi-sync-master-timeout"
+_WAIT_POINT: Final = "rpl-semi-sync-master-wait-point"
+_WAIT_COUNT: Final = "rpl-semi-sync-master-wait-for-slave-count"
+_RETRY_COUNT: Final = "master-retry-count"
 _NET_TIMEOUT: Final = ("slave-net-timeout",)
+
+_DIFFERS_IN_MARIADB: Final = ("gtid-mode", "super-read-only", _RETRY_COUNT, _WAIT_COUNT, *_SWITCHES)
 
 _BY_ROLE: Final = ("master", "source", "replicas")
 """The values that turn an option on only for the servers of one role."""
 
 
-def _find_gtid_procedure(version: str) -> str:
+def _find_gtid_procedure(*, is_online: bool) -> str:
     """Return the link to MySQL's procedure for GTIDs; the online one needs 5.7.6."""
-    if version < "5.7":
-        return f"{MANUAL}/5.7/en/replication-gtids-howto.html"
-    return f"{MANUAL}/8.4/en/replication-mode-change-online-enable-gtids.html"
+    if is_online:
+        return f"{MANUAL}/8.4/en/replication-mode-change-online-enable-gtids.html"
+    return f"{MANUAL}/5.7/en/replication-gtids-howto.html"
 
 
 def format_gtid_warning(deployment: Deployment) -> str:
     """Return the warning on GTIDs for a lint rule; an unknown version gets the offline link."""
-    version = "5.7" if deployment.older("mysql", "5.7.6") is False else "5.6"
-    return f"{_SKIPS_ROWS}, so follow {_find_gtid_procedure(version)}"
+    is_online = deployment.older("mysql", "5.7.6") is False
+    return f"{_SKIPS_ROWS}, so follow {_find_gtid_procedure(is_online=is_online)}"
 
 
 class MySqlRenderer(Renderer):
-    """MySQL, which has said "source" and "replica" since 8.0.26."""
+    """MySQL or MariaDB, with the names that the real servers accept (see `Dialect`)."""
 
     file = "my.cnf"
     line = "{name} = {value}"
@@ -72,9 +86,11 @@ class MySqlRenderer(Renderer):
         "typo": "the stray brace in the name that register-master-db.sh registers is {value}",
     }
     warnings: ClassVar = {"read-only": READ_ONLY_WARNING, "super-read-only": READ_ONLY_WARNING}
-    brief_warnings: ClassVar = dict.fromkeys(
-        warnings, "edit only my.cnf; a restarted master refuses writes"
+    precautions: ClassVar = dict.fromkeys(
+        warnings, "put read_only in my.cnf; do not set it on the running master"
     )
+    title = "MySQL"
+    first_releases: ClassVar = {_WAIT_POINT: "5.7.2", "super-read-only": "5.7.8"}
 
     # The last loop of scripts/mysqld_safe.sh restarts a crashed mysqld, and has no option to wait.
     # The unit in packaging/rpm-oel/mysqld.service starts that script.
@@ -82,14 +98,13 @@ class MySqlRenderer(Renderer):
         "systemd itself supervises mysqld. mysqld_safe, the default before 5.7.6, ignores "
         "RestartSec and has no delay of its own: clear ExecStart=, and set it to mysqld with the "
         "same options",
-        precaution="do not use mysqld_safe",
+        precaution="let systemd start mysqld directly, because mysqld_safe ignores the delay",
     )
 
     def name(self, path: Path, version: str = "") -> str:
+        """Return the name of an option. A design's ``8.0`` may be older than 8.0.26."""
         name = super().name(path)
-        if version >= "8":
-            return name.replace("master", "source").replace("slave", "replica")
-        return name
+        return rename(name) if version in (NEW_NAMES, "8.4") else name
 
     def value(self, path: Path, value: object) -> str:
         if value == "infinite":
@@ -98,11 +113,32 @@ class MySqlRenderer(Renderer):
             value = True
         return super().value(path, value)
 
+    def spell(self, change: BlockChange) -> dict[str, str]:
+        dialect = Dialect(change)
+        return {
+            dialect.name(path[-1]): self.value(path, value) for path, value in change.values.items()
+        }
+
+    def phrase(self, key: str, value: object, version: str = "") -> str:
+        """Return an option for a sentence; in words, if the real server may have another name."""
+        if key == "gtid-mode":
+            return f"GTIDs to {'on' if value else 'off'}"
+        if key == "super-read-only" and version == "5.7":
+            return f"super_read_only (read_only in MariaDB) to {self.value((key,), value)}"
+        if find_plugin_side(key):
+            return phrase_in_words(key.removeprefix("rpl-"), value)
+        return super().phrase(key, value, version)
+
     def find_version(self, deployment: Deployment) -> str:
-        has_old_names = deployment.older("mysql", "8.0.26")
-        if has_old_names is None:
+        is_old = Dialect(BlockChange("", {}, deployment=deployment)).predates(NEW_NAMES)
+        if is_old is None:
             return ""
-        return "5.7" if has_old_names else "8.0"
+        return "5.7" if is_old else NEW_NAMES
+
+    def predates(self, change: BlockChange, release: str) -> bool | None:
+        dialect = Dialect(change)
+        # MariaDB gets only the options that it has.
+        return False if dialect.is_mariadb else dialect.predates(release)
 
     def list_sections(
         self, change: BlockChange, deployment: Deployment, path: Path
@@ -118,17 +154,31 @@ class MySqlRenderer(Renderer):
         if difference.key in _SWITCHES:
             yield SEMI_SYNC_WARNING
 
+    def steps(self, change: BlockChange) -> Iterator[Step]:
+        if change.name not in change.design.mysql:
+            yield from super().steps(change)
+            return
+
+        dialect = Dialect(change)
+        if dialect.is_mariadb:
+            change = _adapt_to_mariadb(change)
+        elif dialect.may_be_mariadb and change.split(*_DIFFERS_IN_MARIADB)[0]:
+            yield Step("this is for MySQL; for MariaDB, pass its files and --version mariadb=X.Y.Z")
+
+        yield from super().steps(change)
+        yield from _warn_of_read_only_start(change)
+
     def commands(self, change: BlockChange) -> Iterator[Step]:
         """Yield the statements for the network timeout: for all servers, and for the replicas."""
         options = self.spell(change).items()
         lines = (f'mysql -e "SET GLOBAL {name} = {value}"' for name, value in options)
         yield Step(change.where, tuple(lines))
 
-        channel = self._format_channel(change)
-        if channel:
+        if channel := self._format_channel(change):
             sql = f'mysql -e "STOP SLAVE; CHANGE MASTER TO {channel}; START SLAVE"'
             text = "on each replica; without a shorter heartbeat, an idle source would time out"
-            yield Step(text, (command_for_version(sql, change.version or "8.0"),))
+            for condition, command in Dialect(change).translate(sql):
+                yield Step(condition + text, (command,))
 
     def _format_channel(self, change: BlockChange) -> str:
         """Return the options of the replication channel that a change sets or needs.
@@ -136,7 +186,7 @@ class MySqlRenderer(Renderer):
         MySQL does not adjust the heartbeat period when the network timeout changes. Source: "CHANGE
         REPLICATION SOURCE TO", SOURCE_HEARTBEAT_PERIOD.
         """
-        channel_values, _ = change.split(*_CHANNEL)
+        channel_values, _ = change.split(*_list_channel_keys(change))
         options = [
             f"{self.name(path).upper()} = {self.value(path, value)}"
             for path, value in channel_values.items()
@@ -149,80 +199,153 @@ class MySqlRenderer(Renderer):
         return ", ".join(options)
 
     def write(self, change: BlockChange) -> Iterator[Step]:
-        yield from self._describe_gtids(change)
-        yield from self._describe_semi_sync(change)
+        yield from _describe_gtids(change)
+        yield from _describe_semi_sync(change)
+        yield from self._load_plugins(change)
 
-        groups = self._group_by_hosts(change)
+        groups = _group_by_hosts(change)
         for hosts in sorted(groups, key=len, reverse=True):
             part = change._replace(values=groups[hosts], hosts=hosts)
-            plugins = self._list_plugins(change) if hosts == change.hosts else ()
-            yield self.edit(part, (*plugins, *self.format_lines(part)), "[mysqld]")
+            yield self.edit(part, self.format_lines(part), "[mysqld]")
 
-        if change.with_commands:
-            return
         channel = self._format_channel(change)
-        if channel:
-            state = f"each replica's channel has {channel} (CHANGE MASTER TO)"
-            yield require(command_for_version(state, change.version))
+        if channel and not change.with_commands:
+            for condition, statement in Dialect(change).translate(f"CHANGE MASTER TO {channel}"):
+                yield require(
+                    f"{condition}each replica has run, with replication stopped: {statement}"
+                )
 
-    def _group_by_hosts(self, change: BlockChange) -> dict[tuple[str, ...], dict[Path, Any]]:
-        """Return the values for ``my.cnf``, keyed by the hosts that get them."""
-        _, file_change = change.split(*_CHANNEL, "gtid-mode")
+    def _load_plugins(self, change: BlockChange) -> Iterator[Step]:
+        """Yield the lines without which a server rejects the options of semi-sync.
 
-        groups: dict[tuple[str, ...], dict[Path, Any]] = {}
-        for path, value in file_change.values.items():
-            hosts = change.hosts
-            if value in _BY_ROLE:
-                hosts = tuple(change.new.slaves) if value == "replicas" else (change.new.master,)
-                others = tuple(host for host in change.hosts if host not in hosts)
-                groups.setdefault(others, {})[path] = False
-            groups.setdefault(hosts, {})[path] = value
-        return groups
+        ``plugin_load`` discards the plugins of earlier lines (MySQL's manual, "Installing and
+        Uninstalling Plugins").
+        """
+        dialect = Dialect(change)
+        sides = sorted({find_plugin_side(path[-1]) for path in change.values} - {""})
 
-    def _describe_gtids(self, change: BlockChange) -> Iterator[Step]:
-        """Yield no lines for GTIDs: a restart with them is what loses rows."""
-        is_on = change.values.get(("gtid-mode",))
-        if is_on is None:
-            return
+        # The two plugins of a side exclude each other, and each has only its own names.
+        is_in_use = sides and change.old.semi_sync != "off"
+        if is_in_use and change.deployment is None and not dialect.predates(NEW_NAMES):
+            others = " and ".join(SYNONYM[dialect.name_side(side)] for side in sides)
+            yield Step(f"if the plugins in use say {others}, so must these lines")
 
-        yield warn(_SKIPS_ROWS)
+        words = [dialect.name_side(side) for side in sides if dialect.may_lack_plugin(side)]
+        if words:
+            lines = tuple(f"plugin_load_add = semisync_{word}.so" for word in words)
+            loads = change._replace(values={("plugin-load-add",): True})
+            yield self.edit(loads, lines, "[mysqld]", position="below any other plugin_load lines")
 
-        updates = self.name(("log-slave-updates",), change.version)
+
+def _list_channel_keys(change: BlockChange) -> tuple[str, ...]:
+    """Return the options that ``CHANGE MASTER TO`` sets, instead of ``my.cnf``.
+
+    In MariaDB 10.11, the count is an option of the server.
+    """
+    if Dialect(change).is_mariadb:
+        return ("master-connect-retry",)
+    return ("master-connect-retry", _RETRY_COUNT)
+
+
+def _adapt_to_mariadb(change: BlockChange) -> BlockChange:
+    """Return the change in MariaDB's options. Source: ``mariadbd --verbose --help`` of 10.11.19."""
+    values = dict(change.values)
+
+    # The simulated clients lack the privilege that read_only exempts.
+    if values.pop(("super-read-only",), None):
+        values["read-only",] = True
+
+    if values.pop((_WAIT_COUNT,), 1) != 1:
+        raise MissingTextError("MariaDB waits for one replica only")
+
+    # Its default is AFTER_COMMIT, unlike that of the simulated MySQL 5.7.
+    if values.get(_SWITCHES[:1]):
+        values[_WAIT_POINT,] = change.new.semi_sync.upper()
+    return change._replace(values=values)
+
+
+def _group_by_hosts(change: BlockChange) -> dict[tuple[str, ...], dict[Path, Any]]:
+    """Return the values for ``my.cnf``, keyed by the hosts that get them."""
+    _, file_change = change.split(*_list_channel_keys(change), "gtid-mode")
+
+    groups: dict[tuple[str, ...], dict[Path, Any]] = {}
+    for path, value in file_change.values.items():
+        hosts = change.hosts
+        if value in _BY_ROLE:
+            hosts = tuple(change.new.slaves) if value == "replicas" else (change.new.master,)
+            others = tuple(host for host in change.hosts if host not in hosts)
+            groups.setdefault(others, {})[path] = False
+        groups.setdefault(hosts, {})[path] = value
+    return groups
+
+
+def _describe_gtids(change: BlockChange) -> Iterator[Step]:
+    """Yield no lines for GTIDs: a restart with them is what loses rows."""
+    is_on = change.values.get(("gtid-mode",))
+    if is_on is None:
+        return
+
+    dialect = Dialect(change)
+    updates = dialect.name("log-slave-updates")
+    if dialect.is_mariadb:  # It always logs GTIDs; only the replicas choose to use them.
         state = (
-            f"gtid_mode, enforce_gtid_consistency, log_bin and {updates} are on for every server, "
-            "also in my.cnf, and the replicas use auto-positioning"
+            f"log_bin and {updates} are on for every server, also in my.cnf, and the replicas use "
+            f"MASTER_USE_GTID = {'slave_pos' if is_on else 'no'}"
         )
-        link = _find_gtid_procedure(change.version)
-        yield require(state if is_on else "gtid_mode is OFF on every server", link)
+        yield require(state, f"{_MARIADB_MANUAL}/gtid/")
+        return
 
-    def _describe_semi_sync(self, change: BlockChange) -> Iterator[Step]:
-        switches, _ = change.split(*_SWITCHES)
-        if any(switches.values()):
-            limit = "for ever" if change.new.semi_sync_never_times_out else "until the timeout"
-            yield warn(f"{SEMI_SYNC_WARNING} {limit}")
+    yield warn(_SKIPS_ROWS, "change gtid_mode by MySQL's procedure: a restart alone can lose rows")
+    state = (
+        f"gtid_mode, enforce_gtid_consistency, log_bin and {updates} are on for every server, "
+        "also in my.cnf, and the replicas use auto-positioning"
+    )
+    link = _find_gtid_procedure(is_online=change.version >= "5.7" and not dialect.predates("5.7.6"))
+    yield require(state if is_on else "gtid_mode is OFF on every server", link)
 
-            link = f"{MANUAL}/8.0/en/replication-semisync-installation.html"
-            yield require("the semi-sync plugins are loaded on every server", link)
 
-            sites = {change.design.hosts[host].site for host in change.hosts}
-            if len(sites) == 1:
-                yield caution("writes can be lost if all servers lose power together")
+def _describe_semi_sync(change: BlockChange) -> Iterator[Step]:
+    switches, _ = change.split(*_SWITCHES)
+    if not any(switches.values()):
+        return
 
-        options, _ = change.split(*_SWITCHES, _TIMEOUT)
-        is_changed = options and change.old.semi_sync != "off"
-        if change.version >= "8" and is_changed:
-            yield Step("with the plugin semisync_master.so, the names say master and slave")
+    limit = "for ever" if change.new.semi_sync_never_times_out else "until the timeout"
+    precaution = f"turn semi-sync on for the replicas first, or commits wait {limit}"
+    yield warn(f"{SEMI_SYNC_WARNING} {limit}", precaution)
 
-    def _list_plugins(self, change: BlockChange) -> Iterator[str]:
-        """Yield the lines without which a server rejects the options of semi-sync."""
-        for key, side in zip(_SWITCHES, ("master", "slave"), strict=True):
-            if not change.values.get((key,)):
-                continue
+    link = f"{MANUAL}/8.0/en/replication-semisync-installation.html"
+    if Dialect(change).is_mariadb:
+        link = f"{_MARIADB_MANUAL}/semisynchronous-replication/"
+    yield require("semi-sync is active on the running servers too", link)
 
-            was_enabled = getattr(change.old, key.replace("-", "_"))
-            if not was_enabled:
-                plugin = self.name((side,), change.version)
-                yield f"plugin_load_add = semisync_{plugin}.so"
+    sites = {change.design.hosts[host].site for host in change.hosts}
+    if len(sites) == 1:
+        yield caution("writes can be lost if all servers lose power together")
+
+
+def _starts_master_read_only(spec: Any) -> bool:
+    return spec is not None and (spec.read_only is True or spec.super_read_only)
+
+
+def _warn_of_read_only_start(change: BlockChange) -> Iterator[Step]:
+    """Yield the cases in which a master that starts read-only needs an operator."""
+    if not _starts_master_read_only(change.new):
+        return
+
+    is_new = not _starts_master_read_only(change.old)
+    orchestrator = change.design.orchestrator.get(change.name)
+    if is_new and not (orchestrator and orchestrator.recover_non_writeable_master):
+        yield warn("after a clean restart of the master, an operator must make it writable")
+
+    # ``_log_master_status`` and ``_format_health_data`` in ``failover_daemon.py`` of 1.6.5 raise if
+    # the master dies during the report, and the loop catches nothing.
+    is_monitored = any(tool.of == change.name for tool in change.design.mysqlfailover.values())
+    if is_monitored and (is_new or change.old.restart != change.new.restart):
+        yield warn(
+            "mysqlfailover exits if the master crashes during its health report. The master "
+            "returns read-only, and nothing replaces it, so alert when the tool exits",
+            precaution="alert when mysqlfailover exits, as it can during a crash of the master",
+        )
 
 
 RENDERER: Final = MySqlRenderer()

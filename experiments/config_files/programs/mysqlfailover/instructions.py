@@ -7,11 +7,12 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterator, Mapping
+from pathlib import PurePosixPath
 from typing import ClassVar, Final
 
 from sengu.experiments.config_files.base.hook_instructions import (
     describe_power_control,
-    describe_scripts,
+    describe_script,
     list_new_actions,
 )
 from sengu.experiments.config_files.base.instructions import (
@@ -28,6 +29,10 @@ from sengu.models.base.fencing.names import POWER_OFF
 _SOURCE: Final = "https://github.com/mysql/mysql-utilities/blob/release-1.6.5"
 _HOOKS: Final = ("exec-before", "exec-after", "exec-post-failover")
 _SYSCTLS: Final = ("tcp-retries2", "tcp-syn-retries")
+_SYSCTL_FILE: Final = PurePosixPath("/etc/sysctl.d/90-mysqlfailover.conf")
+"""Debian 13 no longer reads ``/etc/sysctl.conf`` at boot (its release notes)."""
+
+_SCRIPTS: Final = PurePosixPath("/usr/local/bin")
 _WITH_VALUE: Final[Mapping[str, object]] = {
     "daemon": "start",
     "discover-slaves-login": "USER:PASSWORD",
@@ -37,17 +42,29 @@ _WITH_VALUE: Final[Mapping[str, object]] = {
 
 class _MysqlFailoverRenderer(Renderer):
     file = "the command of mysqlfailover"
-    activation = "needs a restart, with the current master as --master"
+    # After SIGTERM, a detached daemon stops the replicas with error 1146 (``cleanup`` in
+    # ``failover_daemon.py``), and one in the foreground stays registered (``daemon.py``).
+    activation = (
+        "needs a restart: end it with SIGKILL, and start it once with --force and the current "
+        "master as --master"
+    )
     flags = ("force", "pedantic", *_WITH_VALUE)
     members = ("host",)
     joining = "mysqlfailover runs on {hosts}, and its accounts are valid from there"
-    leaving = "it no longer runs on {hosts}, or the new instance starts in fail mode"
+    leaving = (
+        "it was ended with SIGKILL on {hosts}, and the new instance was started once with --force, "
+        "or it is in fail mode"
+    )
     advice: ClassVar = {
         "slaves": "mysqlfailover runs with all replicas in --slaves",
         "ping-answered": "ICMP echo is {value} between mysqlfailover and the servers",
     }
     warnings: ClassVar = {
         "restart": "a stale pid file blocks --daemon=start, so use PIDFile= or --daemon=nodetach"
+    }
+    precautions: ClassVar = {
+        "restart": "if it runs as a daemon, use --daemon=nodetach, or a stale pid file blocks the "
+        "restart"
     }
 
     def name(self, path: Path, version: str = "") -> str:
@@ -56,12 +73,7 @@ class _MysqlFailoverRenderer(Renderer):
     def steps(self, change: BlockChange) -> Iterator[Step]:
         sysctls, others = change.split(*_SYSCTLS)
         if sysctls:
-            lines = (
-                f"net.ipv4.{key.replace('-', '_')} = {count}" for (key,), count in sysctls.items()
-            )
-            text = f"in /etc/sysctl.conf {change.where}; applies at the next boot"
-            yield Step(text, tuple(lines), file="sysctl.conf")
-            yield warn_of_side_effect("a sysctl affects all connections of its host")
+            yield from _write_sysctls(change._replace(values=sysctls))
 
         _, options = others.split("fencing", "exec-fail-check", "register-retry", *_HOOKS)
         values = dict(options.values)
@@ -70,7 +82,11 @@ class _MysqlFailoverRenderer(Renderer):
             values[("script-threshold",)] = 1 if on_failure == "abort" else None
 
         yield from super().steps(change._replace(values=values))
-        yield from _describe_scripts(change)
+        for hook in _HOOKS:
+            yield from self._write_hook(change, hook)
+        if change.values.get(("exec-fail-check",)):
+            yield from self._write_fail_check(change)
+        yield from _describe_exit_code(change)
         yield from describe_power_control(change, aborts=change.new.aborts_unfenced)
         if ("register-retry",) in change.values:
             yield _describe_register_retry(change.new.register_retry)
@@ -97,6 +113,52 @@ class _MysqlFailoverRenderer(Renderer):
                 flags.append(f"{self.name(path)}={self.value(path, value)}")
         return (shlex.join(flags),)
 
+    def _write_hook(self, change: BlockChange, hook: str) -> Iterator[Step]:
+        """Yield the script for a hook's new actions, and the option that runs it.
+
+        The script is named after its first action, so that a later one can run it in turn.
+        """
+        actions = list_new_actions(change, hook)
+        if not actions:
+            return
+
+        script = _SCRIPTS / actions[0]
+        subject = f"{script} {change.where} is an executable script"
+        link = f"{_SOURCE}/mysql/utilities/common/topology.py"
+        yield from describe_script(change, hook, subject, link)
+        yield Step(f"the arguments of --{hook} are: old host, old port, new host, new port")
+
+        # Source: ``execute_script`` in ``common/tools.py``.
+        yield Step(
+            f"--{hook} takes one command, without a shell, so the script must end by running any "
+            "previous one with the same arguments"
+        )
+        yield from super().write(change._replace(values={(hook,): str(script)}))
+
+    def _write_fail_check(self, change: BlockChange) -> Iterator[Step]:
+        script = _SCRIPTS / change.new.exec_fail_check
+        yield warn(
+            "until the first failover, the tool passes UNKNOWN as the master, and a check that "
+            "trusts that fails a healthy master over",
+            precaution="the script must find the master itself: at first, its argument is UNKNOWN",
+        )
+        yield require(
+            f"{script} {change.where} is an executable script that finds the master, sends it one "
+            f"query, and exits with 1 without a reply in {change.new.fencing.timeout / 1e9:g} s",
+            f"{_SOURCE}/scripts/mysqlfailover.py",
+        )
+        yield from super().write(change._replace(values={("exec-fail-check",): str(script)}))
+
+
+def _write_sysctls(change: BlockChange) -> Iterator[Step]:
+    lines = (
+        f"net.ipv4.{key.replace('-', '_')} = {count}" for (key,), count in change.values.items()
+    )
+    text = f"in {_SYSCTL_FILE} {change.where}; applies at the next boot"
+    yield Step(text, tuple(lines), _SYSCTL_FILE.name)
+    yield Step(f"{change.where}, to apply it at once", (f"sysctl -p {_SYSCTL_FILE}",))
+    yield warn_of_side_effect("a sysctl affects all connections of its host")
+
 
 def _describe_register_retry(retry_ns: int | None) -> Step:
     """Return what the script that publishes a new master does if Consul does not accept that."""
@@ -112,27 +174,9 @@ def _describe_register_retry(retry_ns: int | None) -> Step:
     )
 
 
-def _describe_scripts(change: BlockChange) -> Iterator[Step]:
-    """Yield what the new scripts must do."""
+def _describe_exit_code(change: BlockChange) -> Iterator[Step]:
+    """Yield what happens if fencing fails, where the tool ignores the script's exit code."""
     spec = change.new
-    link = f"{_SOURCE}/mysql/utilities/common/topology.py"
-    for hook in _HOOKS:
-        yield from describe_scripts(change, hook, f"--{hook}", link)
-    if list_new_actions(change, "exec-before"):
-        yield Step("the arguments of --exec-before are: old host, old port, new host, new port")
-
-    if change.values.get(("exec-fail-check",)):
-        yield warn(
-            "until the first failover, the tool passes UNKNOWN as the master, and a check that "
-            "trusts that fails a healthy master over",
-            precaution="it must handle the master UNKNOWN, or it starts a failover",
-        )
-        yield require(
-            "--exec-fail-check names a script that finds the master, sends it one query, and exits "
-            f"with 1 without a reply in {spec.fencing.timeout / 1e9:g} s",
-            f"{_SOURCE}/scripts/mysqlfailover.py",
-        )
-
     is_fencing = POWER_OFF in list_new_actions(change, "exec-before")
     affects_fencing = is_fencing or any(path[0] == "fencing" for path in change.values)
     # Source: ``run_script``, whose error the failover of 1.6.5 catches and logs.

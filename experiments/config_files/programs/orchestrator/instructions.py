@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 from sengu.experiments.config_files.base.hook_instructions import (
     describe_power_control,
-    describe_scripts,
+    describe_script,
     list_new_actions,
 )
 from sengu.experiments.config_files.base.instructions import (
@@ -40,6 +40,10 @@ _HEALTHY_MASTER: Final = (
     "Orchestrator runs this hook on a healthy master too, so it must not fence if ORC_COMMAND is "
     "graceful-master-takeover or ORC_FAILURE_TYPE is NoWriteableMasterStructureWarning"
 )
+_SPARE_HEALTHY_MASTER: Final = (
+    "make sure that no hook fences a healthy master: Orchestrator also runs them for a planned "
+    "takeover, and for a read-only master of any cluster"
+)
 # executeCheckAndRecoverFunction runs the second hook.
 NON_WRITEABLE_WARNING: Final = (
     "RecoverNonWriteableMaster acts on every cluster, despite the filters, and runs "
@@ -65,9 +69,13 @@ class _OrchestratorRenderer(Renderer):
         "in seconds from a heartbeat table, which the master must update",
     }
     warnings: ClassVar = {"recover-non-writeable-master": NON_WRITEABLE_WARNING}
-    brief_warnings: ClassVar = {
-        "recover-non-writeable-master": "it runs the failover hooks, even fencing, on the "
-        "healthy master of any cluster"
+    precautions: ClassVar = {"recover-non-writeable-master": _SPARE_HEALTHY_MASTER}
+    title = "Orchestrator"
+    # Source: ``go/config/config.go`` of these releases, and of those before them.
+    first_releases: ClassVar = {
+        "prevent-cross-data-center-master-failover": "3.0.14",
+        "delay-master-promotion-if-sql-thread-not-up-to-date": "3.1.0",
+        "recover-non-writeable-master": "3.2.5",
     }
 
     def name(self, path: Path, version: str = "") -> str:
@@ -91,7 +99,7 @@ class _OrchestratorRenderer(Renderer):
         added = (action for key in _HOOKS for action in list_new_actions(change, key))
         guards, _ = change.split(*_GUARDS)
         if guards or any(action in FENCING_ACTIONS for action in added):
-            yield warn(_HEALTHY_MASTER)
+            yield warn(_HEALTHY_MASTER, _SPARE_HEALTHY_MASTER)
 
         _, options = change.split(*_HOOKS, *_GUARDS, "fencing")
         yield from super().steps(options)
@@ -99,7 +107,10 @@ class _OrchestratorRenderer(Renderer):
             yield Step(WILDCARD_WARNING)
 
         for key, hook in _HOOKS.items():
-            yield from describe_scripts(change, key, hook, _HOOKS_MANUAL)
+            subject = f"{hook} in {self.file} {change.where} begins with a script"
+            yield from describe_script(change, key, subject, _HOOKS_MANUAL)
+            if list_new_actions(change, key):
+                yield Step(f"a change of {hook} {self.activation}")
         if guards:
             yield require("the fencing script succeeds without acting in both cases", _HOOKS_MANUAL)
 

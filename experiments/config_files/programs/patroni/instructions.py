@@ -25,7 +25,7 @@ from sengu.experiments.config_files.programs.patroni.dynamic import CLUSTER_WIDE
 from sengu.experiments.config_files.programs.patroni.reader import PATRONI_FILES
 from sengu.experiments.config_files.programs.postgresql.instructions import PostgresqlRenderer
 from sengu.models.patroni.system import PATRONICTL
-from sengu.models.patroni.versions import RELOADS_WATCHDOG
+from sengu.models.patroni.versions import RELEASES, RELOADS_WATCHDOG
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
@@ -39,7 +39,13 @@ DEVICE_WARNING: Final = (
 )
 RELOAD_WARNING: Final = "before 4.1.6, the watchdog needs a restart of Patroni, in pause mode"
 
+_DEVICE_PRECAUTION: Final = (
+    "make sure that postgres can open the watchdog device on every host, also after a reboot"
+)
 _MANUAL: Final = "https://github.com/patroni/patroni/blob/master/docs"
+
+_SAYS_PRIMARY: Final = RELEASES.since("3.0.0")
+"""``primary_start_timeout`` was ``master_start_timeout`` (``patroni/config.py``)."""
 
 
 def _list_local_files(change: BlockChange) -> list[Directive]:
@@ -94,13 +100,17 @@ class _YamlRenderer(Renderer):
             owner = "the operator's manifest, if any, or " if change.design.kubernetes else ""
             text = f"in {DYNAMIC_FILE} ({owner}patronictl edit-config), not in bootstrap.dcs"
             lines = self.format_lines(change._replace(values=dynamic))
-            yield Step(text + note, lines, DYNAMIC_FILE)
+            yield Step(f"{text}; needs no restart{note}", lines, DYNAMIC_FILE)
 
 
 class _PatroniRenderer(_YamlRenderer):
     """Patroni, whose durations are integers (``_safe_copy_dynamic_configuration``)."""
 
     saves_commands = True
+    title = "Patroni"
+    releases = RELEASES
+    # Source: ``patroni/config.py`` of 2.1.7 and 3.0.0.
+    first_releases: ClassVar = {"failsafe-mode": "3.0.0"}
     risks: ClassVar = {
         "ttl": "a primary whose Patroni lags by {value} under load is replaced",
         "retry-timeout": "a DCS that answers later than {value} under load demotes the primary",
@@ -110,7 +120,10 @@ class _PatroniRenderer(_YamlRenderer):
     def name(self, path: Path, version: str = "") -> str:
         # The path of a tag has the host in second place.
         keys = path[::2] if path[0] == "tags" else path
-        return ".".join(keys).replace("-", "_")
+        name = ".".join(keys).replace("-", "_")
+        if version and not _SAYS_PRIMARY.applies_to(version):
+            return name.replace("primary_", "master_")
+        return name
 
     def list_drift_warnings(self, difference: Difference, deployment: Deployment) -> Iterator[str]:
         yield from super().list_drift_warnings(difference, deployment)
@@ -145,8 +158,8 @@ class _PatroniRenderer(_YamlRenderer):
 
         if watchdog:
             if change.new.watchdog.mode == "required":
-                yield warn(DEVICE_WARNING)
-            if not RELOADS_WATCHDOG.applies_to(change.version):
+                yield warn(DEVICE_WARNING, _DEVICE_PRECAUTION)
+            if self.predates(change, *RELOADS_WATCHDOG.first) is not False:
                 yield warn(RELOAD_WARNING)
             yield require("every host has a watchdog device", f"{_MANUAL}/watchdog.rst")
             own = change._replace(values=watchdog)

@@ -23,6 +23,9 @@ class PostgresqlRenderer(Renderer):
     procedure = "https://www.postgresql.org/docs/current/warm-standby.html"
     # Source: postgresql@.service of Debian 12.
     warnings: ClassVar = {"restart": "on Debian, Restart= defeats pg_ctlcluster stop"}
+    precautions: ClassVar = {
+        "restart": "on Debian, stop PostgreSQL with systemctl, because pg_ctlcluster stop is undone"
+    }
 
 
 RENDERER: Final = PostgresqlRenderer()

@@ -17,7 +17,7 @@ from sengu.experiments.config_files.base.instructions import (
 )
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.places import Place, find_places
-from sengu.models.redis.versions import option_for_version
+from sengu.models.redis.versions import REDIS_RELEASES, USES_REPLICA_TERM, option_for_version
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
@@ -82,7 +82,11 @@ class RedisRenderer(Renderer):
         "starts empty. Before you edit the file, run CONFIG SET and wait until INFO persistence "
         "shows no rewrite running, scheduled or failed"
     }
-    brief_warnings: ClassVar = {"appendonly": "use CONFIG SET first, or data can be lost"}
+    precautions: ClassVar = {
+        "appendonly": "run CONFIG SET, and let the rewrite finish before any restart"
+    }
+    title = "Redis"
+    releases = REDIS_RELEASES
     risks: ClassVar = {
         "repl-timeout": "a full sync that stalls for {value}, as a large one may, starts over",
         "min-replicas-max-lag": "a replica that is busy for {value} no longer counts for writes",
@@ -108,9 +112,26 @@ class RedisRenderer(Renderer):
         return find_places(self.list_sections(change, change.deployment, path), path[-1])
 
     def write(self, change: BlockChange) -> Iterator[Step]:
-        yield from super().write(change)
+        edits = [*super().write(change)]
+        commands = [*self._update_running_servers(change)]
+        starts_aof = change.values.get(("appendonly",))
+        yield from commands + edits if starts_aof else edits + commands
+        yield from self._list_old_names(change)
         yield from self._warn_of_refusals(change)
-        yield from self._update_running_servers(change)
+
+    def _list_old_names(self, change: BlockChange) -> Iterator[Step]:
+        """Yield the names for Redis 4 and earlier, if the version is unknown."""
+        (release,) = USES_REPLICA_TERM.first
+        if self.predates(change, release) is not None:
+            return
+
+        renamed = [
+            old_name
+            for path in change.values
+            if (old_name := self.name(path, REDIS_RELEASES.oldest)) != self.name(path)
+        ]
+        if renamed:
+            yield Step(f"before Redis {release}, write {' and '.join(renamed)}")
 
     def _warn_of_refusals(self, change: BlockChange) -> Iterator[Step]:
         count = change.values.get(("min-replicas-to-write",))
@@ -120,15 +141,25 @@ class RedisRenderer(Renderer):
         refusal = f"the master refuses writes while its connected replicas are fewer than {count}"
         yield Step(refusal, is_limit=True)
         if change.added:
+            option = self.name(("min-replicas-to-write",), change.version)
             yield warn(
                 "the new replica must be in sync first, or the master can refuse writes",
-                precaution="let the replica sync first",
+                precaution=f"set {option} only once the new replica is in sync",
             )
 
     def _update_running_servers(self, change: BlockChange) -> Iterator[Step]:
-        """Yield ``CONFIG SET`` for each server whose file shows how to send it."""
+        """Yield ``CONFIG SET`` for each server whose file shows how to send it.
+
+        Without files, the port is left open: another Redis may have the usual one.
+        """
+        files = list_server_files(change)
+        if not files:
+            text = f"{change.where}, for each running server, with its own port and password"
+            yield Step(text, self._format_config_set(change, "redis-cli -p PORT"))
+            return
+
         covered = set()
-        for host, file in list_server_files(change).items():
+        for host, file in files.items():
             is_uncertain = is_placeholder(file.text("port")) or file.last("rename-command")
             if host in change.added or is_uncertain:
                 continue
@@ -148,10 +179,11 @@ class RedisRenderer(Renderer):
         else:
             heading = f"on {host}"
             client = f"redis-cli {login}"
+        return Step(heading, self._format_config_set(change, client))
 
+    def _format_config_set(self, change: BlockChange, client: str) -> tuple[str, ...]:
         options = self.spell(change).items()
-        lines = [f"{client} CONFIG SET {shlex.join(option)}" for option in options]
-        return Step(heading, tuple(lines))
+        return tuple(f"{client} CONFIG SET {shlex.join(option)}" for option in options)
 
 
 RENDERER: Final = RedisRenderer()

@@ -22,6 +22,12 @@ class _RedisClusterRenderer(RedisRenderer):
     joining = "a node on {hosts} is a member of its shard"
     leaving = "the cluster has forgotten the node on {hosts}"
     procedure = f"{MANUAL}/scaling.md"
+    # Source: ``src/config.c`` of these releases, and of those before them.
+    first_releases: ClassVar = {
+        "cluster-replica-no-failover": "4.0.9",
+        "cluster-allow-reads-when-down": "6.0.0",
+        "cluster-allow-replica-migration": "6.2.2",
+    }
     risks: ClassVar = {
         **RedisRenderer.risks,
         "cluster-node-timeout": "a command that blocks a master for {value} starts a failover",

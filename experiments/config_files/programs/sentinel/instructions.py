@@ -118,7 +118,7 @@ class _SentinelRenderer(Renderer):
         files = list_server_files(change._replace(hosts=servers)).values()
         has_password = any("--askpass" in format_login(file, 6379) for file in files)
         if has_password or not files:
-            yield warn(AUTH_WARNING)
+            yield warn(AUTH_WARNING, "if Redis has a password, give each Sentinel auth-pass")
 
         _, settings = change.split(*self.members, "version")
         options = ", ".join(f"{name} {value}" for name, value in self.spell(settings).items())

@@ -156,7 +156,7 @@ def test_an_option_is_spelled_for_its_program(path: str, value: str, spelled: st
 
 def test_no_fix_has_a_procedure() -> None:
     """If this fails, an operator would run steps on a live cluster that nobody has tried."""
-    tested = re.compile(r"redis-cli (-h \S+ )?-p \d+ (CONFIG SET|sentinel set) ")
+    tested = re.compile(r"redis-cli (-h \S+ )?-p (\d+|PORT) (CONFIG SET|sentinel set) ")
     programs = re.compile(r"(redis-cli|mysql|patronictl|etcdctl|consul|garbd|systemctl) ")
     for kind, row in read_table().items():
         assert all(tested.match(line) for line in list_lines(row) if programs.match(line)), kind
@@ -222,7 +222,10 @@ def test_a_redis_command_needs_the_servers_file() -> None:
     assert "in r1/redis.conf:4 and r2/redis.conf," in lines[0]
     assert "redis-cli -h 192.0.2.1 -p 6380 --askpass CONFIG SET min-replicas-to-write 1" in lines
     steps = steps_of("deck-redis", "redis.foo.min-replicas-to-write=1")
-    assert [line for step in steps for line in step.lines] == ["min-slaves-to-write 1"]
+    assert [line for step in steps for line in step.lines] == [
+        "min-slaves-to-write 1",
+        "redis-cli -p PORT CONFIG SET min-slaves-to-write 1",
+    ]
 
 
 def test_a_setting_also_applies_to_the_server_that_its_fix_adds() -> None:
