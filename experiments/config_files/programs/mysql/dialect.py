@@ -60,7 +60,7 @@ class Dialect:
 
     @property
     def may_be_mariadb(self) -> bool:
-        """Whether nothing shows which program it is. A draft of MariaDB says 5.7, or assumes 8.0."""
+        """Whether the program is unknown. A draft of MariaDB says 5.7, or assumes 8.0."""
         if self._deployment is None:
             return self._series != "8.4"
         return not self.is_mariadb and self.predates(NEW_NAMES) is None
