@@ -26,6 +26,7 @@ from sengu.experiments.fmea.harm_groups import (
     HarmGroup,
     group_incidents,
     is_negligible,
+    is_notable_risk,
 )
 from sengu.experiments.fmea.incident_causes import IncidentCauses
 from sengu.experiments.fmea.merging import is_notable, merge_causes
@@ -35,7 +36,7 @@ from sengu.experiments.fmea.rates import FaultRates
 from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
 from sengu.experiments.fmea.weaknesses import list_weaknesses, survey_placements
 from sengu.experiments.fmea.worst_loss import FatalLoss, find_worst_loss
-from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
+from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S, SPLIT_BRAIN_RISK
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.study.annual_study import estimate_year
 
@@ -132,10 +133,12 @@ def _explain_groups(
 ) -> list[Explanation]:
     """Explain the groups that make up nearly all of each harm, and that of the worst loss."""
     totals = {harm: year.mean_of(metric) for harm, metric in METRIC_OF_HARM.items()}
-    selected = _select_groups(groups, totals, required=loss.group if loss else None)
-
     long_splits = year.distribution.count_episodes(LONG_SPLIT_BRAIN_S) if year.distribution else {}
     long_splits_per_year = sum(count.estimate for count in long_splits.values())
+
+    selected = _select_groups(groups, totals, required=loss.group if loss else None)
+    if is_notable_risk(long_splits_per_year):
+        selected += _select_for_risk(groups, selected, long_splits_per_year)
 
     explanations = []
     for done, group in enumerate(selected):
@@ -178,6 +181,29 @@ def _select_groups(
             family_amounts.append(group.amount)
             selected.append(group)
     return selected
+
+
+def _select_for_risk(
+    groups: Iterable[HarmGroup], selected: Sequence[HarmGroup], long_splits_per_year: float
+) -> list[HarmGroup]:
+    """Return the further groups that make up nearly all of the split-brain risk.
+
+    Split brains of a few minutes may be most of the risk, but little of the annual duration.
+    """
+
+    def count_long_splits(group: HarmGroup) -> float:
+        return group.amount_of(SPLIT_BRAIN_RISK)
+
+    left_to_explain = (1 - ANNUAL_SHARE) * long_splits_per_year
+    left_to_explain -= sum(map(count_long_splits, selected))
+
+    further = []
+    for group in sorted(groups, key=count_long_splits, reverse=True):
+        is_selected = any(group is other for other in selected)
+        if left_to_explain > 0 and count_long_splits(group) > 0 and not is_selected:
+            left_to_explain -= count_long_splits(group)
+            further.append(group)
+    return further
 
 
 def _replay_incidents(

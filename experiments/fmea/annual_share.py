@@ -123,7 +123,7 @@ class AnnualShare(NamedTuple):
     @property
     def share(self) -> str:
         """Its share of the figure for each of its harms: ``62 % of the downtime``."""
-        return describe_shares([self], with_risk=True)
+        return describe_shares([self])
 
     @property
     def text(self) -> str:
@@ -151,11 +151,9 @@ def combine_shares(shares: Sequence[AnnualShare]) -> dict[HarmKind, float]:
     return combined
 
 
-def describe_shares(shares: Sequence[AnnualShare], *, with_risk: bool = False) -> str:
+def describe_shares(shares: Sequence[AnnualShare]) -> str:
     """Return the combined share of each harm: ``62 % of the downtime``."""
     by_metric = _combine_by_metric(shares)
-    if not with_risk:
-        by_metric.pop(SPLIT_BRAIN_RISK, None)
     return join_words([_describe_share(metric, share) for metric, share in by_metric.items()])
 
 

@@ -9,9 +9,10 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.decisions.materiality import NOTEWORTHY, is_material
+from sengu.experiments.decisions.materiality import NOTEWORTHY
 from sengu.experiments.fmea.examples import SIMILAR
 from sengu.experiments.fmea.explanation import describe_source
+from sengu.experiments.fmea.harm_groups import is_notable_risk
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST, Metric
 from sengu.experiments.results.schema import AFTERMATH
 
@@ -82,7 +83,7 @@ def measure_coverage(
 def _is_notable(metric: Metric, year: YearlyTotal) -> bool:
     total = year.mean_of(metric)
     if metric == SPLIT_BRAIN_RISK:
-        return is_material(metric, total, total)
+        return is_notable_risk(total)
     return total >= NOTEWORTHY[metric]
 
 

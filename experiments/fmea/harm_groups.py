@@ -16,14 +16,14 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import numpy as np
 
 from sengu.experiments.annual.distribution import DrawnYears
-from sengu.experiments.annual.harm import MEASURED, NEGLIGIBLE, count_long_split_brains, index_of
+from sengu.experiments.annual.harm import LONG, MEASURED, NEGLIGIBLE, index_of
 from sengu.experiments.annual.incident_rows import (
     FaultPair,
     IncidentRow,
     list_incident_rows,
     list_pairs,
 )
-from sengu.experiments.decisions.materiality import MANY_WRITES, NOTEWORTHY
+from sengu.experiments.decisions.materiality import MANY_WRITES, NOTEWORTHY, is_material
 from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.results.metrics import (
     DATA_LOST,
@@ -137,7 +137,8 @@ class HarmGroup(NamedTuple):
     def amount_of(self, metric: Metric) -> float:
         """Return its annual part of any harm; for the split-brain risk, its long split brains."""
         if metric == SPLIT_BRAIN_RISK and self.harm == "split brain":
-            return sum(row.per_year * float(count_long_split_brains(row.harm)) for row in self.rows)
+            # An incident that nobody ends counts in each year that it lasts.
+            return sum(row.per_year * float(row.harm[LONG]) for row in self.rows)
         return self.amount if metric == METRIC_OF_HARM[self.harm] else 0.0
 
     def restrict(self, extent: Extent | None) -> HarmGroup:
@@ -206,6 +207,11 @@ def group_incidents(year: YearlyTotal) -> list[HarmGroup]:
 def is_negligible(harm: HarmKind, totals: Mapping[HarmKind, float]) -> bool:
     """Return whether nobody would change a design for its annual total of a harm."""
     return totals[harm] < NEGLIGIBLE[METRIC_OF_HARM[harm]]
+
+
+def is_notable_risk(long_splits_per_year: float) -> bool:
+    """Return whether so many long split brains are a risk that matters."""
+    return is_material(SPLIT_BRAIN_RISK, long_splits_per_year, level=0.0)
 
 
 def _find_net_share(year: YearlyTotal, harm: HarmKind) -> float:

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.explanation import Explanation, build_explanation
-from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM, is_negligible
+from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM, is_negligible, is_notable_risk
 from sengu.experiments.fmea.ranking import covers, explains, is_example_for
 
 if TYPE_CHECKING:
@@ -47,6 +47,11 @@ def merge_causes(explanations: Iterable[Explanation], evaluator: FixEvaluator) -
 
 def is_notable(shares: Sequence[AnnualShare], harm: HarmKind) -> bool:
     """Return whether some incidents together are a notable part of a harm that matters."""
+    if harm == "split brain" and is_notable_risk(shares[0].long_splits_per_year):
+        risk_share = sum(share.risk_share for share in shares)
+        if risk_share >= ANNUAL_SHARE:
+            return True
+
     combined = sum(share.share_of(harm) for share in shares)
     return combined >= ANNUAL_SHARE and not is_negligible(harm, shares[0].totals)
 

@@ -132,3 +132,37 @@ def test_a_lasting_split_brain_is_not_brief():
     """Two masters until an operator acts would get a limit in seconds."""
     (outcome,) = survey(BILLING, "down db1")
     assert name_harm(describe_harm(outcome, "split brain", BILLING.spec)) == "Two masters"
+
+
+def test_findings_explain_the_risk_as_well_as_the_duration():
+    """Frequent split brains of two minutes would have no share beside a rare one of many days."""
+    isolation = {"fault": "isolate", "on": ["a"], "source": "assumed"}
+    faults = {
+        "rare": isolation | {"every": "20y", "lasts": "5d"},
+        "frequent": isolation | {"every": "2y", "lasts": "2min"},
+    }
+    profile = sengu.profile({"title": "Made up", "faults": faults}).spec
+    analysis, year = analyse_under(SENTINEL, profile)
+
+    (risk,) = measure_coverage(analysis.findings, year, SENTINEL.spec, profile, [SPLIT_BRAIN_RISK])
+    assert risk.explained > 0.95
+
+    (split,) = (finding for finding in analysis.findings if "split brain" in finding.amounts)
+    assert "of the split-brain risk" in dict(split.details)["Same cause"]
+
+
+def test_a_split_brain_that_nobody_ends_is_the_risk_of_all_later_years():
+    """The only cause of two masters would be given a twentieth of their risk."""
+    design = parse_design("""
+        hosts: [a, b, c, d]
+        mysql: {db: [a, b]}
+        mysqlfailover: {monitor: c}
+        consul: [a, b, c]
+        applications: {web: {instances: [d], stores: [db]}}
+    """)
+    crash = {"fault": "kill", "on": "stores", "every": "3y", "source": "assumed"}
+    profile = sengu.profile({"title": "No operators", "faults": {"crash": crash}}).spec
+    analysis, year = analyse_under(design, profile)
+
+    assert year.fallback
+    assert analysis.findings[0].annual.risk_share == pytest.approx(1)
