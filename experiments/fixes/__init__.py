@@ -3,8 +3,12 @@
 advice.py            the whole advice: the steps, separate fixes, and what remains
 plan.py              the search for steps, stage by stage; start here
 cached_plan.py       its result with its credits and residual risk, kept in the cache
+details.py           each step's own costs and example, for the full reports
 recipe.py            the textbook design; recipe_pruning.py: keeps what pays and is safe
-search.py            adds the winners of races; pruning.py: drops steps; ordering.py: sorts them
+search.py            adds the winners of races; pruning.py: drops steps
+doubtful_steps.py    drops the steps that fail annual estimates of their own
+ordering.py          sorts the steps by kind; subjects.py: gives each one subject
+dependencies.py      marks a step that needs a later one; before_purchase.py: the free steps' year
 required_steps.py    adds the steps against errors, slow failovers, defects and fatal losses
 confirmation.py      the annual estimate that judges a pass; only its figures are printed
 joined_fixes.py      the steps of a design whose harm no sample can rank
@@ -12,7 +16,7 @@ incident_sample.py   a sample of a year's incidents, and its replay in a changed
 ranking.py           successive halving
 steps.py             one step, with its costs and its example; vetoes.py: a winner that is rejected
 changed_design.py    simulates a change on top of earlier ones
-costs.py             replays the costs of a step after later steps
+costs.py             the final design's costs, and the step that causes each
 errors.py            the errors of `sengu check`, and their fixes; error_line.py: in words
 credit.py            the steps that reduce a finding; rises.py: the annual harms that they raise
 residual.py          what remains after all steps; unlisted.py: new hosts that never fail

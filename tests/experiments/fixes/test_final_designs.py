@@ -9,6 +9,7 @@ from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.recipe import build_recipe, name_change, omit_parts
+from sengu.experiments.fixes.tiebreakers import list_monitor_moves
 from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.violations import count_violations
@@ -208,3 +209,29 @@ def test_a_slow_check_is_shortened_where_few_kinds_of_incident_remain():
     profile = sengu.profile(directory / "order-rates.yaml").spec
     plan = advise(directory / "order.yaml", profile, seed=1)
     assert "consul.services.api.http-check.interval=5s" in plan.settings
+
+
+@pytest.mark.slow
+def test_a_monitor_stays_if_its_move_only_harms():
+    """The textbook would put mysqlfailover behind a link that fails, where no site is ever lost."""
+    design = sengu.parse_design("""
+        hosts: {east: [db1, ops, web1], west: [db2, web2], north: [spare]}
+        mysql: {db: [db1, db2]}
+        mysqlfailover: {monitor: {host: ops, tcp-retries2: 5, tcp-syn-retries: 2}}
+        consul: [db1, db2, ops]
+        applications: {web: {instances: [web1, web2], stores: {db: consul}}}
+    """)
+    rates = {
+        "crash": {"fault": "down", "on": ["db1", "db2"], "mtbf": "3y", "mttr": "20min"},
+        "cut": {"fault": "cut", "on": ["east-north"], "mtbf": "1y", "mttr": "20min"},
+    }
+    profile = sengu.profile({"faults": rates}).spec
+    (move,) = list_monitor_moves(design.spec)
+    assert move.settings == ("hosts.ops.site=north",)
+
+    plan = advise(design, profile)
+    final = Design.of(design, plan.settings).spec
+    assert final.hosts[final.mysqlfailover["monitor"].host].site != "north"
+
+    moved = Design.of(design, (*plan.settings, *move.settings)).spec
+    assert weigh_year(estimate_year(moved, profile)) > 1.5 * weigh_year(plan.effect.after)

@@ -255,9 +255,10 @@ def test_an_alternative_reports_what_it_makes_worse():
     """It would hide a new outage that is more frequent than the loss which it survives."""
     profile = sengu.profile({"faults": {"crash": {"fault": "kill", "on": "stores", "mtbf": "1y"}}})
     evaluator = FixEvaluator(SHOP, map, profile=profile.spec)
-    parts = AlternativeParts(changes=make_changes(MOVE, "redis.shop.restart=null"))
+    slow_timer = "sentinel.shop.down-after-milliseconds=90s"
+    parts = AlternativeParts(changes=make_changes(MOVE, slow_timer))
     alternative = find_alternative(evaluator, parts, ())
-    assert any(cost.mode.fault.sort == "process" for cost in alternative.costs)
+    assert "down a" in [cost.fault for cost in alternative.costs]
 
 
 @pytest.mark.slow
