@@ -253,6 +253,13 @@ def release_worlds() -> None:
     collect_after_run()
 
 
+@exclusive
+def trim_worlds(count: int) -> None:
+    """Drop all but the ``count`` most recently used worlds of this process."""
+    while len(_stages) > count:
+        del _stages[next(iter(_stages))]
+
+
 def _count_events(run: DrivenWorld) -> int:
     """Count the events that shortcuts have saved too, or the budget would spend them again."""
     return run.kernel.events + run.kernel.saved_events

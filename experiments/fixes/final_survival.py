@@ -67,7 +67,8 @@ def find_final_survival(
 
     # A fault of the opening verdict counts even if sound designs share what is left of its harm.
     outcomes = {placement: list(table.values()) for placement, table in tables.items()}
-    weaknesses = list_weaknesses(design, evaluator.profile, outcomes[INITIAL], outcomes)
+    profile = evaluator.profile_for(design)
+    weaknesses = list_weaknesses(design, profile, outcomes[INITIAL], outcomes)
     flaws = [*remaining, *(weakness for weakness in weaknesses if weakness.is_flaw)]
 
     # A loss that is only rarely fatal must not vanish because a few trials miss that.
@@ -79,7 +80,7 @@ def find_final_survival(
     evidence = add_trials(evaluator, settings, outcomes, doubtful)
 
     survival = judge_losses(design, evidence)
-    survival = judge_other_faults(survival, evidence, flaws, FaultRates(design, evaluator.profile))
+    survival = judge_other_faults(survival, evidence, flaws, FaultRates(design, profile))
     return _mark_new_faults(evaluator, survival, opening)
 
 
@@ -148,7 +149,8 @@ def _find_opening_survival(evaluator: FixEvaluator, findings: Sequence[Finding])
 
 
 def _list_table_faults(evaluator: FixEvaluator, scenario: Scenario) -> Sequence[FailureMode]:
-    return possible_faults(evaluator.require(scenario), evaluator.lasts_ns, evaluator.profile)
+    design = evaluator.require(scenario)
+    return possible_faults(design, evaluator.lasts_ns, evaluator.profile_for(design))
 
 
 def _screen_faults(evaluator: FixEvaluator, settings: Settings) -> _Tables:

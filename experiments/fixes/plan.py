@@ -205,7 +205,7 @@ def _sample_recipe(search: StepSearch, recipe: Recipe) -> Recipe:
     # No figure of that year is printed, so a rough estimate will do.
     year = estimate_year(
         design,
-        evaluator.profile,
+        evaluator.profile_for(design),
         evaluator.seeds.start,
         rough=True,
         relative_to=first.year,

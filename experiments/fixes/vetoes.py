@@ -55,7 +55,8 @@ def omit_rated_costs(evaluator: FixEvaluator, step: PlanStep, settings: Settings
 
     A fault that was already fatal is left to the annual estimate, if it has a rate.
     """
-    rates = FaultRates(evaluator.require(Scenario(settings)), evaluator.profile)
+    design = evaluator.require(Scenario(settings))
+    rates = FaultRates(design, evaluator.profile_for(design))
     costs = []
     for cost in step.remedy.regressions:
         was_fatal = fault_row(cost.before).is_lasting
