@@ -22,7 +22,7 @@ credit.py            the steps that reduce a finding; rises.py: the annual harms
 residual.py          what remains after all steps; unlisted.py: new hosts that never fail
 alternative.py       the price of surviving the loss of a site; fatal_losses.py: a quick verdict
 final_survival.py    the closing verdict: the faults that are still fatal
-before_after.py      the outcome table without and with the steps
+before_after.py      the outcome table without and with the steps, and what gets worse or remains
 
 candidates.py        the changes to try; options.py: those of single options
 tiebreakers.py       a third site for all majorities and single failover managers

@@ -1,9 +1,9 @@
-"""Describe the errors that the recommended steps leave, and what each needs, in one sentence."""
+"""Describe the errors that the recommended steps leave, and what each needs."""
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
-from collections.abc import Sequence
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
 from typing import Final
 
 from sengu.experiments.config_files.assembly.rules.majorities import majority_at_one_site
@@ -13,44 +13,39 @@ from sengu.experiments.phrases import join_words, pluralise
 _NEXT_SITE: Final = {1: "a second site", 2: "a third site"}
 
 
-def describe_errors(errors: Sequence[RemainingError], *, with_titles: bool) -> str:
-    """Return the sentence for one or more errors."""
-    clauses = list_error_needs(errors, with_titles=with_titles)
+def describe_errors(errors: Sequence[RemainingError]) -> str:
+    """Return the sentence for one or more errors; those with the same need share a clause."""
+    clauses = []
+    for need, group in _group_by_need(errors).items():
+        names = [_name_error(remaining) for remaining in group]
+        verb = "needs" if len(names) == 1 else "need"
+        clauses.append(f"{join_words(names)} {verb} {need}")
+
     label = "Remaining error" if len(errors) == 1 else "Remaining errors"
     return f"{label}: {'; '.join(clauses)}."
 
 
-def list_error_needs(errors: Sequence[RemainingError], *, with_titles: bool) -> list[str]:
-    """Say what each error needs; those with the same need share a clause.
+def count_error_needs(errors: Sequence[RemainingError]) -> Iterator[str]:
+    """Yield a short sentence for each need, for a reader who has seen the errors."""
+    for need, group in _group_by_need(errors).items():
+        rules = join_words(list(dict.fromkeys(remaining.error.rule for remaining in group)))
+        if len(group) == 1:
+            yield f"The error {rules} needs {need}."
+        else:
+            yield f"{len(group)} errors ({rules}) need {need}."
 
-    A reader who has seen the errors of the unchanged design needs no titles, except of new ones.
-    """
+
+def _group_by_need(errors: Sequence[RemainingError]) -> dict[str, list[RemainingError]]:
     by_need = defaultdict[str, list[RemainingError]](list)
     for remaining in errors:
         by_need[_describe_need(remaining)].append(remaining)
-
-    clauses = []
-    for need, group in by_need.items():
-        counts = Counter(_name_error(remaining, with_title=with_titles) for remaining in group)
-        names = [name + _format_repeats(count) for name, count in counts.items()]
-        verb = "needs" if len(names) == 1 else "need"
-        clauses.append(f"{join_words(names)} {verb} {need}")
-    return clauses
+    return by_need
 
 
-def _name_error(remaining: RemainingError, *, with_title: bool) -> str:
+def _name_error(remaining: RemainingError) -> str:
     rule, title = remaining.error
-    if remaining.is_new:
-        return f"“{title}” [{rule}], which the steps add,"
-    return f"“{title}” [{rule}]" if with_title else rule
-
-
-def _format_repeats(count: int) -> str:
-    if count == 1:
-        return ""
-    if count == 2:
-        return " (twice)"
-    return f" ({count} times)"
+    name = f"“{title}” [{rule}]"
+    return f"{name}, which the steps add," if remaining.is_new else name
 
 
 def _describe_need(remaining: RemainingError) -> str:

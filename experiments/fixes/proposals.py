@@ -130,17 +130,6 @@ def list_needs(remedies: Sequence[Remedy]) -> list[str]:
     return list(dict.fromkeys(needs))
 
 
-def list_purchases(remedy: Remedy) -> list[str]:
-    """Return what one change needs, in a few words each."""
-    change = remedy.change
-    added = count_purchases(hosts=remedy.added_hosts, sites=remedy.added_sites)
-
-    purchases = [added] if added else []
-    if change.needs_power_control:
-        purchases.append("needs IPMI or an API")
-    return purchases
-
-
 def count_purchases(*, hosts: int, sites: int) -> str:
     """Count some further hosts and sites; empty for none."""
     counts = {"more host": hosts, "more site": sites}
@@ -306,7 +295,7 @@ def _join_numbers(numbers: Iterable[int], conjunction: str = "and") -> str:
 def describe_unchanged_errors(plan: Plan) -> Iterator[str]:
     """Yield a sentence on what the errors of a design need, if it has some and gets no step."""
     if plan.errors:
-        yield describe_errors(plan.errors, with_titles=True)
+        yield describe_errors(plan.errors)
 
 
 def list_saved_settings(plan: Plan, design: Design) -> Settings:

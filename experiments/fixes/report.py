@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.annual_table import format_estimate, formatter_for
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.config_files.base.instructions import Step, format_steps
 from sengu.experiments.fixes.plan import Plan
@@ -20,12 +19,10 @@ from sengu.experiments.fixes.proposals import (
 )
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.annual_rows import ANNUAL_HEADING, list_annual_rows
+from sengu.experiments.fmea.outcome_table import CHANGED, NOW
 from sengu.experiments.fmea.table import count_columns, wrap_item
 from sengu.experiments.phrases import join_words
-from sengu.experiments.results.estimate_text import write_amount, write_probability
-from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN, SPLIT_BRAIN_RISK
 from sengu.experiments.results.number_table import compact_table
-from sengu.experiments.results.wording import format_probability
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -34,11 +31,12 @@ if TYPE_CHECKING:
 
 
 def format_changes(
-    plan: Plan, command: str = "", *, everything: bool = False
+    plan: Plan, command: str = "", *, everything: bool = False, with_year: bool = True
 ) -> Iterator[Table | str]:
     """Yield the steps, the year with all of them, their ``command``, and any separate fixes.
 
     ``everything`` adds the notes, the lines for the real programs, and the vetoed changes.
+    ``with_year`` is False if an outcome table with the annual rows follows.
     """
     if plan.steps:
         yield ""
@@ -46,10 +44,15 @@ def format_changes(
         steps = describe_steps(plan)
         yield from _format_proposals(steps, everything=everything)
 
-        if plan.effect:
-            yield from _format_effect(plan.effect)
-        else:
+        if plan.before_purchase:
+            yield wrap_item(plan.before_purchase.text)
+
+        if plan.effect is None:
             yield "No annual estimate has confirmed these changes."
+        elif with_year:
+            yield _format_effect(plan.effect)
+        if plan.effect and plan.effect.cost:
+            yield wrap_item(f"Cost: per year, {plan.effect.cost}.")
 
         if plan.residual:
             for sentence in plan.residual.describe(everything=everything):
@@ -103,26 +106,10 @@ def _format_proposals(proposals: Iterable[Proposal], *, everything: bool) -> Ite
             yield from indent_steps(proposal.remedy.steps)
 
 
-def _format_effect(effect: AnnualEffect) -> Iterator[Table | str]:
-    """Yield a table of the annual harms without and with the steps, and any annual cost."""
-    before = effect.before
-    after = effect.after
-
-    rows = []
-    for harm in HARM:
-        if not (before.mean_of(harm) or after.mean_of(harm)):
-            continue
-        amount_now = write_amount(before.mean_of(harm), formatter_for(harm))
-        rows.append([harm.name, amount_now, format_estimate(after, harm)])
-
-        if harm == SPLIT_BRAIN and (before.risk().estimate or after.risk().estimate):
-            risk_now = write_probability(before.risk()).estimate
-            rows.append([SPLIT_BRAIN_RISK.name, risk_now, format_probability(after.risk())])
-
-    headings = ["In an average year", "now", "with all changes (95 % CI)"]
-    yield compact_table(headings, *rows, text_columns=None)
-    if effect.cost:
-        yield wrap_item(f"Cost: per year, {effect.cost}.")
+def _format_effect(effect: AnnualEffect) -> Table:
+    """Return the annual rows of the outcome table, without and with the steps."""
+    rows = list_annual_rows([effect.before, effect.after])
+    return compact_table([ANNUAL_HEADING, NOW, CHANGED], *rows, text_columns=None)
 
 
 def indent_steps(steps: Iterable[Step], indent: int = 5) -> list[str]:

@@ -127,7 +127,7 @@ class Residual(NamedTuple):
             yield f"Then it {describe_survival(self.survival)}"
             yield from describe_fatal_faults(self.survival, everything=everything)
         if self.errors:
-            yield describe_errors(self.errors, with_titles=True)
+            yield describe_errors(self.errors)
 
         shown = ShownCosts(self.rises, self.costs) if everything else self.select_costs()
         for rise in shown.rises:

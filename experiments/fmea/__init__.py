@@ -25,7 +25,8 @@ trial_summary.py     the harms of a fault's trials, and whether other trials are
 failovers.py         the outage of a failover, and its slow case
 verdict.py           what the design survives, and its worst fault; violations.py: its rules
 outcome_table.py     single faults, with a column for each design; annual_rows.py: its year
-outcome_rows.py      ranks its rows; outcome_cell.py: words its cells
+outcome_rows.py      ranks its rows; outcome_cell.py: one fault in one design
+outcome_wording.py   words its cells; outcome_summary.py: its few rows on the first screen
 safeguards.py        what the verdict owes to assumed safeguards
 clauses.py           describes a fault and its effect
 placements.py        where the master runs after a failover

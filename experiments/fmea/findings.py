@@ -6,7 +6,6 @@ it into words. ``analysis.py`` chooses and ranks the findings. The package ``fix
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea import finding_wording
@@ -336,9 +335,3 @@ class Finding(NamedTuple):
     def advice(self) -> str:
         """The fix, or why there is none."""
         return finding_wording.describe_advice(self)
-
-
-def list_examples(findings: Sequence[Finding]) -> list[Fault]:
-    """Return the single faults that the printed findings have as their examples."""
-    shown = findings[:SHOWN]
-    return [finding.fault for finding in shown if len(finding.outcome.mode.faults) == 1]

@@ -1,26 +1,35 @@
 """The outcome table: what single faults do to some designs, side by side.
 
-The first screen, `faults`, `compare` and the review page all show this record. ``outcome_rows.py``
-ranks its rows, and ``outcome_cell.py`` words its cells.
+`faults`, `compare` and the review page all show this record, and the first screen a summary of it.
+``outcome_rows.py`` ranks its rows, and ``outcome_wording.py`` words them.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.annual_rows import ANNUAL_HEADING
-from sengu.experiments.fmea.clauses import build_label, label_faults, list_stores_by_master
+from sengu.experiments.fmea.clauses import build_label, list_stores_by_master
 from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.fault import lose_host
-from sengu.experiments.fmea.outcome_cell import NO_OUTAGE, Cell
 from sengu.experiments.fmea.outcome_rows import (
+    Case,
     DesignTrials,
     Row,
     complete_rows,
     list_rows,
     rank_rows,
 )
+from sengu.experiments.fmea.outcome_wording import (
+    NO_OUTAGE,
+    NOT_APPLICABLE,
+    describe_trials,
+    hits_moved_master,
+    label_case,
+)
+from sengu.experiments.fmea.placements import Placement, host_signature
 from sengu.experiments.fmea.trial_summary import TrialSummary
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.number_table import compact_table
@@ -37,11 +46,8 @@ NOW: Final = "now"
 CHANGED: Final = "with the changes"
 """The columns of a design without and with the recommended changes."""
 
-MAX_ROWS: Final = 10
+MAX_ROWS: Final = 12
 """Heuristic: further faults are only counted."""
-
-FEW_ROWS: Final = 5
-"""Heuristic: beside findings and changes, a table has less room for its less important rows."""
 
 _SAFELY_BRIEF_S: Final = 0.75 * LONG_S
 """Heuristic: trials that all stay below this are called brief, since others may be longer."""
@@ -50,12 +56,36 @@ _SAFELY_BRIEF_S: Final = 0.75 * LONG_S
 class Line(NamedTuple):
     """A printed row: its label, its text for each design, and the faults that it stands for.
 
-    A line that only counts faults has no ``rows``.
+    A line that only counts faults has no ``rows``, and one that bounds their outages no ``trials``.
     """
 
     label: str
     texts: tuple[str, ...]
     rows: tuple[Row, ...] = ()
+    trials: tuple[TrialSummary | None, ...] = ()
+
+
+class _Entry(NamedTuple):
+    """A fault in one placement. Entries that behave alike share a line."""
+
+    row: Row
+    placement: Placement
+
+    @property
+    def trials(self) -> tuple[TrialSummary | None, ...]:
+        """Its trials in each design; None if that lacks the target or the placement."""
+        return tuple(cell.trials.get(self.placement) if cell else None for cell in self.row.cells)
+
+    def is_worse(self, column: int) -> bool:
+        """Return whether a design does clearly worse than the first."""
+        before, after = self.trials[0], self.trials[column]
+        if column == 0 or after is None:
+            return False
+        if before:
+            return after.is_worse(before)
+
+        cell = self.row.cells[column]
+        return cell is not None and self.placement in cell.list_worse_placements(self.row.cells[0])
 
 
 class OutcomeTable(NamedTuple):
@@ -82,74 +112,125 @@ class OutcomeTable(NamedTuple):
         if not annual:
             return compact_table([self.heading, *names], *lines, text_columns=None)
 
-        has_shares = any("%" in text for line in self.lines for text in line.texts)
-        heading = [Section(self.heading + (" (% of its trials)" if has_shares else ""))]
-        return compact_table([ANNUAL_HEADING, *names], *annual, heading, *lines, text_columns=None)
+        if lines:
+            lines.insert(0, [Section(self.heading)])
+        return compact_table([ANNUAL_HEADING, *names], *annual, *lines, text_columns=None)
 
 
 def tabulate_outcomes(
-    columns: Mapping[str, DesignTrials],
-    examples: Collection[Fault] = (),
-    filled_rows: int = MAX_ROWS,
+    columns: Mapping[str, DesignTrials], examples: Collection[Case] = ()
 ) -> OutcomeTable:
     """Select the rows, and simulate the further trials that they need.
 
-    The other designs are compared with the first. ``examples`` are the faults of the findings.
-    Less important rows are added only up to ``filled_rows``.
+    The other designs are compared with the first. ``examples`` are those of the findings.
     """
     designs = list(columns.values())
-    rows = {row.fault: row for row in list_rows(designs)}
-    required, optional = rank_rows(list(rows.values()), designs, examples)
+    rows = {row.fault: row for row in list_rows(designs, examples)}
+    example_faults = [fault for fault, _ in examples]
+    required, optional = rank_rows(list(rows.values()), designs, example_faults)
 
-    selected = _select_rows(required, optional, designs, filled_rows)
+    selected = _select_rows(required, optional, designs)
     shown = {row.fault: row for row in complete_rows(selected, designs)}
     rows |= shown
 
-    lines = [_build_line(group, designs) for group in _group_rows(shown.values(), designs)]
+    lines = [_build_line(group, designs) for group in _group_entries(shown.values(), designs)]
     lines.sort(key=_order_lines)
     omitted = [row for fault, row in rows.items() if fault not in shown]
 
     losses = [line for line in lines if line.rows[0].fault.is_loss]
     others = lines[len(losses) :]
     other_losses = _summarise_other_losses(omitted, list(shown.values()), designs)
-    lasts_s = to_seconds(designs[0].evaluator.lasts_ns)
     return OutcomeTable(
-        heading=f"One fault of {format_seconds(lasts_s)}",
+        heading=f"One fault of {describe_duration(designs[0])}",
         names=tuple(columns),
         lines=(*losses, *other_losses, *others, *_count_omitted(omitted, len(designs))),
         rows=tuple(rows.values()),
     )
 
 
+def describe_duration(trials: DesignTrials) -> str:
+    """Return the time until the repair of each fault."""
+    return format_seconds(to_seconds(trials.evaluator.lasts_ns))
+
+
 def _select_rows(
-    required: Sequence[Row], optional: Sequence[Row], designs: Sequence[DesignTrials], filled: int
+    required: Sequence[Row], optional: Sequence[Row], designs: Sequence[DesignTrials]
 ) -> list[Row]:
-    """Return the rows of the first groups. An optional row must show something new."""
-    groups = _group_rows(required, designs)[:MAX_ROWS]
-    selected = [row for group in groups for row in group]
+    """Return the rows of the first lines. An optional row must show something new."""
+    groups = _group_entries(required, designs)[:MAX_ROWS]
 
-    def describe(row: Row) -> object:
-        place = row.fault.host or row.fault.target
-        return place, tuple(cell and frozenset(cell.harms) for cell in row.cells)
+    def describe(entry: _Entry) -> object:
+        fault = entry.row.fault
+        harms = [trials and (*trials.harms, trials.loses_writes) for trials in entry.trials]
+        return fault.host or fault.target, *harms
 
-    seen = set(map(describe, selected))
-    count = len(groups)
-    for group in _group_rows(optional, designs):
-        if count < filled and describe(group[0]) not in seen:
+    seen = {describe(entry) for group in groups for entry in group}
+    for group in _group_entries(optional, designs):
+        if len(groups) < MAX_ROWS and describe(group[0]) not in seen:
             seen.update(map(describe, group))
-            selected += group
-            count += 1
-    return selected
+            groups.append(group)
+
+    selected = {entry.row.fault: entry.row for group in groups for entry in group}
+    return list(selected.values())
 
 
-def _group_rows(rows: Collection[Row], designs: Sequence[DesignTrials]) -> list[list[Row]]:
-    """Group the rows that differ only in their targets. One with a share of trials stays alone."""
-    groups: dict[object, list[Row]] = {}
-    for row in rows:
-        template, _ = build_label(row.fault, _choose_design(row, designs))
-        key = (template, row.fault.sort, _describe_cells(row, designs))
-        groups.setdefault(row.fault if row.varies else key, []).append(row)
-    return list(groups.values())
+def _list_entries(row: Row) -> list[_Entry]:
+    """Return a row in each placement. A host that matters only as a master is shown only so."""
+    initial, *moved = (_Entry(row, placement) for placement in row.placements)
+    is_later_master = any(hits_moved_master(row.fault, entry.placement) for entry in moved)
+    is_minor = all(_is_minor(cell.initial) for cell in row.known_cells)
+    gets_worse = any(map(initial.is_worse, range(len(row.cells))))
+    return moved if is_later_master and is_minor and not gets_worse else [initial, *moved]
+
+
+def _is_minor(trials: TrialSummary) -> bool:
+    if trials.harms or trials.loses_writes or trials.promotes_replica:
+        return False
+    return trials.wait_s < LONG_S
+
+
+def _group_entries(rows: Collection[Row], designs: Sequence[DesignTrials]) -> list[list[_Entry]]:
+    """Group the entries that differ only in their targets, in the order of the rows."""
+    groups: list[list[_Entry]] = []
+    by_label: dict[object, list[list[_Entry]]] = {}
+    for entry in (entry for row in rows for entry in _list_entries(row)):
+        fault = entry.row.fault
+        placement = entry.placement
+        template, _ = build_label(fault, _choose_design(entry.row, designs))
+
+        role: object = placement
+        if hits_moved_master(fault, placement):
+            role = *placement.moves, placement.is_temporary
+        candidates = by_label.setdefault((template, fault.sort, role), [])
+
+        group = next((each for each in candidates if _behave_alike(each[0], entry, designs)), [])
+        if not group:
+            candidates.append(group)
+            groups.append(group)
+        group.append(entry)
+    return groups
+
+
+def _behave_alike(first: _Entry, second: _Entry, designs: Sequence[DesignTrials]) -> bool:
+    """Return whether two entries read the same, or differ by chance on hosts of one role."""
+    if _describe_cells([first], designs) == _describe_cells([second], designs):
+        return True
+
+    role = _describe_role(first.row, designs)
+    if role is None or role != _describe_role(second.row, designs):
+        return False
+
+    pairs = zip(first.trials, second.trials, strict=True)
+    return all(one.is_like(other) if one and other else one is other for one, other in pairs)
+
+
+def _describe_role(row: Row, designs: Sequence[DesignTrials]) -> object:
+    """Return a key for a fault's process and the programs of its host; None without a host."""
+    for fault, trials in zip(row.faults, designs, strict=True):
+        if fault and fault.host:
+            _site, *programs = host_signature(trials.design, fault.host)
+            return fault.names[:-1], programs
+    return None
 
 
 def _order_lines(line: Line) -> tuple[bool, ...]:
@@ -158,9 +239,15 @@ def _order_lines(line: Line) -> tuple[bool, ...]:
     return not fault.is_loss, fault.sort != "site", not fault.is_partition
 
 
-def _build_line(group: Sequence[Row], designs: Sequence[DesignTrials]) -> Line:
-    label = label_faults([row.fault for row in group], _choose_design(group[0], designs))
-    return Line(label=label, texts=_describe_cells(group[0], designs), rows=tuple(group))
+def _build_line(group: Sequence[_Entry], designs: Sequence[DesignTrials]) -> Line:
+    rows = tuple(entry.row for entry in group)
+    design = _choose_design(rows[0], designs)
+    return Line(
+        label=label_case([row.fault for row in rows], group[0].placement, design),
+        texts=_describe_cells(group, designs),
+        rows=rows,
+        trials=_pool_trials(group),
+    )
 
 
 def _choose_design(row: Row, designs: Sequence[DesignTrials]) -> DesignSpec:
@@ -169,22 +256,37 @@ def _choose_design(row: Row, designs: Sequence[DesignTrials]) -> DesignSpec:
     return max(owners, key=lambda design: len(design.sites))
 
 
-def _describe_cells(row: Row, designs: Sequence[DesignTrials]) -> tuple[str, ...]:
+def _pool_trials(group: Sequence[_Entry]) -> tuple[TrialSummary | None, ...]:
+    """Return the trials of some entries together, for each design."""
+    if len(group) == 1:
+        return group[0].trials
+
+    pooled: list[TrialSummary | None] = []
+    for column in zip(*(entry.trials for entry in group), strict=True):
+        outcomes = [summary.outcome for summary in column if summary]
+        trials = tuple(trial for outcome in outcomes for trial in outcome.trials)
+        pooled.append(TrialSummary(replace(outcomes[0], trials=trials)) if outcomes else None)
+    return tuple(pooled)
+
+
+def _describe_cells(group: Sequence[_Entry], designs: Sequence[DesignTrials]) -> tuple[str, ...]:
     texts = []
-    for column, (cell, trials) in enumerate(zip(row.cells, designs, strict=True)):
-        if cell is None:
-            texts.append("does not apply")
+    for column, trials in enumerate(_pool_trials(group)):
+        if trials is None:
+            texts.append(NOT_APPLICABLE)
             continue
 
-        text = cell.describe(row.fault.host, names_store=_leaves_store_open(cell, trials))
-        texts.append(f"{text} (worse)" if column and row.is_worse(column) else text)
+        names_store = _leaves_store_open(trials.outcome.mode.fault, designs[column].design)
+        text = describe_trials(trials, names_store=names_store)
+        is_worse = any(entry.is_worse(column) for entry in group)
+        texts.append(f"worse: {text}" if is_worse else text)
     return tuple(texts)
 
 
-def _leaves_store_open(cell: Cell, trials: DesignTrials) -> bool:
+def _leaves_store_open(fault: Fault, design: DesignSpec) -> bool:
     """Return whether a fault's target has the servers of several data stores, or of none."""
-    hosts = cell.initial.outcome.mode.fault.list_hosts(trials.design)
-    servers = [program for program in trials.design.programs() if program.system.stores_data]
+    hosts = fault.list_hosts(design)
+    servers = [program for program in design.programs() if program.system.stores_data]
     return len({server.group for server in servers if server.host in hosts}) != 1
 
 
@@ -223,7 +325,8 @@ def _is_survived(row: Row, shown: Sequence[Row], designs: Sequence[DesignTrials]
         outcomes = trials.outcomes[fault]
         if provenance and provenance.decisive:
             return False
-        if any(TrialSummary(outcome).harms for outcome in outcomes.values()):
+        summaries = map(TrialSummary, outcomes.values())
+        if any(summary.harms or summary.loses_writes for summary in summaries):
             return False
 
         is_tried_as_master = any(placement.host == fault.host for placement in outcomes)

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.fmea.clauses import build_label
 from sengu.experiments.fmea.consequences import LASTING_RETURNS
 from sengu.experiments.fmea.failure_modes import CLEAN_RESTART, QUICK_RESTART, STOP_ALL, UPGRADE
-from sengu.experiments.fmea.outcome_cell import describe_trials
+from sengu.experiments.fmea.outcome_wording import describe_trials
 from sengu.experiments.fmea.placements import UNTIL_MOVED
 from sengu.experiments.fmea.survival import rank_faults
 from sengu.experiments.fmea.trial_summary import TrialSummary

@@ -7,9 +7,17 @@ from enum import Enum
 from statistics import median
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.decisions.materiality import LARGE_S, SERIOUS_WRITES, judge_trials
+from sengu.experiments.decisions.materiality import (
+    LARGE_S,
+    LARGE_WRITES,
+    NOTABLE_S,
+    NOTEWORTHY,
+    SERIOUS_WRITES,
+    judge_trials,
+)
 from sengu.experiments.fmea.consequences import LASTING_RETURNS, LONG_S
 from sengu.experiments.fmea.wording import ALL_USERS
+from sengu.experiments.results.metrics import WRITES_LOST
 from sengu.experiments.results.statistics.rates import proportion
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 
@@ -19,6 +27,9 @@ if TYPE_CHECKING:
 
 NEW_SHARE: Final = 0.05
 """Heuristic: a harm that was never seen before is new if this share of the trials has it."""
+
+_NEARLY_ALL: Final = 0.9
+"""Heuristic: from this share of the trials on, a harm is named without its share."""
 
 
 class Harm(Enum):
@@ -90,6 +101,14 @@ class TrialSummary:
         """Return whether at least half of the trials have a harm."""
         return self.share_of(harm) >= 0.5
 
+    def is_nearly_certain(self, harm: Harm) -> bool:
+        """Return whether so many trials have a harm that their share need not be stated."""
+        return self.share_of(harm) >= _NEARLY_ALL
+
+    def is_notable(self, harm: Harm) -> bool:
+        """Return whether at least `NEW_SHARE` of the trials have a harm."""
+        return self.share_of(harm) >= NEW_SHARE
+
     @property
     def is_fatal(self) -> bool:
         """Whether any trial has a harm that does not end by itself."""
@@ -116,18 +135,34 @@ class TrialSummary:
         return median(trial.writes_lost for trial in self.outcome.trials)
 
     @property
+    def loses_writes(self) -> bool:
+        """Whether that number is worth a mention."""
+        return self.writes_lost >= NOTEWORTHY[WRITES_LOST]
+
+    @property
+    def split_brain_s(self) -> float:
+        """The median duration of a split brain."""
+        return median(trial.split_brain_s for trial in self.outcome.trials)
+
+    @property
     def severity(self) -> tuple[float, ...]:
         """A sort key that is greater for worse trials."""
-        return *map(self.share_of, Harm), self.wait_s
+        return *map(self.share_of, Harm), self.loses_writes, self.wait_s
+
+    def list_grown_harms(self, other: TrialSummary) -> list[Harm]:
+        """Return the harms that are clearly more frequent than in other trials, or have spread."""
+        grown = []
+        for harm in self.harms:
+            # A slow recovery in place of a lasting outage is a gain.
+            counted = (Harm.SLOW, Harm.DOWN) if harm is Harm.SLOW else (harm,)
+            has_spread = harm is Harm.DOWN and self.stops_all_users and not other.affects_all_users
+            if has_spread or self._is_more_frequent(counted, other):
+                grown.append(harm)
+        return grown
 
     def has_more_harm(self, other: TrialSummary) -> bool:
-        """Return whether a harm is clearly more frequent than in other trials, or has spread."""
-        if self._stops_all_users and not other._stops_all_users:
-            return True
-
-        # A slow recovery in place of a lasting outage is a gain.
-        groups = [*((harm,) for harm in FATAL), (Harm.SLOW, Harm.DOWN)]
-        return any(self._is_more_frequent(harms, other) for harms in groups)
+        """Return whether any harm has grown, compared with other trials."""
+        return bool(self.list_grown_harms(other))
 
     def is_worse(self, other: TrialSummary) -> bool:
         """Return whether it `has_more_harm`, or else a much longer wait or a much larger loss."""
@@ -143,6 +178,15 @@ class TrialSummary:
         is_traded = loss == "better" and self.wait_s < LONG_S
         return loss == "worse" or (wait == "worse" and not is_traded)
 
+    def is_like(self, other: TrialSummary) -> bool:
+        """Return whether other trials differ from these by no more than chance."""
+        if self.has_more_harm(other) or other.has_more_harm(self):
+            return False
+
+        wait = judge_trials(other.wait_s, self.wait_s, NOTABLE_S)
+        loss = judge_trials(other.writes_lost, self.writes_lost, LARGE_WRITES)
+        return wait == loss == "small"
+
     @property
     def affects_all_users(self) -> bool:
         """Whether most of its lasting outages stop all users."""
@@ -150,8 +194,16 @@ class TrialSummary:
         return bool(shares) and median(shares) >= ALL_USERS
 
     @property
-    def _stops_all_users(self) -> bool:
+    def stops_all_users(self) -> bool:
+        """Whether all users are usually down."""
         return self.is_usual(Harm.DOWN) and self.affects_all_users
+
+    @property
+    def is_down_after_repair(self) -> bool:
+        """Whether every lasting outage begins only when the fault is repaired."""
+        trials = self.select(Harm.DOWN)
+        is_late = all(trial.first_outage_s or not trial.before_repair_s for trial in trials)
+        return bool(trials) and is_late and not self.outcome.mode.passes
 
     def _is_more_frequent(self, harms: tuple[Harm, ...], other: TrialSummary) -> bool:
         count = sum(len(self.select(harm)) for harm in harms)

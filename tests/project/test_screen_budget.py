@@ -1,4 +1,7 @@
-"""The first screen has a budget. A new fact replaces an old one, or goes to ``--all``."""
+"""The first screen has a budget. A new fact replaces an old one, or goes to ``--all``.
+
+Never shorten a sentence to meet it; omit a fact.
+"""
 
 import shutil
 from pathlib import Path
@@ -24,28 +27,20 @@ def _use_80_columns(tmp_path, monkeypatch):
     monkeypatch.setenv("COLUMNS", "80")
 
 
-def test_the_readme_s_design_takes_at_most_320_words(capsys):
+def test_the_readme_s_design_takes_at_most_40_lines(capsys):
     """A newcomer's first answer would take more than half a minute to read."""
     Path("my-design.yaml").write_text(demo.DESIGN)
     screen = print_screen(capsys, "my-design.yaml", "--profile", demo.PROFILE)
-    assert len(screen.split()) <= 320
+    assert len(screen.splitlines()) <= 40
 
 
-# Beyond the others, the baseline has an upgrade, a new replica's row, and an alternative.
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("design", "words", "lines"),
-    [
-        (SCREENS / "tickets.yaml", 480, 56),
-        (SCREENS / "billing.yaml", 480, 56),
-        (ROOT / "notebooks/baseline.yaml", 560, 62),
-    ],
+    "design",
+    [SCREENS / "tickets.yaml", SCREENS / "billing.yaml", ROOT / "notebooks/baseline.yaml"],
     ids=["tickets", "billing", "baseline"],
 )
-def test_a_design_with_two_stores_keeps_its_budget(design, words, lines, capsys):
+def test_a_design_with_two_stores_takes_at_most_54_lines(design, capsys):
     """The answer for two stores would hide in a screen that nobody reads."""
     shutil.copy(design, design.name)
-    screen = print_screen(capsys, design.name)
-
-    assert len(screen.split()) <= words
-    assert len(screen.splitlines()) <= lines
+    assert len(print_screen(capsys, design.name).splitlines()) <= 54

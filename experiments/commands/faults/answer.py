@@ -32,6 +32,7 @@ from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.proposals import format_command
 from sengu.experiments.fixes.report import format_changes
 from sengu.experiments.fmea.analysis import Analysis, analyse, estimate_baseline, find_weaknesses
+from sengu.experiments.fmea.annual_rows import list_annual_rows
 from sengu.experiments.fmea.changes import (
     BETTER,
     OUTAGE,
@@ -399,7 +400,7 @@ class Faults(Rows):
                 plan = fix_fatal_faults(self._evaluator, plan, self._analysis.findings)
 
         command_line = format_command(plan, self.design, self._called) if self._called else ""
-        return format_changes(plan, command_line, everything=everything)
+        return format_changes(plan, command_line, everything=everything, with_year=False)
 
     @cached_property
     def _evaluator(self) -> FixEvaluator:
@@ -495,8 +496,9 @@ class Faults(Rows):
         return FaultChanges(self, before)
 
     def parts(self) -> Iterable[Table | str]:
-        """Yield the verdict, the sources, the first findings, the worst faults and the changes.
+        """Yield the verdict, the sources, the first findings, the changes and the outcome table.
 
+        A gate also gets the worst rows of the table that it judges.
         In Python, it does not start the search for changes.
         """
         if self._has_pairs:
@@ -506,7 +508,8 @@ class Faults(Rows):
             yield self._describe_harmless()
         else:
             yield from self._finding_parts(everything=False)
-            yield from self._worst_rows_parts("faults")
+            if self._options.is_gate:
+                yield from self._worst_rows_parts("faults")
             if self._awaits_search:
                 yield from self._outcome_parts(Plan())
                 yield SEARCH_HINT
@@ -521,12 +524,16 @@ class Faults(Rows):
         return not (is_command_line() or is_searched or self._options.no_fixes)
 
     def _outcome_parts(self, plan: Plan) -> Iterable[Table | str]:
-        """Yield the outcome table, with a second column for any steps."""
+        """Yield the outcome table below the annual rows, with a second column for any steps."""
         verdict, findings = self._analysis
         with self._evaluator.use_workers(self._options.workers):
             table = BeforeAfter(self._evaluator, verdict, findings).tabulate(plan)
+
+        years = [self._year] if self._year else []
+        if plan.effect and plan.residual:
+            years.append(plan.effect.after)
         yield ""
-        yield table.format()
+        yield table.format(list_annual_rows(years) if years else ())
 
     def _worst_rows_parts(self, noun: str) -> Iterable[Table | str]:
         """Yield the table of the worst rows, unless there are none."""

@@ -1,27 +1,37 @@
-"""The advice of ``sengu FILE``: each step with its purchase and its precautions."""
+"""The advice of ``sengu FILE``: each step with its reason, its purchase and its precautions."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.display import Verbatim, width
 from sengu.experiments.api.fields import Field, format_fields, format_heading
 from sengu.experiments.commands.overview.brief_findings import name_findings
+from sengu.experiments.config_files.assembly.lint import RULES
 from sengu.experiments.config_files.base.instructions import list_precautions
 from sengu.experiments.fixes.proposals import (
     Proposal,
+    count_purchases,
     describe_separate_fixes,
     describe_steps,
     find_open_findings,
-    list_purchases,
 )
+from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.regressions import list_costs
 from sengu.experiments.phrases import capitalise_first, join_words, lowercase_first
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST
 
 if TYPE_CHECKING:
     from sengu.experiments.fixes.plan import Plan
     from sengu.experiments.fmea.verdict import DesignVerdict
+
+_REASONS: Final = {
+    DOWNTIME.name: "for less downtime",
+    SPLIT_BRAIN.name: "against split brains",
+    WRITES_LOST.name: "for fewer lost writes",
+}
+"""The reason for a step, by the harm that it reduces most."""
 
 
 def format_advice(plan: Plan, verdict: DesignVerdict) -> Iterator[str]:
@@ -31,8 +41,9 @@ def format_advice(plan: Plan, verdict: DesignVerdict) -> Iterator[str]:
         yield ""
         yield format_heading("Changes, in this order" if len(plan.steps) > 1 else "Change")
         for step in describe_steps(plan):
-            yield from _format_proposal(step.label, step, plan.settings)
-        yield from _describe_annual_cost(plan)
+            yield from _format_proposal(step.label, step, _give_reason(step, plan), plan.settings)
+        if plan.before_purchase:
+            yield plan.before_purchase.text
     elif (plan.findings or plan.errors) and not separate_fixes:
         yield ""
         yield f"No {'further change' if verdict.errors else 'change'} is recommended."
@@ -41,7 +52,7 @@ def format_advice(plan: Plan, verdict: DesignVerdict) -> Iterator[str]:
         yield ""
         yield format_heading("Separate fixes, each simulated alone")
         for fix in separate_fixes:
-            yield from _format_proposal("-", fix)
+            yield from _format_proposal("-", fix, _name_letters(fix.findings))
             yield from format_fields(_list_fix_fields(fix, plan), indent=3)
 
     if plan.residual or separate_fixes:
@@ -55,29 +66,75 @@ def list_steps_so_far(plan: Plan) -> Iterator[str]:
         yield Verbatim(line if len(line) < width() else f"{line[: width() - 2]}…")
 
 
-def _format_proposal(label: str, proposal: Proposal, made: Sequence[str] = ()) -> Iterator[str]:
-    """Yield the change with its purchases and its findings, and then its precautions.
+def _give_reason(step: Proposal, plan: Plan) -> str:
+    """Return what a step is for: its findings, or else the aim for which the search took it."""
+    if step.findings:
+        return _name_letters(step.findings)
+
+    number = int(step.label)
+    aims = plan.steps[number - 1]
+    change = step.remedy.change
+    if change.fixes_defect:
+        return ""  # The defect gets a sentence.
+    if aims.fixed_rules:
+        return f"for the error {join_words(aims.fixed_rules)}"
+    if aims.shortens_failover:
+        return "for a faster failover"
+    if aims.cures_losses:
+        return "to survive the loss of a host or site"
+    if step.harm:
+        return _REASONS[step.harm]
+
+    served = [index for index, other in enumerate(plan.steps, 1) if other.completed_by == number]
+    if served:
+        return f"for step {served[0]}"
+    if change.against == "hosts":
+        return "for fewer hosts"
+    return _REASONS[METRIC_OF_HARM[change.against].name]
+
+
+def _name_letters(findings: Sequence[int]) -> str:
+    """Return a reason such as ``for A and B``, which is never wrapped."""
+    reason = f"for {join_words(name_findings(findings))}" if findings else ""
+    return reason.replace(" ", "\N{NO-BREAK SPACE}")
+
+
+def _list_needs(proposal: Proposal) -> Iterator[str]:
+    """Yield what must be bought for a change, and the later step without which it does harm."""
+    remedy = proposal.remedy
+    if purchases := count_purchases(hosts=remedy.added_hosts, sites=remedy.added_sites):
+        yield purchases
+    if remedy.change.needs_power_control:
+        yield "IPMI or an API"
+    if proposal.completed_by:
+        yield f"step {proposal.completed_by}"
+
+
+def _format_proposal(
+    label: str, proposal: Proposal, reason: str, made: Sequence[str] = ()
+) -> Iterator[str]:
+    """Yield the change with its reason and its needs, and then its precautions.
 
     ``made`` are the overrides of all steps.
     """
     remedy = proposal.remedy
     first, *others = (action.brief or action.text for action in remedy.change.actions)
-    text = "; ".join([first, *map(lowercase_first, others)])
+    text = ", and ".join([first, *map(lowercase_first, others)])
 
-    remarks = list_purchases(remedy)
-    if proposal.completed_by:
-        remarks.append(f"needs step {proposal.completed_by}")
+    remarks = [reason] if reason else []
+    if needs := list(_list_needs(proposal)):
+        remarks.append(f"needs {join_words(needs)}")
     if remarks:
         text += f" ({'; '.join(remarks)})"
-    if proposal.findings:
-        text += f" [{', '.join(name_findings(proposal.findings))}]"
-    yield from format_fields([Field(label, [text])])
+    yield from format_fields([Field(label, [f"{text}."])])
 
     precautions = [*list_precautions(remedy.steps)]
     for action in remedy.change.actions:
         if action.precaution and action.automated_by not in made:
             precautions.append(action.precaution)
-    sentences = [f"{capitalise_first(precaution)}." for precaution in precautions]
+
+    sentences = [f"{rule.title}." for rule in RULES if rule.name == remedy.change.fixes_defect]
+    sentences += [f"{capitalise_first(precaution)}." for precaution in precautions]
     sentences += [f"Cost: {cost}." for cost in list_costs(remedy.change, ())]
     if sentences:
         yield from format_fields([Field(" " * len(label), [" ".join(sentences)])])
@@ -98,12 +155,6 @@ def _list_fix_fields(fix: Proposal, plan: Plan) -> list[Field]:
     if remedy.annual and remedy.annual.worse:
         costs.append(f"per year, {remedy.annual.cost}")
     return [Field("Gain", results), Field("Cost", costs)]
-
-
-def _describe_annual_cost(plan: Plan) -> Iterator[str]:
-    """Yield the annual harm that the last step raises; the table has the effect of all steps."""
-    if annual_cost := plan.steps[-1].annual_cost:
-        yield f"Cost of step {len(plan.steps)}: per year, {annual_cost}."
 
 
 def _describe_open_findings(plan: Plan) -> Iterator[str]:

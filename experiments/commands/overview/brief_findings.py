@@ -1,4 +1,4 @@
-"""The findings of ``sengu FILE`` in short form: the harm, its cause, its share and an example."""
+"""The findings of ``sengu FILE`` in short form: the harm, its share, an example and causes."""
 
 from __future__ import annotations
 
@@ -10,10 +10,9 @@ from sengu.experiments.api.fields import Field, format_fields, format_heading
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fmea.annual_share import combine_shares, describe_main_share
 from sengu.experiments.fmea.clauses import build_label, describe_fault
-from sengu.experiments.fmea.finding_wording import list_store_causes
-from sengu.experiments.phrases import capitalise_first
-from sengu.experiments.results.formatting import format_rate, format_seconds
-from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK
+from sengu.experiments.fmea.finding_wording import list_store_causes, name_harm
+from sengu.experiments.fmea.placements import INITIAL
+from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.spec.fault_names import is_named_by_user
 from sengu.sim.clock import to_seconds
 
@@ -22,13 +21,6 @@ if TYPE_CHECKING:
     from sengu.experiments.fmea.annual_share import AnnualShare
     from sengu.experiments.fmea.findings import Finding
     from sengu.models.assembly.design.design import DesignSpec
-
-_HEADINGS: Final = {
-    "split brain": "Two masters",
-    "lost writes": "Writes are lost",
-    "outage": "Users are down",
-    "lost redundancy": "Redundancy is lost",
-}
 
 _MAX_CAUSES: Final = 3
 """Heuristic: the causes of further data stores are only counted."""
@@ -40,16 +32,16 @@ def name_findings(numbers: Iterable[int]) -> list[str]:
 
 
 def format_brief_findings(findings: Sequence[Finding], design: DesignSpec) -> Iterator[str]:
-    """Yield a lettered entry for each finding: its cause, and then its share and an example."""
-    previous = ""
+    """Yield a lettered entry for each finding: its harm, share and example, and then its causes."""
     for letter, finding in zip(ascii_uppercase, findings, strict=False):
-        example = _describe_example(finding, design)
-        shown = "Example: the same." if example == previous else example
-        previous = example
+        harm = name_harm(finding)
+        if share := _describe_share(finding):
+            harm += f" ({share})"
 
-        evidence = " ".join([*_describe_share(finding), shown])
-        yield from format_fields([Field(letter, [_describe_cause(finding)])])
-        yield from format_fields([Field(" ", [evidence])])
+        heading = f"{harm}, for example when {_describe_example(finding, design)}"
+        yield from format_fields([Field(letter, [heading])])
+        for cause in _describe_causes(finding):
+            yield from format_fields([Field(" ", [cause])])
 
 
 def format_chain(result: Preview, design: DesignSpec) -> Iterator[str]:
@@ -74,72 +66,52 @@ def format_chain(result: Preview, design: DesignSpec) -> Iterator[str]:
     yield from format_fields(fields, indent=2)
 
 
-def _describe_cause(finding: Finding) -> str:
-    """Return the harm and its cause in each data store, as a sentence."""
-    harm = _name_harm(finding)
+def _describe_causes(finding: Finding) -> Iterator[str]:
+    """Yield a line for the cause in each data store, with the place of a master that has moved."""
     causes = list_store_causes(finding, brief=True)
-    if len(causes) == 1:
-        ((stores, text),) = causes
-        return f"{harm} ({stores}): {text}." if stores else f"{harm}: {text}."
+    shown = causes if len(causes) <= _MAX_CAUSES else causes[: _MAX_CAUSES - 1]
 
-    clauses = [f"for {stores}, {text}" if stores else text for stores, text in causes]
-    if len(clauses) > _MAX_CAUSES:
-        clauses[_MAX_CAUSES - 1 :] = [f"{len(clauses) - _MAX_CAUSES + 1} more causes"]
-    return f"{harm}: {'; '.join(clauses)}."
+    # A premise belongs to the store whose master has moved, or else to the first line.
+    placement = finding.placement if finding.reason else INITIAL
+    moved = [index for index, cause in enumerate(shown) if cause.stores in placement.moves]
+    premise_index = moved[0] if len(moved) == 1 else 0
 
-
-def _name_harm(finding: Finding) -> str:
-    if finding.loses_all_data:
-        return "All data is lost"
-
-    is_brief = finding.annual and not any(group.is_severe for group in finding.groups)
-    if finding.harm == "outage" and is_brief and not finding.fatal_loss:
-        return "Users are down briefly"
-    return _HEADINGS[finding.harm]
+    for index, (stores, text) in enumerate(shown):
+        label = stores or ("Also" if index else "Cause")
+        premise = f"{placement.premise}, " if placement.moves and index == premise_index else ""
+        yield f"{label}: {premise}{text}."
+    if len(shown) < len(causes):
+        yield f"--all has {len(causes) - len(shown)} more causes."
 
 
-def _describe_share(finding: Finding) -> Iterator[str]:
-    """Yield the largest share of all faults with this cause, if the annual figures have it."""
+def _describe_share(finding: Finding) -> str:
+    """Return the largest share of all faults with this cause; empty without an annual figure."""
     if finding.annual is None:
-        return
+        return ""
 
-    # A fatal loss is a finding however rare it is, and its frequency says more than a tiny share.
+    # A fatal loss is a finding however rare it is, so its share would only belittle it.
     is_minor = max(combine_shares(finding.shares).values()) < ANNUAL_SHARE
     if is_minor and finding.fatal_loss:
-        return
+        return ""
 
     # "100 %" would deny the other lost writes in the table.
     if finding.loses_all_data and finding.annual.share_of(finding.harm) > 0.99:
-        yield "Over 99 % of the lost writes."
-        return
-
-    share = describe_main_share(finding.shares)
-    if finding.harm == "split brain":
-        share = share.replace(SPLIT_BRAIN_RISK.name, "risk")
-    yield f"{capitalise_first(share)}."
+        return "over 99 % of the lost writes"
+    return describe_main_share(finding.shares)
 
 
 def _describe_example(finding: Finding, design: DesignSpec) -> str:
-    """Name the costliest fault with this cause, and how often it does this harm."""
+    """Name the costliest fault with this cause; a single one has the words of its row."""
     annual = finding.annual
-
-    # The table has the condition of a loss or a partition.
-    needs_condition = finding.reason and not finding.fault.depends_on_placement
-    condition = finding.placement.condition if needs_condition else ""
+    is_single = len(finding.outcome.mode.faults) == 1
+    label = build_label(finding.fault, design).text
     if annual is None:
-        is_single = len(finding.outcome.mode.faults) == 1
-        if is_single:
-            fault = build_label(finding.fault, design).text
-        else:
-            fault = describe_fault(finding.outcome, design)
-        return f"Example: {fault}{condition}."
+        return label if is_single else describe_fault(finding.outcome, design)
 
-    # The profile's fault may spare some hosts of a site, but this example spares none.
-    event = annual.short_event or annual.event
-    is_whole_loss = finding.outcome.mode.is_loss and annual.targets == [finding.fault.target]
-    if is_whole_loss and not (annual.second_event or annual.group.extent):
-        event = build_label(finding.fault, design).text
-    return f"Example, {format_rate(annual.per_year)}: {_qualify_event(event, annual)}{condition}."
+    # The profile's fault may be a pair, or spare some hosts of a site.
+    is_plain = is_single and not (annual.second_event or annual.group.extent)
+    event = label if is_plain and finding.reason else annual.short_event or annual.event
+    return _qualify_event(event, annual)
 
 
 def _qualify_event(event: str, share: AnnualShare) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import remark_on_year, yearly_table
@@ -17,13 +17,15 @@ from sengu.experiments.api.year_table import read_year, year_table
 from sengu.experiments.commands.overview import brief_remarks
 from sengu.experiments.commands.overview.brief_changes import format_advice
 from sengu.experiments.commands.overview.brief_findings import format_brief_findings, format_chain
+from sengu.experiments.commands.overview.brief_outlook import format_outlook
 from sengu.experiments.commands.overview.guessed_rates import describe_guessed_rates
-from sengu.experiments.commands.overview.violations import format_headlines, select_warnings
+from sengu.experiments.commands.overview.violations import format_headlines
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fixes.proposals import format_command
 from sengu.experiments.fixes.report import format_changes
 from sengu.experiments.fmea.annual_rows import list_annual_rows
 from sengu.experiments.fmea.findings import SHOWN
+from sengu.experiments.fmea.harm_coverage import measure_coverage
 from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.source_table import format_sources
 from sengu.experiments.fmea.table import format_findings
@@ -41,7 +43,7 @@ if TYPE_CHECKING:
     from sengu.experiments.commands.faults.answer import Faults
     from sengu.experiments.commands.faults.search.preview import Preview
     from sengu.experiments.config_files.base.findings import Finding as Violation
-    from sengu.experiments.fixes.before_after import LastingLoss
+    from sengu.experiments.fixes.before_after import BeforeAfter, Outlook
     from sengu.experiments.fixes.plan import Plan
     from sengu.experiments.fmea.evaluator import FixEvaluator
     from sengu.experiments.fmea.findings import Finding
@@ -57,14 +59,6 @@ class Assessment(NamedTuple):
     verdict: DesignVerdict
     findings: list[Finding]
     year: YearlyTotal
-
-
-class Advice(NamedTuple):
-    """The recommended changes, the table that judges them, and the loss that they leave fatal."""
-
-    plan: Plan
-    table: OutcomeTable
-    loss: LastingLoss | None = None
 
 
 @dataclass
@@ -96,8 +90,12 @@ class Report(ABC):
         """Yield the result of the short search for chains of faults."""
 
     @abstractmethod
-    def format_advice(self, assessment: Assessment, advice: Advice) -> Iterator[Part]:
-        """Yield the changes and the table. It simulates nothing, since it may follow Ctrl-C."""
+    def tabulate(self, tables: BeforeAfter, plan: Plan) -> OutcomeTable:
+        """Simulate the table for a plan, and keep it for `format_advice`."""
+
+    @abstractmethod
+    def format_advice(self, assessment: Assessment, plan: Plan) -> Iterator[Part]:
+        """Yield the changes and the last table. It may follow Ctrl-C, so it simulates nothing."""
 
     def _list_notes(self) -> list[str]:
         """Return the warnings about this design under this profile."""
@@ -122,9 +120,10 @@ class Report(ABC):
 
 
 class FirstScreen(Report):
-    """The answer, three findings, the changes, and one table."""
+    """The answer, three findings, the changes, a few faults, and what gets worse or remains."""
 
     _remarks: Sequence[str] = ()
+    _outlook: Outlook
 
     def format_unrated(self, verdict: DesignVerdict, findings: Sequence[Finding]) -> Iterator[Part]:
         yield verdict.simulated
@@ -140,15 +139,9 @@ class FirstScreen(Report):
             *remark_on_year(year, brief=True),
             *format_notes([note for note in self._list_notes() if note != unmodelled]),
             *self._list_caveats(year),
-            *brief_remarks.describe_rate_range(year),
         ]
 
-        profile = self.profile.name + (" (guessed)" if self.is_profile_guessed else "")
-        if year.faults:
-            harms = brief_remarks.summarise_year(year)
-            yield f"Under the profile {profile}, an average year has {harms}."
-        else:
-            yield f"Under the profile {profile}, no fault of this design has a rate."
+        yield brief_remarks.describe_year(year, self.profile, is_default=self.is_profile_guessed)
         yield from brief_remarks.describe_soundness(verdict)
         if findings:
             yield ""
@@ -157,30 +150,37 @@ class FirstScreen(Report):
     def format_chain(self, chains: Preview) -> Iterator[Part]:
         return format_chain(chains, self.design.spec)
 
-    def format_advice(self, assessment: Assessment, advice: Advice) -> Iterator[Part]:
+    def tabulate(self, tables: BeforeAfter, plan: Plan) -> OutcomeTable:
+        self._outlook = tables.summarise(plan)
+        return self._outlook.table
+
+    def format_advice(self, assessment: Assessment, plan: Plan) -> Iterator[Part]:
         verdict, findings, year = assessment
-        plan = advice.plan
+        table = self._outlook.table
+        if len(table.names) == 1:  # Ctrl-C may have come before the table of the steps.
+            plan = replace(plan, residual=None)
         yield from format_advice(plan, verdict)
 
         years = [year]
-        if plan.effect and len(advice.table.names) > 1:
+        if plan.effect and plan.residual:
             years.append(plan.effect.after)
         elif plan.steps:
             yield from self._format_interrupted(plan)
 
         yield ""
-        yield advice.table.format(list_annual_rows(years))
+        yield table.format(list_annual_rows(years))
         yield ""
 
-        if advice.loss:
-            yield from brief_remarks.describe_lasting_loss(advice.loss, plan)
+        coverage = measure_coverage(findings[:SHOWN], year, self.design.spec, self.profile.spec)
+        statements = [
+            *format_outlook(self._outlook, plan, coverage),
+            *brief_remarks.describe_blocking_errors(plan, verdict),
+        ]
         if plan.residual and plan.residual.unlisted.targets:
-            yield plan.residual.unlisted.text
-        yield from brief_remarks.describe_errors_left(plan, verdict)
-        yield from format_headlines(
-            select_warnings(self.violations, findings[:SHOWN], advice.table, plan)
-        )
-        yield from self._remarks
+            statements.append(plan.residual.unlisted.text)
+        statements += self._remarks
+        if statements:
+            yield from (*statements, "")
 
     def _format_interrupted(self, plan: Plan) -> Iterator[str]:
         """Yield what is known of the steps so far, and the only command that gives these steps."""
@@ -195,6 +195,8 @@ class FirstScreen(Report):
 
 class FullReport(Report):
     """Every finding, fault and source, and the lines that apply each change."""
+
+    _table: OutcomeTable
 
     def format_unrated(self, verdict: DesignVerdict, findings: Sequence[Finding]) -> Iterator[Part]:
         yield verdict.simulated
@@ -228,9 +230,13 @@ class FullReport(Report):
         if chains.replay:
             yield Verbatim(f"  {chains.replay}")
 
-    def format_advice(self, assessment: Assessment, advice: Advice) -> Iterator[Part]:
-        command = format_command(advice.plan, self.design, self.arguments)
-        yield from format_changes(advice.plan, command, everything=True)
+    def tabulate(self, tables: BeforeAfter, plan: Plan) -> OutcomeTable:
+        self._table = tables.tabulate(plan)
+        return self._table
+
+    def format_advice(self, assessment: Assessment, plan: Plan) -> Iterator[Part]:
+        command = format_command(plan, self.design, self.arguments)
+        yield from format_changes(plan, command, everything=True)
         yield ""
-        yield advice.table.format()
+        yield self._table.format()
         yield ""

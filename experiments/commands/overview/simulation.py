@@ -26,7 +26,6 @@ from sengu.experiments.cache.memoize import cached
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
 from sengu.experiments.commands.overview.brief_changes import list_steps_so_far
 from sengu.experiments.commands.overview.reports import (
-    Advice,
     Assessment,
     FirstScreen,
     FullReport,
@@ -59,9 +58,6 @@ _IGNORED: Final = ("_workers", "violations")
 """The values that cannot change a `Screen`. The violations follow from the design's text."""
 
 _SEARCHING: Final = "searching for changes; Ctrl-C stops the search, and --no-fixes skips it"
-
-_MAX_HINT: Final = 72
-"""The room for the next steps beside their label, at 80 columns."""
 
 
 class FirstLook:
@@ -122,10 +118,15 @@ class FirstLook:
         if save:
             emit(self._save(screen, save))
 
-        options = [] if everything else [self._name_all_option(violations)]
+        saving = ""
         if screen.settings and can_save and not save:
-            options.append(join(["--save", choose_file("improved", self._sources)]))
-        emit(*self._format_next_steps(options, screen.commands))
+            saving = join(["--save", choose_file("improved", self._sources)])
+
+        if everything:
+            commands = filter(None, [saving, self._name_review(), *screen.commands])
+            emit(*format_fields([Field("More:", [Verbatim(line) for line in commands])]))
+        else:
+            emit(*self._format_next_steps(violations, saving, has_steps=bool(screen.settings)))
 
     def _make_key(self, **arguments: object) -> object:
         """Describe all attributes and arguments, except the `_IGNORED` ones."""
@@ -214,22 +215,30 @@ class FirstLook:
         text = f"Saved {path}" + (" (replaced the existing file)" if is_replaced else "")
         return f"{text}; read the warnings at its end." if screen.comments else f"{text}."
 
-    def _name_all_option(self, violations: Sequence[Violation]) -> str:
-        """Name ``--all``, with the number of warnings that it explains."""
+    def _format_next_steps(
+        self, violations: Sequence[Violation], saving: str, *, has_steps: bool
+    ) -> Iterator[str]:
+        """Yield where the details are, and what to run next. No command is wrapped."""
         warnings = Counter(violation.rule.level for violation in violations)["warning"]
-        return f"--all ({pluralise(warnings, 'warning')})" if warnings else "--all"
+        details = "Config lines" if has_steps else "All findings"
+        if warnings:
+            details += f" and {pluralise(warnings, 'warning')}"
 
-    def _format_next_steps(self, options: Sequence[str], commands: Sequence[str]) -> Iterator[str]:
-        """Yield the options to add to this command, and other commands; each stays on one line."""
-        review = ["sengu", "review", *self._arguments]
+        faults = f"Every fault: {join(['sengu', 'faults', *self._arguments])}"
+        yield from _share_line(faults, f"{details}: --all", gap="   ")
+
+        review = self._name_review()
+        if saving:
+            yield from _share_line(f"Next: {saving},", f"or {review}", gap=" ")
+        else:
+            yield Verbatim(f"Next: {review}")
+
+    def _name_review(self) -> str:
+        """Return the command that writes the review page, under the same profile."""
+        words = ["sengu", "review", *self._arguments]
         if self._profile != choose_profile(self._design, None):
-            review += ["--profile", self._profile.word]
-
-        lines = [", ".join(options), join(review), *commands]
-        one_line = ", ".join(lines)
-        if options and not commands and len(one_line) <= _MAX_HINT:
-            lines = [one_line]
-        return format_fields([Field("More:", [Verbatim(line) for line in lines if line])])
+            words += ["--profile", self._profile.word]
+        return join(words)
 
     def _suggest_commands(self, faults: Faults, search_command: str) -> Iterator[str]:
         from sengu.experiments.commands.tune.timeouts import list_timeouts
@@ -238,6 +247,12 @@ class FirstLook:
         yield search_command
         if list_timeouts(self._design.spec):
             yield f"sengu tune {join(self._sources)}"
+
+
+def _share_line(first: str, second: str, gap: str) -> list[str]:
+    """Return two texts on one line if they fit, or else on a line each."""
+    line = first + gap + second
+    return [Verbatim(line)] if len(line) <= width() else [Verbatim(first), Verbatim(second)]
 
 
 def _advise(
@@ -251,10 +266,11 @@ def _advise(
     """Print the recommended changes and the table; after Ctrl-C, the steps so far."""
     verdict, findings, year = assessment
     tables = BeforeAfter(evaluator, verdict, findings)
-    advice = Advice(Plan(), tables.tabulate())
+    plan = Plan()
+    table = report.tabulate(tables, plan)
     if no_fixes:
-        emit(*report.format_advice(assessment, advice))
-        return advice.plan
+        emit(*report.format_advice(assessment, plan))
+        return plan
 
     if not is_watched():
         print_status(_SEARCHING)
@@ -262,19 +278,16 @@ def _advise(
         with show_provisional(_SEARCHING) as show:
 
             def keep_draft(draft: Plan) -> None:
-                nonlocal advice
-                advice = advice._replace(plan=draft)
-                show([*list_steps_so_far(draft), advice.table.format()])
+                nonlocal plan
+                plan = draft
+                show([*list_steps_so_far(draft), table.format()])
 
-            keep_draft(Plan())
-            plan = plan_changes(evaluator, findings, year, keep_draft, with_details=everything)
             keep_draft(plan)
+            keep_draft(plan_changes(evaluator, findings, year, keep_draft, with_details=everything))
             if everything:
                 plan = fix_fatal_faults(evaluator, plan, findings)
-
-            table = tables.tabulate(plan)
-            loss = tables.find_lasting_loss(table, plan) if plan.steps else None
-            advice = Advice(plan, table, loss)
+            if plan.residual:
+                report.tabulate(tables, plan)
     finally:
-        emit(*report.format_advice(assessment, advice))
-    return advice.plan
+        emit(*report.format_advice(assessment, plan))
+    return plan

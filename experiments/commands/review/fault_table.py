@@ -10,11 +10,10 @@ from sengu.experiments.fmea.clauses import (
     SLOW_RECOVERY_S,
     build_clause,
     explain_slow_failover,
-    hosts_of_masters,
 )
 from sengu.experiments.fmea.failovers import Failover, find_failover
-from sengu.experiments.fmea.fault import lose_host, lose_site
 from sengu.experiments.fmea.rates import FaultRates
+from sengu.experiments.fmea.survey import sort_worst_first
 from sengu.experiments.fmea.table import group_equal_outcomes
 from sengu.experiments.fmea.wording import FaultRow, fault_row
 from sengu.experiments.phrases import join_words
@@ -37,13 +36,11 @@ class FaultCell(NamedTuple):
     note: str = ""
 
 
-def build_fault_rows(
-    review: Review, name: str, limit: int | None = None
-) -> Iterator[list[FaultCell]]:
+def build_fault_rows(review: Review, name: str) -> Iterator[list[FaultCell]]:
     """Yield a row for each group of harmful faults with equal effects, the most frequent first.
 
     The cells are the fault, its rate under the first profile, the outage, the split brain, the
-    lost writes and the recovery. With a ``limit``, only the most important groups get a row.
+    lost writes and the recovery.
     """
     design = review.designs[name].spec
     rates = FaultRates(design, review.profiles[review.first_profile])
@@ -53,7 +50,8 @@ def build_fault_rows(
         per_year, _ = _explain_rate(group, rates)
         return per_year
 
-    groups = _group_by_importance(review, name)[:limit]
+    harmful = [outcome for outcome in review.designs[name].outcomes if not outcome.harmless]
+    groups = group_equal_outcomes(sort_worst_first(harmful))
     for group in sorted(groups, key=rate_per_year, reverse=True):
         row = _build_row(group[0])
         yield [
@@ -79,30 +77,6 @@ def _build_outage_cell(group: Sequence[FaultOutcome], failovers: Sequence[Failov
 
     note = failover.remark if failover else explain_slow_failover(outcome)
     return FaultCell(outage, colour=_colour_outage(row, failover), note=note)
-
-
-def _group_by_importance(review: Review, name: str) -> Sequence[Sequence[FaultOutcome]]:
-    """Group a design's harmful faults by their effects, and put the most important group first.
-
-    The faults of the page's findings come first, then the loss of a master or of its host or
-    site, and then the others by severity.
-    """
-    design = review.designs[name].spec
-    finding_faults = {finding.fault for finding in review.findings if not finding.settings}
-
-    master_hosts = hosts_of_masters(design)
-    master_losses = {lose_host(host) for host in master_hosts}
-    master_losses |= {lose_site(design.hosts[host].site) for host in master_hosts}
-
-    def importance(group: Sequence[FaultOutcome]) -> tuple[object, ...]:
-        faults = {outcome.mode.fault for outcome in group}
-        is_finding = bool(faults & finding_faults)
-        is_crash = any(fault.kind == "kill" and fault.host in master_hosts for fault in faults)
-        is_master_lost = is_crash or bool(faults & master_losses)
-        return is_finding, is_master_lost, group[0].severity
-
-    harmful = [outcome for outcome in review.designs[name].outcomes if not outcome.harmless]
-    return sorted(group_equal_outcomes(harmful), key=importance, reverse=True)
 
 
 def _colour_outage(row: FaultRow, failover: Failover | None) -> str:

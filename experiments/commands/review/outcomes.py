@@ -3,33 +3,31 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import zip_longest
 from typing import TYPE_CHECKING
 
 from sengu.experiments.commands.review.fault_table import FaultCell
 from sengu.experiments.fmea import annual_rows
 from sengu.experiments.fmea.contrast import contrast_designs, list_remarks
-from sengu.experiments.fmea.trial_summary import Harm
+from sengu.experiments.fmea.trial_summary import Harm, TrialSummary
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
-    from sengu.experiments.fmea.outcome_cell import Cell
     from sengu.experiments.fmea.outcome_table import OutcomeTable
 
 
 def build_outcome_rows(table: OutcomeTable) -> Iterator[list[FaultCell]]:
     """Yield the label and the cells of each row; a usual harm has a colour."""
     for line in table.lines:
-        cells = line.rows[0].cells if line.rows else [None] * len(line.texts)
-        texts = zip(line.texts, cells, strict=True)
+        cells = zip_longest(line.texts, line.trials)
         yield [
             FaultCell(line.label),
-            *(FaultCell(text, _choose_colour(cell)) for text, cell in texts),
+            *(FaultCell(text, _choose_colour(trials)) for text, trials in cells),
         ]
 
 
-def _choose_colour(cell: Cell | None) -> str:
-    summaries = (cell.initial, cell.worst) if cell else ()
-    usual = {harm for trials in summaries for harm in filter(trials.is_usual, trials.harms)}
+def _choose_colour(trials: TrialSummary | None) -> str:
+    usual = list(filter(trials.is_usual, trials.harms)) if trials else []
     if Harm.TWO_MASTERS in usual:
         return "split"
     return "down" if usual else ""

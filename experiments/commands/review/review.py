@@ -29,9 +29,9 @@ from sengu.experiments.fixes.proposals import (
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.contrast import QUOTED
 from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.findings import SHOWN, Finding, list_examples
-from sengu.experiments.fmea.outcome_rows import DesignTrials
-from sengu.experiments.fmea.outcome_table import FEW_ROWS, OutcomeTable, tabulate_outcomes
+from sengu.experiments.fmea.findings import SHOWN, Finding
+from sengu.experiments.fmea.outcome_rows import DesignTrials, list_example_cases
+from sengu.experiments.fmea.outcome_table import OutcomeTable, tabulate_outcomes
 from sengu.experiments.fmea.safeguards import describe_safeguards
 from sengu.experiments.fmea.survey import load_operators
 from sengu.experiments.fmea.verdict import DesignVerdict
@@ -238,7 +238,7 @@ def _tabulate(
             evaluator = survey.evaluator.fork()
             evaluator.map_over = map_over
             columns[name] = DesignTrials(evaluator, designs[name].verdict.survival)
-        return tabulate_outcomes(columns, list_examples(designs[subject].findings), FEW_ROWS)
+        return tabulate_outcomes(columns, list_example_cases(designs[subject].findings))
 
 
 def _collect_profiles(plan: PagePlan) -> dict[str, ProfileSpec]:

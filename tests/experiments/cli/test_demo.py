@@ -75,7 +75,7 @@ def test_the_original_is_simulated_once_and_printed_first(
 
     # The interrupted demo is replaced by the next one, even if that has other options.
     assert main(["demo", "--workers", "1", "--years", "5", "--out", "first"]) == 0
-    assert "\nA  Two masters: " in capsys.readouterr().out
+    assert "\nA  Two masters" in capsys.readouterr().out
 
 
 @pytest.mark.slow
@@ -90,8 +90,8 @@ def test_the_fix_is_the_advice_of_sengu_file(capsys: pytest.CaptureFixture[str])
     assert advised.spec == parse_design(demo.FIXED_DESIGN).spec
 
     assert re.findall(r"(?m)^(\d)  ", printed) == ["1", "2", "3", "4", "5"]
-    assert "(1 more site" in advice and "load balancer (assumed)" in advice
-    assert "Cost" not in advice and "(worse)" not in advice  # The demo omits no line of costs.
+    assert "needs 1 more site" in advice and "load balancer (assumed)" in advice
+    assert "Cost" not in advice and "Worse" not in advice  # The demo omits no line of costs.
     assert "a command that blocks the master for 5s" in Path("new.yaml").read_text(encoding="utf-8")
 
 

@@ -115,7 +115,7 @@ def test_a_design_is_simulated_as_it_is(
     out = capsys.readouterr().out
     assert out.startswith("sentinel-2-hosts: ")
     assert "error: No failover once one host is lost" in out
-    parts = "an average year has", "\nA  ", "\nC  ", "Changes, in", "with the changes", "One fault"
+    parts = "an average year has", "\nA  ", "\nC  ", "Changes, in", "with the changes", "Usual"
     assert sorted(parts, key=out.index) == [*parts]
     assert out.endswith(" sengu review sentinel-2-hosts\n")
     assert not [line for line in out.splitlines() if line.startswith(" " * 5 + "#")]
@@ -135,8 +135,9 @@ def test_no_fixes_skips_the_search(
     options = ["--no-fixes", "--workers", "1"]
     assert main([*command, "sentinel-2-hosts", *options]) == 0
     out = capsys.readouterr().out
-    assert out.count("Cause: " if command else " Example") == 3
-    assert "One fault of 30 min" in out and "with the changes" not in out
+    assert out.count("Cause: ") == 3
+    assert "An average year (95 % CI)" in out and "The worst" not in out
+    assert "fault of 30 min" in out and "with the changes" not in out
     assert "Change" not in out
     assert "No change" not in out and "No fix" not in out
 
@@ -156,17 +157,17 @@ def test_the_first_screen_says_each_thing_once(
     details = " ".join(capsys.readouterr().out.split())
     assert "site west is lost down if b is master" in screen
     assert "of site west while b is master" in details
-    for text in ("[majority-at-one-site]", "uncertain rates"):
-        assert text in screen and text in details
-    for text in ("[majority-at-one-site]", "One fault of", "asking the Sentinels"):
+    assert "[majority-at-one-site]" in details
+    assert "Other plausible rates give " in screen and "uncertain rates" in details
+    for text in ("[majority-at-one-site]", "fault of 30 min", "asking the Sentinels"):
         assert screen.count(text) == 1
     for text in ("Guessed rates cause", "% available", "Where it comes from", "[cut-off-master"):
         assert text in details and text not in screen
     assert "zone-cut" in details and "zone-cut" not in screen
-    assert "--all (1 warning)" in screen
+    assert "and 1 warning: --all" in screen
 
 
-def test_a_warning_that_explains_no_row_is_only_counted(capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_warning_is_only_counted(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, warnings fill the screen, or the user never learns of them."""
     Path("shop.yaml").write_text(
         SHOP.replace("{processes", "{down-after-milliseconds: 500ms, processes")
@@ -174,8 +175,8 @@ def test_a_warning_that_explains_no_row_is_only_counted(capsys: pytest.CaptureFi
     command = ["shop.yaml", "--profile", "no-faults", "--no-fixes", "--workers", "1"]
     assert main(command) == 0
     out = capsys.readouterr().out
-    assert "[down-after-too-short]" not in out and "--all (2 warnings)" in out
-    assert "no fault of this design has a rate" in out and "has no downtime" not in out
+    assert "[down-after-too-short]" not in out and "and 2 warnings: --all" in out
+    assert "No fault of this design has a rate" in out and "has no downtime" not in out
 
     assert main([*command, "--all"]) == 0
     assert "[down-after-too-short]" in capsys.readouterr().out
@@ -268,7 +269,7 @@ def test_ctrl_c_keeps_the_findings(
     monkeypatch.setattr(remedies, "find_remedy", interrupt)
     assert main(["sentinel-2-hosts", "--profile", "no-faults", "--workers", "1"]) == 130
     out, err = capsys.readouterr()
-    assert "\nOne fault of 30 min" in out and "with the changes" not in out
+    assert "\nUsual outcome of a fault of 30 min" in out and "with the changes" not in out
     assert [out.count(f"\n{letter}  ") for letter in "ABC"] == [1, 1, 1]
     assert "Change" not in out
     assert "Ctrl-C stops the search, and --no-fixes skips it" in err

@@ -31,7 +31,7 @@ def assert_error_leads(text: str) -> None:
     assert TITLE in lead
     assert "survives" not in lead.lower()
     assert "downtime" not in lead
-    assert "One fault of" in results
+    assert "fault of 30" in results
     assert "s3cret" not in text
 
 

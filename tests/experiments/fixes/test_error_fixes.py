@@ -6,11 +6,12 @@ import pytest
 import sengu
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.faults.answer import analyse_design
-from sengu.experiments.commands.overview.brief_remarks import describe_errors_left
+from sengu.experiments.commands.overview.brief_outlook import format_outlook
 from sengu.experiments.fixes import required_steps, vetoes
 from sengu.experiments.fixes.advice import plan_changes
+from sengu.experiments.fixes.before_after import Outlook
 from sengu.experiments.fixes.confirmation import is_worth_making
-from sengu.experiments.fixes.error_line import describe_errors
+from sengu.experiments.fixes.error_line import count_error_needs, describe_errors
 from sengu.experiments.fixes.errors import count_errors, list_error_fixes, list_remaining_errors
 from sengu.experiments.fixes.plan import Plan, _shorten
 from sengu.experiments.fixes.required_steps import add_required_steps
@@ -19,8 +20,6 @@ from sengu.experiments.fixes.steps import PlanStep
 from sengu.experiments.fmea.annual_effect import AnnualEffect
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.remedy import Remedy
-from sengu.experiments.fmea.survival import Survival
-from sengu.experiments.fmea.verdict import DesignVerdict
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import year_with
 
@@ -71,9 +70,12 @@ def make_search(monkeypatch):
     return make
 
 
-def describe(design, *settings, with_titles=False):
-    errors = list_remaining_errors(FixEvaluator(design, map), settings)
-    return describe_errors(errors, with_titles=with_titles)
+def describe(design, *settings):
+    return describe_errors(list_remaining_errors(FixEvaluator(design, map), settings))
+
+
+def count(design):
+    return list(count_error_needs(list_remaining_errors(FixEvaluator(design, map), ())))
 
 
 def test_each_error_gets_a_step_without_a_gain(make_search):
@@ -139,15 +141,15 @@ def test_only_the_fix_of_an_error_needs_no_gain():
 def test_remaining_errors_take_one_line():
     """The screen would repeat each error, and not say what it needs."""
     design = parse_design(TWO_SITES + "sentinel: {kv: [a, b, c]}\nconsul: [a, b, c]")
-    assert describe(design) == "Remaining errors: majority-at-one-site (twice) needs a third site."
-    assert "“Consul: no failover once west is lost”" in describe(design, with_titles=True)
+    assert count(design) == ["2 errors (majority-at-one-site) need a third site."]
+    assert "“Consul: no failover once west is lost”" in describe(design)
 
 
 def test_an_error_can_need_a_host():
     """A user would not learn why no step removes the error."""
     text = "hosts: [a, b]\nsentinel: {kv: {processes: {s1: a, s2: b, s3: b}}}\n"
-    expected = "Remaining error: too-few-sentinels-left needs 1 more host."
-    assert describe(parse_design(STORE + text)) == expected
+    expected = "The error too-few-sentinels-left needs 1 more host."
+    assert count(parse_design(STORE + text)) == [expected]
 
 
 def test_a_new_error_has_its_title():
@@ -161,8 +163,8 @@ def test_a_design_without_steps_learns_what_its_error_needs():
     """The screen would end with "no change", although `check` fails."""
     design = parse_design(TWO_SITES + "sentinel: {kv: [a, b, c]}")
     plan = Plan(errors=list_remaining_errors(FixEvaluator(design, map), ()))
-    (text,) = describe_errors_left(plan, DesignVerdict("", Survival(design.spec)))
-    assert text == "Errors left: majority-at-one-site needs a third site."
+    (text,) = format_outlook(Outlook(table=None, design=design.spec), plan, ())
+    assert text == "Also  The error majority-at-one-site needs a third site."
 
 
 @pytest.mark.slow
@@ -186,4 +188,4 @@ def test_an_error_without_a_rate_is_fixed_if_that_is_safe(guard):
         assert not plan.residual.errors and not plan.residual.survival.losses
     else:
         assert not plan.steps
-        assert describe_errors(plan.errors, with_titles=False).endswith("which is not recommended.")
+        assert describe_errors(plan.errors).endswith("which is not recommended.")

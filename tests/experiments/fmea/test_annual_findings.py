@@ -87,7 +87,7 @@ def test_faults_with_one_cause_are_one_finding_with_a_share_for_each():
     ]
     assert [group.source.cause for group in finding.groups] == ["crash", "power"]
     screen = " ".join(format_brief_findings([finding], LONE.spec))
-    assert "100 % of the downtime. Example, once a year: w dies (crash)." in screen
+    assert "(100 % of the downtime), for example when w dies (crash)" in screen
 
 
 def test_findings_are_ranked_by_the_share_of_all_their_faults():
@@ -126,7 +126,7 @@ def test_the_verdict_has_the_outage_of_each_store():
     outcomes = survey(design, "down a", "down b", "down d")
     rows = outcome_rows(design, design_verdict(design.spec, outcomes, []))
     assert [*rows] == ["d dies", "a dies", "any other host dies"]
-    assert rows["d dies"] == "down"
+    assert rows["d dies"].startswith("down, ")
     assert re.fullmatch(r"3\d s", rows["a dies"])
 
 

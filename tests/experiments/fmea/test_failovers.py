@@ -8,6 +8,7 @@ from sengu.experiments.api.designs import parse_design
 from sengu.experiments.commands.review.outage_cell import format_outage
 from sengu.experiments.fmea.analysis import analyse
 from sengu.experiments.fmea.evaluator import TRIALS, FixEvaluator
+from sengu.experiments.fmea.outcome_wording import format_trial_share
 from sengu.experiments.simulation.trials.slow_failovers import find_slow_case
 from sengu.experiments.simulation.trials.trial import no_faults
 from sengu.experiments.simulation.trials.waits import measure_wait_s
@@ -41,7 +42,7 @@ def test_the_screen_the_page_and_a_sweep_agree():
     verdict = judge(SLOW_RETRY, "down a", trials=1)
     (failover,) = verdict.survival.failovers
 
-    assert outcome_rows(SLOW_RETRY, verdict)["a dies"] == "11 s"
+    assert outcome_rows(SLOW_RETRY, verdict)["a dies"] == "11 s, two masters for 10 s"
     assert format_outage(failover.outcome) == "11 s; up to 10 s after the repair"
     assert round(measure_wait_s(SLOW_RETRY.spec, no_faults(), 0, 0)) == 11
 
@@ -55,7 +56,7 @@ def test_slow_trials_are_counted():
     assert re.match(r"(1\.\d min|\d\d s)", cell)
     assert "two masters" in cell, "a clearly fatal loss has 30 trials"
     assert failover.remark.endswith(" of 30 trials take over 5 min: waiting for a TCP timeout")
-    assert f"{failover.slow_trials / 0.3:.0f} % over 5 min" in cell
+    assert f"over 5 min {format_trial_share(failover.slow_trials, 30)}" in cell
 
 
 @pytest.mark.parametrize(

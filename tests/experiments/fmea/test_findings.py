@@ -267,7 +267,7 @@ def test_findings_cover_the_master_after_a_failover():
         "The design survives the loss of any host, but not of site west while b is master. "
         "Nor does it survive a partition."
     )
-    assert outcome_rows(REDIS, verdict)["site west is lost"] == "down if b is master"
+    assert outcome_rows(REDIS, verdict)["site west is lost, with b as master"].startswith("down, ")
 
 
 @pytest.mark.parametrize("name", ["own-rooms", "evidence-2026"])
@@ -457,7 +457,8 @@ def test_the_loss_of_all_data_is_the_worst_case():
     verdict = design_verdict(VOLATILE.spec, outcomes, ranked(VOLATILE, outcomes))
     assert verdict.text.endswith("It can lose all data when redis on a crashes.")
     rows = outcome_rows(VOLATILE, verdict)
-    assert rows == {"east-west is cut": "two masters", "redis on a crashes": "all data lost"}
+    assert rows.pop("east-west is cut").startswith("two masters, ")
+    assert rows == {"redis on a crashes": "all data lost"}
 
 
 def test_the_worst_case_is_among_the_printed_findings():

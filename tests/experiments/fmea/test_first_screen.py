@@ -85,10 +85,10 @@ def show(findings):
 def test_a_cause_says_that_its_trial_has_moved_a_master():
     """The promotion of the design's own master would seem to be an error."""
     finding = rate("isolate cache-a", "split brain", 900)
-    assert " is master" not in show([finding])
+    assert " as master" not in show([finding])
 
     moved = finding._replace(placement=Placement("orders", "db-b"))
-    assert show([moved]).endswith(" while db-b is master.")
+    assert ": with db-b as master, " in show([moved])
 
 
 def test_a_fatal_loss_says_its_outcome_beside_its_share():
@@ -96,8 +96,8 @@ def test_a_fatal_loss_says_its_outcome_beside_its_share():
     weaknesses = list_weaknesses(TICKETS.spec, HOST_CRASHES, survey(TICKETS, "down az-a"))
     loss = find_worst_loss(TICKETS.spec, HOST_CRASHES, weaknesses, []).finding
     screen = show(rank_findings(weaknesses, [rate("down az-a", "outage", 100)], loss)[:1])
-    assert screen.startswith("A Users are down: for orders, ")
-    assert "100 % of the downtime. Example" in screen
+    assert screen.startswith("A Users are down (100 % of the downtime), for example when ")
+    assert " orders: " in screen
 
 
 def test_a_fatal_loss_joins_the_finding_that_has_its_cause():
@@ -155,8 +155,9 @@ def test_the_verdict_has_a_partition_after_a_failover():
     outcomes = survey(SHOP, "down a", "cut east-west")
     evaluator = FixEvaluator(SHOP, map, outcomes, profile=HOST_CRASHES)
     verdict, _ = analyse(evaluator, outcomes, find_weaknesses(evaluator, outcomes), None)
-    cell = outcome_rows(SHOP, verdict)["east-west is cut"]
-    assert cell == "two masters; partly down if b is master"
+    rows = outcome_rows(SHOP, verdict)
+    assert "down" not in rows["east-west is cut"]
+    assert "partly down" in rows["east-west is cut, with b as master"]
 
 
 @pytest.mark.parametrize(

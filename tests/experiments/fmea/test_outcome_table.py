@@ -1,63 +1,41 @@
 """What the outcome table and the verdict say of synthetic trials."""
 
 import pickle
-from types import SimpleNamespace
 
 import pytest
 
 import sengu
 from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.compare.survival import Resilience
-from sengu.experiments.fixes.before_after import BeforeAfter
-from sengu.experiments.fmea.consequences import UnservedUsers
-from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea import outcome_table
 from sengu.experiments.fmea.outcome_rows import DesignTrials
-from sengu.experiments.fmea.outcome_table import MAX_ROWS, tabulate_outcomes
-from sengu.experiments.fmea.placements import INITIAL, Placement
-from sengu.experiments.fmea.survey import FaultOutcome
+from sengu.experiments.fmea.outcome_table import tabulate_outcomes
+from sengu.experiments.fmea.outcome_wording import format_trial_share
+from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.verdict import design_verdict
-from sengu.models.base.stores.cause import Cause
-from tests.support.single_faults import HOST_CRASHES, make_trial, modes_of
+from tests.support.made_up_trials import (
+    DOWN,
+    HALF_DOWN,
+    MOVED,
+    NONE,
+    QUICK,
+    SLOW,
+    SPLIT,
+    TWO,
+    build_evaluator,
+    judge,
+    outage,
+    outcomes_of,
+)
+from tests.support.single_faults import HOST_CRASHES, modes_of
 
-TWO = sengu.parse_design("""
-hosts: {a: east, b: west, c: west, d: east}
-redis: {shop: {master: a, replicas: [b]}}
-sentinel: {shop: [a, b, c]}
-applications: {web: {instances: [a, b, d], stores: [shop]}}
-""")
 ONE = sengu.Design.of(TWO, ["hosts.b=east", "hosts.c=east"])
 THREE = sengu.Design.of(TWO, ["hosts.c=north"])
-MOVED = Placement("shop", "b")
-
-
-def outage(seconds, ends="by itself", **fields):
-    reasons = {"outage": Cause("a timeout", key="timeout")}
-    return make_trial(unserved_s=seconds, serving=ends, reasons=reasons, **fields)
-
-
-NONE = make_trial()
-QUICK = outage(20)
-SLOW = outage(960)
-DOWN = outage(1800, "after repair")
-HALF_DOWN = outage(1800, "after repair", unserved=UnservedUsers(0.5))
-SPLIT = outage(20, split_brain_s=600, one_master="by a person")
-
-
-def outcomes_of(design, trials):
-    return [
-        FaultOutcome(*modes_of(design, fault), "1h", 0, tuple(trials[fault])) for fault in trials
-    ]
-
-
-def judge(trials, moved=None, design=TWO):
-    tables = {INITIAL: outcomes_of(design, trials), MOVED: outcomes_of(design, moved or {})}
-    return design_verdict(design.spec, tables[INITIAL], [], evidence=tables)
 
 
 def tabulate(*verdicts, design=TWO, profile=HOST_CRASHES, **options):
     """Return the table of some verdicts; it simulates no further trial."""
-    evaluator = FixEvaluator(design, map, profile=profile, has_fixed_trials=True)
-    evaluator.seeds = range(1)
+    evaluator = build_evaluator(design, profile)
     columns = {
         f"design {number}": DesignTrials(evaluator, verdict.survival)
         for number, verdict in enumerate(verdicts, 1)
@@ -76,18 +54,29 @@ def read(*verdicts, **options):
         ([NONE], "no outage"),
         ([SLOW, SLOW, QUICK], "16 min"),
         ([DOWN, DOWN], "down"),
-        ([DOWN, DOWN, DOWN, QUICK], "down in 75 %"),
-        ([QUICK] * 97 + [DOWN] * 3, "20 s; 3 % down"),
-        ([QUICK] * 90 + [SLOW] * 7 + [DOWN] * 3, "20 s; 7 % over 5 min, 3 % down"),
+        ([DOWN, DOWN, DOWN, QUICK], "down in 3 of 4 trials"),
+        ([QUICK] * 97 + [DOWN] * 3, "20 s; down in 1 of 30 trials"),
+        (
+            [QUICK] * 90 + [SLOW] * 7 + [DOWN] * 3,
+            "20 s; down in 1 of 30 trials; over 5 min in 1 of 10 trials",
+        ),
+        ([QUICK] * 98 + [SLOW, DOWN], "20 s; down in 1 of 100 trials"),
         ([HALF_DOWN], "partly down"),
-        ([SPLIT] * 3 + [SLOW], "20 s, then two masters in 75 %; 25 % over 5 min"),
+        (
+            [SPLIT] * 3 + [SLOW],
+            "20 s, then two masters in 3 of 4 trials; over 5 min in 1 of 4 trials",
+        ),
         ([outage(620, "by a person", first_outage_s=20)], "down after the repair"),
         ([outage(620, "by a person", mended=True)], "down until an operator acts"),
         ([SPLIT], "20 s, then two masters"),
         ([outage(1800, "after repair", one_master="by a person")], "down, then two masters"),
-        ([QUICK, QUICK, QUICK, SPLIT], "20 s; 25 % two masters"),
+        ([QUICK, QUICK, QUICK, SPLIT], "20 s; two masters in 1 of 4 trials"),
         ([outage(30, late_outage_s=10)], "20 s"),
         ([outage(20, lost=4000)], "20 s, 4,000 writes lost"),
+        ([outage(20, lost=4000)] * 99 + [DOWN], "20 s, 4,000 writes lost; down in 1 of 100 trials"),
+        ([QUICK, QUICK, outage(20, lost=4000)], "20 s; many writes lost in 1 of 3 trials"),
+        ([outage(1800, "after repair", lost=4000)], "down, 4,000 writes lost"),
+        ([outage(8, split_brain_s=10, one_master="by itself")], "8 s, two masters for 10 s"),
         ([outage(20, lost=9, erased=("shop",))], "20 s, then all data lost"),
         ([outage(20, split_brain_s=120, one_master="by itself")], "20 s, two masters for 2 min"),
     ],
@@ -98,27 +87,57 @@ def test_a_cell_has_the_usual_outcome_and_the_share_of_worse_ones(trials, text):
 
 
 @pytest.mark.parametrize(
-    ("fault", "initial", "moved", "label", "text"),
+    ("count", "trials", "fraction"),
     [
-        ("down west", NONE, DOWN, "site west is lost", "down if b is master"),
-        ("down b", NONE, SPLIT, "b dies", "20 s, then two masters if it is master"),
-        ("down west", SLOW, DOWN, "site west is lost", "16 min; down if b is master"),
-        (
-            "down west",
-            NONE,
-            outage(90, failover_s=80),
-            "site west is lost",
-            "1.5 min if b is master",
-        ),
-        ("down west", DOWN, DOWN, "site west is lost", "down"),
-        ("cut east-west", SPLIT, DOWN, "east-west is cut", "two masters; down if b is master"),
+        (1, 8, "1 of 8"),
+        (3, 8, "1 of 3"),
+        (1, 100, "1 of 100"),
+        (11, 100, "1 of 10"),
+        (27, 100, "1 of 4"),
+        (48, 100, "1 of 2"),
+        (52, 100, "1 of 2"),
+        (65, 100, "2 of 3"),
+        (7, 8, "7 of 8"),
     ],
 )
-def test_a_cell_adds_a_worse_placement(fault, initial, moved, label, text):
-    """A fault that is fatal after a failover would seem harmless."""
+def test_a_share_is_as_coarse_as_its_trials(count, trials, fraction):
+    """A share would read as that of the users, or as more exact than a hundred trials are."""
+    assert format_trial_share(count, trials) == f"in {fraction} trials"
+
+
+WEST = "site west is lost"
+WEST_MOVED = "site west is lost, with b as master"
+
+
+@pytest.mark.parametrize(
+    ("fault", "initial", "moved", "lines"),
+    [
+        ("down west", NONE, DOWN, {WEST: "no outage", WEST_MOVED: "down"}),
+        ("down b", NONE, SPLIT, {"b dies as master": "20 s, then two masters"}),
+        ("down b", SLOW, DOWN, {"b dies": "16 min", "b dies as master": "down"}),
+        ("down west", SLOW, DOWN, {WEST: "16 min", WEST_MOVED: "down"}),
+        ("down west", NONE, outage(90, failover_s=80), {WEST: "no outage", WEST_MOVED: "1.5 min"}),
+        ("down west", DOWN, DOWN, {WEST: "down"}),
+        (
+            "cut east-west",
+            SPLIT,
+            DOWN,
+            {"east-west is cut": "two masters", "east-west is cut, with b as master": "down"},
+        ),
+        (
+            "kill redis@b",
+            NONE,
+            outage(1, lost=4300),
+            {"redis on b crashes as master": "1 s, 4,300 writes lost"},
+        ),
+    ],
+)
+def test_a_worse_placement_has_a_row_of_its_own(fault, initial, moved, lines):
+    """A fault that does harm after a failover would seem harmless, or a replica's loss fatal."""
     verdict = judge({fault: [initial]}, {fault: [moved]})
 
-    assert read(verdict, examples=[modes_of(TWO, fault)[0].fault])[label] == (text,)
+    table = read(verdict, examples=[(modes_of(TWO, fault)[0].fault, INITIAL)])
+    assert table == {label: (text,) for label, text in lines.items()}
     assert pickle.loads(pickle.dumps(verdict.survival)).losses == verdict.survival.losses
 
 
@@ -145,7 +164,7 @@ def test_only_a_clear_loss_is_marked_as_worse(before, after, is_worse):
     """Advice that adds a fatal fault would pass unnoticed, or chance would raise an alarm."""
     first, second = read(judge({"down a": before}), judge({"down a": after}))["a dies"]
 
-    assert second.endswith(" (worse)") is is_worse
+    assert second.startswith("worse: ") is is_worse
     assert "worse" not in first
 
 
@@ -153,21 +172,30 @@ def test_a_fault_that_no_longer_needs_a_failover_to_be_fatal_is_worse():
     """The advice would give up a site without a word."""
     before = judge({"down west": [NONE]}, {"down west": [DOWN]})
     after = judge({"down west": [DOWN]}, {"down west": [DOWN]})
-    assert read(before, after)["site west is lost"] == ("down if b is master", "down (worse)")
+    assert read(before, after) == {
+        "site west is lost": ("no outage", "worse: down"),
+        "site west is lost, with b as master": ("down", "down"),
+    }
 
 
-@pytest.mark.parametrize(
-    ("initial", "moved", "step"), [(QUICK, QUICK, 1), (QUICK, DOWN, 1), (DOWN, DOWN, 0)]
-)
-def test_a_step_is_blamed_only_for_a_loss_that_was_survived(initial, moved, step):
-    """ "Step 1 makes it fatal" would stand below a row that says "down" for today."""
-    before = judge({"down west": [initial]}, {"down west": [moved]})
-    after = judge({"down west": [SPLIT]}, {"down west": [SPLIT]})
-    evaluator = FixEvaluator(TWO, map, profile=HOST_CRASHES)
-    plan = SimpleNamespace(settings=(), steps=[None], alternative=None)
+def test_hosts_that_differ_by_chance_share_a_row():
+    """Two equal hosts would read differently, as if only one were a single point of failure."""
+    design = TWO.set("applications.web.instances", ["c", "d"]).set(
+        "sentinel.shop.processes", ["a", "b"]
+    )
+    trials = {"down c": [DOWN] * 50 + [NONE] * 50, "down d": [DOWN] * 48 + [NONE] * 52}
+    assert read(judge(trials, design=design), design=design) == {
+        "c or d dies": ("no outage; down in 1 of 2 trials",)
+    }
 
-    loss = BeforeAfter(evaluator, before, []).find_lasting_loss(tabulate(before, after), plan)
-    assert (loss.fault.target, loss.step) == ("west", step)
+    trials["down d"] = [DOWN] * 5 + [NONE] * 95
+    assert [*read(judge(trials, design=design), design=design)] == ["c dies", "d dies"]
+
+
+def test_a_host_whose_death_loses_writes_is_not_among_any_other():
+    """A bound on the outage would hide the lost writes."""
+    rows = read(judge({"down c": [NONE], "down d": [outage(20, lost=4000)]}))
+    assert rows == {"d dies": ("20 s, 4,000 writes lost",), "any other host dies": ("no outage",)}
 
 
 def test_the_verdict_names_the_placement_in_which_a_loss_is_usually_fatal():
@@ -196,7 +224,10 @@ def test_the_other_hosts_have_a_bound_that_all_their_trials_keep(others, label, 
 def test_a_rare_slow_trial_gets_a_row_of_its_own():
     """ "Any other host" would hide a host whose loss is sometimes slow."""
     rows = read(judge({"down c": [NONE], "down d": [QUICK] * 99 + [SLOW]}))
-    assert rows == {"d dies": ("20 s; 1 % over 5 min",), "any other host dies": ("no outage",)}
+    assert rows == {
+        "d dies": ("20 s; over 5 min in 1 of 100 trials",),
+        "any other host dies": ("no outage",),
+    }
 
 
 def test_a_replica_that_was_never_tried_as_master_prevents_any_other_host():
@@ -205,7 +236,7 @@ def test_a_replica_that_was_never_tried_as_master_prevents_any_other_host():
     assert "any other host dies" not in read(judge({"down a": [failover], "down b": [NONE]}))
 
 
-def test_rows_are_merged_and_the_rest_is_counted():
+def test_rows_are_merged_and_the_rest_is_counted(monkeypatch):
     """A large design would fill the screen, or a fault that gets worse would vanish."""
     design = sengu.parse_design(
         "{hosts: [a, b, 'w[1-9]'], redis: [a, b], applications: {web: [a]}}"
@@ -215,15 +246,16 @@ def test_rows_are_merged_and_the_rest_is_counted():
     after = {fault: [DOWN] * 9 + [QUICK] for fault in before}
     deaths = {f"down w{number}": [DOWN] for number in range(1, 10)}
 
+    monkeypatch.setattr(outcome_table, "MAX_ROWS", 3)
     verdicts = [judge(trials | deaths, design=design) for trials in (before, after)]
     *shown, count = tabulate(*verdicts, design=design).lines
 
-    assert len(shown) == MAX_ROWS
+    assert len(shown) == 3
     assert (shown[0].label, shown[0].texts) == ("w[1-9] dies", ("down", "down"))
-    assert (count.label, count.texts) == ("other fatal faults", ("0", "27 (27 worse)"))
+    assert (count.label, count.texts) == ("other fatal faults", ("0", "18 (18 worse)"))
 
 
-def test_other_fatal_faults_are_shown_by_frequency():
+def test_other_fatal_faults_are_shown_by_frequency(monkeypatch):
     """A crash every three years would hide in a count."""
     faults = {
         "crash": {"fault": "kill", "on": "redis", "every": "3y"},
@@ -232,7 +264,8 @@ def test_other_fatal_faults_are_shown_by_frequency():
     profile = sengu.profile({"faults": faults}).spec
     verdict = judge({"hang c": [DOWN], "isolate d": [SPLIT], "kill redis@a": [DOWN]})
 
-    assert read(verdict, profile=profile, filled_rows=2) == {
+    monkeypatch.setattr(outcome_table, "MAX_ROWS", 2)
+    assert read(verdict, profile=profile) == {
         "redis on a crashes": ("down",),
         "d is isolated": ("two masters",),
         "other fatal faults": ("1",),

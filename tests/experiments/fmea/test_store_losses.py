@@ -9,7 +9,7 @@ from sengu.experiments.fmea.clauses import describe_effect
 from sengu.experiments.fmea.consequences import Consequences
 from sengu.experiments.fmea.finding_builder import build_finding
 from sengu.experiments.fmea.harm_rules import weaknesses_of
-from sengu.experiments.fmea.outcome_cell import describe_trials
+from sengu.experiments.fmea.outcome_wording import describe_trials
 from sengu.experiments.fmea.trial_summary import TrialSummary
 from tests.support.single_faults import make_outcome, survey
 from tests.support.store_causes import list_false_causes

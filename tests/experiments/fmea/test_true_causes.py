@@ -4,7 +4,7 @@ import pytest
 
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.fixes.candidates import proposed_changes
-from sengu.experiments.fixes.error_line import list_error_needs
+from sengu.experiments.fixes.error_line import count_error_needs
 from sengu.experiments.fixes.errors import list_remaining_errors
 from sengu.experiments.fixes.remedies import verify_causes
 from sengu.experiments.fmea.clauses import describe_effect
@@ -121,9 +121,9 @@ def test_an_error_without_a_candidate_says_what_it_needs():
     (error,) = list_remaining_errors(FixEvaluator(design, map), ())
     assert error.fix is None
 
-    needs = list_error_needs([error, error._replace(sites=3)], with_titles=False)
-    assert needs[0] == "majority-at-one-site needs a third site"
-    assert needs[1].endswith("(a member at a third site)")
+    needs = list(count_error_needs([error, error._replace(sites=3)]))
+    assert needs[0] == "The error majority-at-one-site needs a third site."
+    assert needs[1].endswith("(a member at a third site).")
 
 
 def test_a_supervisor_names_its_program_among_several():

@@ -20,8 +20,8 @@ from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.faults.answer import Faults
 from sengu.experiments.commands.overview.brief_changes import format_advice
-from sengu.experiments.commands.overview.brief_remarks import describe_errors_left
 from sengu.experiments.fixes.before_after import BeforeAfter
+from sengu.experiments.fixes.error_line import count_error_needs
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fmea.findings import Finding
 from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
@@ -49,7 +49,7 @@ def check_denials(faults: Faults, path: Path) -> int:
     verdict, findings = faults._analysis
     parts = [
         *format_advice(replace(plan, findings=unsearched), verdict),
-        *describe_errors_left(plan, verdict),
+        *count_error_needs(plan.residual.errors if plan.residual else plan.errors),
         *(plan.residual.describe(with_verdict=False) if plan.residual else ()),
     ]
     text = " ".join(render_text(parts).split())
@@ -148,7 +148,7 @@ def _check_rates(text: str, faults: Faults, path: Path) -> Iterator[tuple[str, s
 
 def _check_needs(text: str, path: Path, settings: Sequence[str]) -> Iterator[tuple[str, str]]:
     """Yield each error that is said to need a purchase, and a move of a voter that ends it."""
-    pattern = r"([\w-]+)(?: \([\w ]+\))? needs? (?:\d+ more hosts?|a \w+ site|another site)"
+    pattern = r"([\w-]+)\)? needs? (?:\d+ more hosts?|a \w+ site|another site)"
     for match in re.finditer(pattern, text):
         design = sengu.Design.of(path, settings)
         cures = (move for move in _list_voter_moves(design) if _ends_error(design, move, match[1]))

@@ -62,7 +62,7 @@ def test_the_printed_command_saves_the_estimated_design(inputs, source, capsys, 
     assert re.search(r"all data of \w+, once in 2 years", first)
     assert "billion" not in first and "INFO persistence" not in first
 
-    (option,) = re.findall(r"(?m)^More: .*(--save [^,\n]+)", first)
+    (option,) = re.findall(r"(?m)^Next: (--save [^,\n]+)", first)
     assert option == "--save improved.yaml"
     assert main(shlex.split(f"{typed} {option}")) == 0
     assert "read the warnings at its end" in capsys.readouterr().out

@@ -1,7 +1,7 @@
 """The fields of the first screen are plain, aligned, and keep every condition."""
 
 import re
-from types import SimpleNamespace
+from dataclasses import replace
 
 import pytest
 
@@ -9,18 +9,15 @@ import sengu
 from sengu.experiments.api.display import Verbatim, render_text
 from sengu.experiments.api.fields import Field, format_fields
 from sengu.experiments.cli.output import show
-from sengu.experiments.commands.overview import violations
 from sengu.experiments.commands.overview.brief_changes import format_advice
 from sengu.experiments.commands.overview.brief_remarks import (
+    describe_blocking_errors,
     describe_decisive_assumptions,
-    describe_errors_left,
-    describe_lasting_loss,
 )
 from sengu.experiments.commands.overview.saving import list_warning_comments
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.base.instructions import caution, warn, warn_of_side_effect
-from sengu.experiments.fixes.alternative import Alternative
-from sengu.experiments.fixes.before_after import LastingLoss
+from sengu.experiments.fixes.credit import Credit
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.steps import PlanStep
 from sengu.experiments.fmea.annual_rows import write_downtime
@@ -70,9 +67,9 @@ def test_a_blocking_error_is_repeated_below_the_table():
     """After many steps, a user would read the table without the error that it omits."""
     error = BlockingError("rule", "Sentinel cannot authenticate", "", "", "")
     verdict = VERDICT._replace(errors=(error,))
-    (line,) = describe_errors_left(make_plan(), verdict)
+    (line,) = describe_blocking_errors(make_plan(), verdict)
     assert line == "All this holds only once you fix: Sentinel cannot authenticate."
-    assert not list(describe_errors_left(Plan(), verdict))
+    assert not list(describe_blocking_errors(Plan(), verdict))
 
 
 def test_a_decisive_guess_is_stated_and_no_host_is_called_harmless():
@@ -94,17 +91,29 @@ def test_a_precaution_is_omitted_if_a_step_automates_it(last_setting, is_printed
     assert ("Take care." in " ".join(format_advice(Plan(steps=(step,)), VERDICT))) == is_printed
 
 
-def test_a_warning_is_omitted_if_a_step_sets_its_option(monkeypatch):
-    """The screen would end with a warning that its steps have already answered."""
-    monkeypatch.setattr(violations, "_list_suspected_options", lambda table: ["a", "b"])
-    warnings = [
-        SimpleNamespace(
-            rule=SimpleNamespace(level="warning"), breach=SimpleNamespace(values=values)
-        )
-        for values in ("a 0", "b 0")
-    ]
-    assert violations.select_warnings(warnings, [], None, Plan()) == warnings
-    assert violations.select_warnings(warnings, [], None, make_plan()) == warnings[1:]
+@pytest.mark.parametrize(
+    ("fields", "change", "text"),
+    [
+        ({"fixed_rules": ("a-rule",)}, {}, "1  Do it (for the error a-rule)."),
+        ({"shortens_failover": True}, {}, "1  Do it (for a faster failover)."),
+        ({"cures_losses": True}, {}, "1  Do it (to survive the loss of a host or site)."),
+        ({}, {"against": "lost writes"}, "1  Do it (for fewer lost writes)."),
+        (
+            {"fixed_rules": ("sentinel-forgets-to-ping",)},
+            {"fixes_defect": "sentinel-forgets-to-ping"},
+            "1  Do it.\n   Sentinel before 4.0.10 can miss a failed master.",
+        ),
+    ],
+)
+def test_every_step_has_a_reason(fields, change, text):
+    """A step without a finding's letter would have to be taken on trust."""
+    remedy = Remedy(ProposedChange("Do it", ("a=1",), **change), "")
+    plan = Plan(steps=(PlanStep(remedy, ("a=1",), example=None, **fields),))
+    assert render_text(format_advice(plan, VERDICT)).strip() == f"Change\n{text}"
+
+    credits = dict.fromkeys((1, 3), Credit(is_reduced=True, steps=(1,)))
+    credited = render_text(format_advice(replace(plan, credits=credits), VERDICT))
+    assert "1  Do it (for A and C)." in credited
 
 
 def test_a_step_keeps_its_purchase_and_its_precaution():
@@ -112,7 +121,9 @@ def test_a_step_keeps_its_purchase_and_its_precaution():
     risks = (caution("minor"), warn("in full", "take care"), warn_of_side_effect("aside"))
 
     advice = print_advice(risks)
-    assert "1  Do it (1 more host; needs step 2)\n   Take care.\n2  " in advice
+    assert (
+        "1  Do it (for less downtime; needs 1 more host and step 2).\n   Take care.\n2  " in advice
+    )
     assert "minor" not in advice and "aside" not in advice
 
     comments = list(list_warning_comments(make_plan(risks)))
@@ -122,27 +133,6 @@ def test_a_step_keeps_its_purchase_and_its_precaution():
         "   - in full",
         "   - aside",
     ]
-
-
-@pytest.mark.parametrize(
-    ("step", "sites", "lines"),
-    [
-        (2, ("east",), ["Step 2 makes the loss of west fatal (once in 340 years)."]),
-        (
-            0,
-            ("west",),
-            [
-                "The loss of west stays fatal (once in 340 years).",
-                "Surviving it takes 1 more site, with 19 min of downtime a year (--all).",
-            ],
-        ),
-    ],
-)
-def test_a_fatal_loss_has_its_frequency_its_step_and_its_price(step, sites, lines):
-    """The advice would give up a site without offering the choice."""
-    alternative = Alternative(sites, (), (), year_with(down_s=1140), added_hosts=0, added_sites=1)
-    loss = LastingLoss(Fault("down", "site", ("west",)), per_year=1 / 340, step=step)
-    assert list(describe_lasting_loss(loss, Plan(alternative=alternative))) == lines
 
 
 @pytest.mark.parametrize(
@@ -180,4 +170,4 @@ def test_a_step_that_can_stop_writes_needs_care():
     assert "the master refuses writes while its connected replicas are fewer than 1" in comments
 
     with_replica = list_steps(DESIGN.spec, after.spec)
-    assert "Let the replica sync first." in print_advice(with_replica)
+    assert "only once the new replica is in sync." in print_advice(with_replica)

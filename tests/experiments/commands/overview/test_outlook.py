@@ -1,0 +1,198 @@
+"""The first screen's few rows, and its statements on what gets worse and what remains."""
+
+from types import SimpleNamespace
+
+import pytest
+
+import sengu
+from sengu.experiments.commands.overview.brief_outlook import format_outlook
+from sengu.experiments.fixes.before_after import BeforeAfter
+from sengu.experiments.fixes.costs import assign_final_costs
+from sengu.experiments.fixes.final_survival import find_final_survival
+from sengu.experiments.fixes.plan import Plan
+from sengu.experiments.fixes.residual import Residual, find_residual
+from sengu.experiments.fixes.steps import PlanStep
+from sengu.experiments.fixes.unlisted import UnlistedTargets
+from sengu.experiments.fmea.harm_coverage import HarmCoverage, UnexplainedSource
+from sengu.experiments.fmea.outcome_summary import MAX_CELL, MAX_LINES
+from sengu.experiments.fmea.placements import INITIAL
+from sengu.experiments.fmea.remedy import Remedy
+from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
+from sengu.models.base.system import ProposedChange
+from tests.support.made_up_trials import (
+    DOWN,
+    HALF_DOWN,
+    MOVED,
+    NONE,
+    QUICK,
+    SLOW,
+    SPLIT,
+    TWO,
+    build_evaluator,
+    judge,
+    outage,
+    outcomes_of,
+)
+
+LOSS = outage(20, lost=4000)
+
+
+@pytest.fixture(autouse=True)
+def _use_long_lines(monkeypatch):
+    monkeypatch.setenv("COLUMNS", "200")
+
+
+def make_plan(survival):
+    """Return a plan of one step, which ends with this verdict."""
+    step = PlanStep(Remedy(ProposedChange("Do it", ()), ""), (), example=None)
+    return Plan((step,), residual=Residual((), survival, (), UnlistedTargets()))
+
+
+def summarise(before, after=None, examples=(), design=TWO):
+    """Return the outlook and the plan for verdicts on made-up trials."""
+    findings = []
+    for name, placement in examples:
+        (outcome,) = outcomes_of(design, {name: [NONE]})
+        fault = outcome.mode.fault
+        findings.append(SimpleNamespace(outcome=outcome, fault=fault, placement=placement))
+
+    plan = make_plan(after.survival) if after else Plan()
+    return BeforeAfter(build_evaluator(design), before, findings).summarise(plan), plan
+
+
+def read_rows(verdict, **options):
+    outlook, _ = summarise(verdict, **options)
+    return {line.label: line.texts[0] for line in outlook.table.lines}
+
+
+def read_statements(before, after=None, coverage=()):
+    lines = "\n".join(format_outlook(*summarise(before, after), coverage)).splitlines()
+    return [" ".join(line.split()) for line in lines]
+
+
+@pytest.mark.parametrize(
+    ("initial", "moved", "text"),
+    [
+        ([QUICK], [outage(25)], "25 s"),
+        ([QUICK] * 99 + [DOWN], [QUICK], "20 s"),
+        ([QUICK], [QUICK] * 6 + [SLOW], "20 s, sometimes slow"),
+        ([LOSS] * 6 + [SLOW], [QUICK], "20 s, writes lost"),
+        ([QUICK], [LOSS] * 6 + [DOWN], "20 s, sometimes down"),
+        ([QUICK] * 6 + [SPLIT], [QUICK], "sometimes two masters"),
+        ([SPLIT], [SPLIT], "20 s, then two masters"),
+        ([DOWN] * 3 + [QUICK], [QUICK], "often down"),
+        ([QUICK], [DOWN], "down if it is on b"),
+        ([QUICK], [SPLIT], "two masters if it is on b"),
+        ([SPLIT], [DOWN], "two masters, or down"),
+        ([HALF_DOWN], [SPLIT], "20 s, then two masters"),
+    ],
+)
+def test_a_row_has_the_worst_placement_and_one_addition(initial, moved, text):
+    """The death of the master would seem harmless because the file names the better host."""
+    verdict = judge({"down a": initial, "down b": [NONE]}, {"down b": moved})
+    assert read_rows(verdict) == {"shop's master dies": text}
+    assert len(text) <= MAX_CELL
+
+
+def test_the_examples_follow_the_masters_and_repeat_no_row():
+    """A finding's fault would have no row, or the row of a replica, which shows no harm."""
+    initial = {"down a": [QUICK], "down b": [NONE], "down west": [NONE], "kill redis@a": [NONE]}
+    moved = {"down b": [QUICK], "down west": [DOWN], "kill redis@b": [LOSS]}
+    examples = [("kill redis@b", MOVED), ("down b", MOVED), ("down west", MOVED)]
+
+    assert read_rows(judge(initial, moved), examples=examples) == {
+        "shop's master dies": "20 s",
+        "shop's redis crashes": "20 s, writes lost",
+        "site west is lost": "down if b is master",
+    }
+
+
+def test_of_many_stores_the_worst_have_a_row():
+    """Ten stores would fill the screen, or leave no row for a finding."""
+    stores = {f"s{number}": [f"m{number}", f"r{number}"] for number in range(6)}
+    design = sengu.parse_design(
+        f"{{hosts: ['m[0-5]', 'r[0-5]', w], redis: {stores}, applications: {{web: [w]}}}}"
+    )
+    trials = {f"down m{number}": [DOWN if number == 4 else QUICK] for number in range(6)}
+    verdict = judge(trials | {"down w": [DOWN]}, design=design)
+
+    labels = list(read_rows(verdict, examples=[("down w", INITIAL)], design=design))
+    assert (len(labels), labels[0], labels[-1]) == (MAX_LINES, "s4's master dies", "w dies")
+
+
+@pytest.mark.parametrize(
+    ("fault", "before", "after", "text"),
+    [
+        ("hang c", [QUICK], [DOWN], "users are down when c hangs"),
+        ("hang c", [QUICK], [DOWN] + [QUICK] * 3, "users are sometimes down when c hangs"),
+        ("hang c", [QUICK], [HALF_DOWN], "some users are down when c hangs"),
+        ("hang c", [QUICK], [SLOW], "users wait over 5 min when c hangs"),
+        ("hang c", [QUICK], [outage(90)], "users wait 1.5 min instead of 20 s when c hangs"),
+        ("hang c", [QUICK], [LOSS], "4,000 writes are lost when c hangs"),
+        ("down c", [NONE], [SPLIT], "there are two masters when c returns from an outage"),
+    ],
+)
+def test_a_fault_that_gets_worse_is_stated_once(fault, before, after, text):
+    """The advice would hide its price, since the table has no row for that fault."""
+    statements = read_statements(judge({fault: before}), judge({fault: after}))
+    assert statements == [f"Worse With the changes, {text}."]
+
+
+def test_the_gravest_three_are_stated_and_the_others_counted():
+    """A longer wait would displace an outage, or a fault that gets worse would vanish."""
+    after = {"hang b": [outage(90)], "hang c": [SLOW], "hang d": [DOWN], "isolate d": [SPLIT]}
+    *stated, count = read_statements(judge(dict.fromkeys(after, (QUICK,))), judge(after))
+
+    assert [line.rpartition(" when ")[2] for line in stated] == [
+        "d hangs.",
+        "d is isolated.",
+        "c hangs.",
+    ]
+    assert count == "The steps make 1 more fault worse."
+
+
+def test_the_steps_are_blamed_only_for_a_loss_that_was_survived():
+    """A step would be blamed for an outage that the design has today, or not for a new one."""
+    final = judge({"down west": [HALF_DOWN]}, {"down west": [HALF_DOWN]})
+    (remaining,) = read_statements(final, final)
+    (worse,) = read_statements(judge({"down west": [NONE]}, {"down west": [HALF_DOWN]}), final)
+
+    assert remaining == "Remaining When site west is lost, some users are down."
+    assert worse == "Worse With the changes, some users are down when site west is lost."
+
+
+def test_without_steps_the_fatal_faults_are_listed():
+    """A fatal loss would be on no screen, or a rare one would read as certain."""
+    initial = {"down c": [DOWN], "down d": [DOWN], "down west": [NONE], "hang c": [DOWN]}
+    initial["down east"] = [QUICK] * 99 + [DOWN]
+    assert read_statements(judge(initial, {"down west": [SPLIT]})) == [
+        "Fatal When c or d dies, users are down.",
+        "When site west returns from an outage that began with b as master, there are two masters.",
+        "2 other faults can do lasting harm.",
+    ]
+
+
+def test_a_harm_without_a_finding_names_its_largest_source():
+    """The largest figure of the screen would have no explanation at all."""
+    gap = UnexplainedSource("zone-cut", "east-west is cut", share=0.8)
+    coverage = [HarmCoverage(DOWNTIME, 0.6, gap), HarmCoverage(WRITES_LOST, 0.1, gap)]
+    (line,) = read_statements(judge({"down c": [NONE]}), coverage=coverage)
+    assert "most of the lost writes" in line and "80 %" in line and "east-west is cut" in line
+
+
+def test_the_step_that_makes_a_loss_fatal_is_found_by_simulation():
+    """The user would leave out the wrong step, or not learn how often its price is paid."""
+    design = sengu.parse_design("{hosts: [a, b, w], redis: {db: [a, b]}, applications: {web: [w]}}")
+    evaluator = build_evaluator(design)
+    first = ("redis.db.appendonly=yes",)
+    second = (*first, "redis.db.min-replicas-to-write=1")
+    third = (*second, "redis.db.repl-timeout=50s")
+    before = SimpleNamespace(survival=find_final_survival(evaluator, ()))
+    remedy = Remedy(ProposedChange("Do it", ()), "")
+    steps = tuple(PlanStep(remedy, settings, example=None) for settings in (first, second, third))
+    steps = assign_final_costs(evaluator, steps, [INITIAL])
+    plan = Plan(steps, residual=find_residual(evaluator, steps))
+
+    outlook = BeforeAfter(evaluator, before, []).summarise(plan)
+    text = next(format_outlook(outlook, plan, ()))
+    assert "After step 2, users are down when b dies (once in 5 years)." in text
