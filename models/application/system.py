@@ -166,18 +166,24 @@ def propose_fresh_lookups(design: DesignSpec, system: System) -> Iterator[Propos
 
 def propose_reconnect(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose reconnecting after a read-only error, where a DNS name points to the master."""
-    overrides = []
+    uses = []
     for name, application in design.applications.items():
         for store, use in application.stores.items():
             stays_connected = not use.leaves_on_read_only and use.max_lifetime is None
             if use.resolver == "system" and stays_connected:
-                overrides.append(f"applications.{name}.stores.{store}.leaves-on-read-only=yes")
+                uses.append((name, store))
 
-    if overrides:
+    if uses:
+        names = " and ".join(dict.fromkeys(name for name, _ in uses))
+        stores = " and ".join(dict.fromkeys(store for _, store in uses))
         yield ProposedChange(
             "Make the clients reconnect after a read-only error",
-            tuple(overrides),
+            tuple(
+                f"applications.{name}.stores.{store}.leaves-on-read-only=yes"
+                for name, store in uses
+            ),
             labels=("reconnects",),
+            brief=f"Make {names} reconnect to {stores} after a read-only error",
             kind=ChangeKind.CLIENT,
         )
 
@@ -206,7 +212,7 @@ def propose_readiness_check(design: DesignSpec, system: System) -> Iterator[Prop
         note="in a split brain, it can send more writes to the master that loses them",
         labels=("a readiness check that writes",),
         requires=f"a load balancer in front of {subject}, which sengu assumes",
-        brief=f"Give the load balancer (assumed) of {subject} a readiness check that writes",
+        brief=f"Give the load balancer of {subject} a readiness check that writes",
         kind=ChangeKind.CLIENT,
     )
 

@@ -134,7 +134,7 @@ class ProposedChange(NamedTuple):
         needs_power_control: it needs a way to power hosts off during a partition.
         is_only_for_errors: it is tried only against an error of `sengu check` that the other steps
             leave. Earlier, it could displace a step that makes the design sound.
-        brief: a shorter ``text`` for the first screen. It must name what the change ``requires``.
+        brief: the first screen's ``text``, if it differs. It names what the change ``requires``.
         fixes_defect: for an upgrade, the rule of `sengu check` that names the defect which it ends.
         kind: decides its place among the steps. Each proposal states it.
         parts: the single changes that it combines; empty if it is one itself.

@@ -41,6 +41,7 @@ def propose_power_off(
     is_present, options = POWER_OFF in list_actions(hook.value), f"{hook.block}.fencing"
     if not is_present or spec.power_control == "in-band":
         added = () if is_present else (hook.prepend(POWER_OFF),)
+        manager, _, _ = hook.block.partition(".")
         yield ProposedChange(
             f"Fence the old master of {store}: power it off out of band in {hook.key}",
             (*added, f"{options}.power-control=out-of-band", *needs),
@@ -50,7 +51,7 @@ def propose_power_off(
             precaution="after a power-off, start the old master read-only",
             automated_by=f"mysql.{store}.read-only=yes",
             labels=("fencing",),
-            brief=f"Power off the old master of {store} in {hook.key}",
+            brief=f"Let {manager} power off {store}'s old master",
             needs_power_control=True,
             kind=ChangeKind.PROTECTION,
         )
