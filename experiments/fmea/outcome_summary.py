@@ -219,7 +219,10 @@ def _list_fatal_texts(
     is_loss = worst.outcome.mode.is_loss
     if len(harms) > 1:
         first, second = (name_harm(worst, harm) for harm in harms[:2])
-        yield f"{first}, then {second}" if is_loss else f"{second}, {first}"
+        if is_loss:
+            yield f"{first}, then {second}"
+        else:
+            yield from (f"{second}, and {first}", f"{second}, {first}")
 
     for trials in cases.values():
         for harm in FATAL:

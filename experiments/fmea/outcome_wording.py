@@ -119,7 +119,7 @@ def _describe_usual(trials: TrialSummary, names_store: bool) -> str:
 
 def _list_passing_harms(trials: TrialSummary) -> Iterator[str]:
     """Yield the usual harms to the data, apart from the fatal ones."""
-    if round(trials.split_brain_s) and not trials.is_usual(Harm.TWO_MASTERS):
+    if round(trials.split_brain_s) and not trials.is_usually_fatal:
         yield f"two masters for {format_seconds(round(trials.split_brain_s))}"
     if trials.loses_writes and not trials.is_usual(Harm.DATA_LOST):
         yield f"{short_number(trials.writes_lost)} writes lost"

@@ -93,7 +93,10 @@ def test_the_page_is_short_and_the_appendix_is_collapsed(text: str) -> None:
     folded = [attrs for tag, attrs in elements if tag == "details"]
     assert {"metrics", "comparison", "incidents", "rates"} <= {attrs["id"] for attrs in folded}
     assert not any("open" in attrs for attrs in folded)
-    assert len(extract_main_text(text).split()) < 1000
+
+    outcomes = re.search(r'(?s)<table class="cards outcomes">.*?</table>', text)
+    assert outcomes and outcomes[0].count("<tr>") <= 16
+    assert len(extract_main_text(text.replace(outcomes[0], "")).split()) < 1000
     assert text.count('<th scope="col">One fault of 30\N{NO-BREAK SPACE}min') == 1
 
 
@@ -238,7 +241,8 @@ applications: {web: [a, b]}
     assert "Write rate: 100 a second" in front
     assert re.search(r"Where it comes from .* \(zone-cut\): \d+ % of the split brain", front)
     assert re.search(r"Not counted: .*when redis on a is restarted", front)
-    assert "east and west are partitioned once in 4 years" in front
+    fault_row = "east and west are partitioned once in 4 years"
+    assert fault_row in " ".join(read(text).words("details").split()) and fault_row not in front
     assert re.search(
         r"Cause: Sentinel.* promote.* Changes .* min-replicas-to-write .* Cost: \w", front
     )

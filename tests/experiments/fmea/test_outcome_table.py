@@ -178,6 +178,18 @@ def test_a_fault_that_no_longer_needs_a_failover_to_be_fatal_is_worse():
     }
 
 
+def test_designs_differ_if_one_placement_does():
+    """A comparison would say that no fault distinguishes them, below a cell that says "worse"."""
+    verdicts = []
+    for moved in (QUICK, DOWN):
+        trials = {INITIAL: [NONE], MOVED: [moved], MOVED._replace(is_temporary=True): [DOWN]}
+        tables = {key: outcomes_of(TWO, {"down west": trials[key]}) for key in trials}
+        verdicts.append(design_verdict(TWO.spec, tables[INITIAL], [], evidence=tables))
+
+    (row,) = tabulate(*verdicts).rows
+    assert row.differs and not row.gets_worse
+
+
 def test_hosts_that_differ_by_chance_share_a_row():
     """Two equal hosts would read differently, as if only one were a single point of failure."""
     design = TWO.set("applications.web.instances", ["c", "d"]).set(
