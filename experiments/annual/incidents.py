@@ -112,6 +112,11 @@ class Incident(NamedTuple):
         """Its one or two faults."""
         return (self.first, self.second[1]) if self.second else (self.first,)
 
+    @property
+    def affinity(self) -> object:
+        """A key that is equal for incidents that start from the same saved world."""
+        return self.setup, self.history._replace(is_shared=True)
+
 
 class Outcome(NamedTuple):
     """The result of an incident.

@@ -6,6 +6,7 @@ from hashlib import sha256
 
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.spec.cache import cache_per_design
 
 
 class Setup:
@@ -15,11 +16,15 @@ class Setup:
         self.design = design
         self.profile = profile
         self.seed = seed
-        text = f"{design.model_dump_json()} {profile.model_dump_json()} {seed}"
-        self._digest = sha256(text.encode()).digest()
+        self._key = _digest_spec(design), _digest_spec(profile), seed
 
     def __eq__(self, other: object) -> bool:
-        return isinstance(other, Setup) and other._digest == self._digest
+        return isinstance(other, Setup) and other._key == self._key
 
     def __hash__(self) -> int:
-        return hash(self._digest)
+        return hash(self._key)
+
+
+@cache_per_design
+def _digest_spec(spec: DesignSpec | ProfileSpec) -> bytes:
+    return sha256(spec.model_dump_json().encode()).digest()
