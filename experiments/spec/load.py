@@ -126,12 +126,17 @@ def _is_short(key: _Identity, model: type[StrictModel]) -> bool:
     return complete_document(key.document, model).short
 
 
-@lru_cache(maxsize=32)
+@lru_cache(maxsize=128)
 def _override_once(
     key: _Identity, model: type[StrictModel], override: str, short: bool | None
 ) -> MappingNode:
     """Cache `override_value`: the candidates for a step share the overrides of earlier steps."""
     return override_value(key.document, model, override, short)
+
+
+@lru_cache(maxsize=128)
+def _collect_sources_once(key: _Identity) -> frozenset[str]:
+    return frozenset(collect_sources(key.document))
 
 
 def _reject_conflicts(
@@ -141,7 +146,7 @@ def _reject_conflicts(
     if len(overrides) < 2:
         return
 
-    sources = [collect_sources(version) for version in versions]
+    sources = [_collect_sources_once(_Identity(version)) for version in versions]
     paths = [resolve_path(versions[-1], read_override(text, model).keys) for text in overrides]
 
     for number, override in enumerate(overrides):
