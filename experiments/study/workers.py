@@ -213,12 +213,20 @@ class LocalFirstExecutor(Executor):
         self._pool.stop_work()
 
 
+def name_module(work: Callable[..., object]) -> str:
+    """Return the module of a function, or of the function that a `partial` calls."""
+    return str(getattr(getattr(work, "func", work), "__module__", ""))
+
+
+def is_own_work(work: Callable[..., object]) -> bool:
+    """Return whether a function is part of sengu."""
+    return name_module(work).startswith("sengu.")
+
+
 @contextmanager
 def prepare_spawn(work: Callable[..., object]) -> Iterator[None]:
     """Start processes with a safe path and blocked signals, and let them import ``work``."""
-    module = getattr(getattr(work, "func", work), "__module__", "")
-    is_own = str(module).startswith("sengu.")
-    main_script = _hide_main_script() if is_own else nullcontext()
+    main_script = _hide_main_script() if is_own_work(work) else nullcontext()
     with safe_path(), block_signals(_BLOCKED_IN_WORKERS), main_script:
         yield
 

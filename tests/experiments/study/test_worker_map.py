@@ -3,14 +3,17 @@
 import multiprocessing
 import os
 import signal
+import sys
 import time
 from contextlib import suppress
 from functools import partial
+from pathlib import Path
 from typing import NamedTuple
 
 import pytest
 
-from sengu.experiments.study import process_map
+from sengu.experiments.simulation.recording import garbage
+from sengu.experiments.study import process_map, worker_process
 from sengu.experiments.study.command_scope import share_workers
 from sengu.experiments.study.errors import StudyError
 from sengu.experiments.study.pace import TaskProgress
@@ -128,3 +131,94 @@ def test_a_map_whose_workers_were_stopped_raises():
         for _ in outer(abs, range(10_000)):
             with suppress(ValueError), worker_map(2):
                 raise ValueError
+
+
+def make_garbage(item):
+    """Ask for a collection, and return whether the previous request was served."""
+    was_collected = not garbage.is_world_collection_due()
+    garbage._Heap.growth = 1.1
+    return was_collected
+
+
+def test_a_worker_collects_garbage_between_its_tasks():
+    """Discarded worlds would stay in memory, or their collection would be taken for a result."""
+    with worker_map(2, long=True) as map_over:
+        assert [*map_over(make_garbage, range(6))] == [True] * 6
+
+
+@pytest.fixture(params=["fork", "spawn"])
+def early_pool(request, monkeypatch):
+    """Start the workers in the background at once, and never wait for them."""
+    if request.param == "fork" and sys.platform != "linux":
+        pytest.skip("only Linux forks")
+    monkeypatch.setattr(process_map, "can_fork", lambda work: request.param == "fork")
+    monkeypatch.setattr(process_map, "_should_use_pool", lambda spent_s, done, left: False)
+    monkeypatch.setattr(process_map, "_FORK_AFTER_S", 0)
+    monkeypatch.setattr(process_map, "_SPAWN_AFTER_S", 0)
+
+
+def await_workers(map_over):
+    """Return the process ids of three workers, once the map has switched to them."""
+    while [*map_over(get_pid, [None])] == [os.getpid()]:
+        time.sleep(0.01)
+    return [*map_over(get_pid, [Item("a"), Item("b"), Item("c")])]
+
+
+def is_running(pid):
+    with suppress(OSError):
+        return ") Z " not in Path(f"/proc/{pid}/stat").read_text()
+    return False
+
+
+def test_work_continues_here_while_the_workers_start(early_pool):
+    """A command would wait for the workers' imports, or never use the workers."""
+    with worker_map(3) as map_over:
+        assert [*map_over(get_pid, [None])] == [os.getpid()]
+        pids = await_workers(map_over)
+    assert len({*pids, os.getpid()}) == 4
+    assert not any(map(is_running, pids))
+
+
+def test_a_command_does_not_wait_for_workers_that_it_never_used(early_pool):
+    """A small command would be slower with several workers than with one."""
+    before = set(multiprocessing.active_children())
+    with worker_map(3) as map_over:
+        list(map_over(get_pid, [None]))
+        started = set(multiprocessing.active_children()) - before
+    assert started
+    assert all(process.exitcode < 0 for process in started)
+
+
+def test_an_interruption_ends_workers_that_started_early(early_pool, tmp_path):
+    """Ctrl-C would leave a forked worker behind."""
+    with pytest.raises(KeyboardInterrupt), worker_map(3) as map_over:
+        pids = await_workers(map_over)
+        for _ in map_over(wait_for_file, [tmp_path, *[tmp_path / "never"] * 3]):
+            raise KeyboardInterrupt
+    assert not any(map(is_running, pids))
+
+
+@pytest.mark.skipif(not hasattr(signal, "SIGKILL"), reason="needs SIGKILL")
+@pytest.mark.parametrize("victim", [0, 2], ids=["the first", "the last"])
+def test_any_killed_worker_is_reported(early_pool, victim):
+    """The death of a forked worker would go unexplained, or leave the others running."""
+    with pytest.raises(StudyError, match="was killed"), worker_map(3) as map_over:
+        pids = await_workers(map_over)
+        os.kill(pids[victim], signal.SIGKILL)
+        list(map_over(time.sleep, [0.1] * 3))
+    assert not any(map(is_running, pids))
+
+
+@pytest.mark.parametrize(
+    ("platform", "work", "expected"),
+    [
+        ("linux", partial(garbage.collect_worlds), True),
+        ("linux", get_pid, False),
+        ("darwin", garbage.collect_worlds, False),
+        ("win32", garbage.collect_worlds, False),
+    ],
+)
+def test_only_sengu_s_own_modules_are_forked(platform, work, expected, monkeypatch):
+    """A fork would copy the locks of a user's threads, or fail on another system."""
+    monkeypatch.setattr(sys, "platform", platform)
+    assert worker_process.can_fork(work) == expected

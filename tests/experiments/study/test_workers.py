@@ -65,14 +65,34 @@ def test_a_worker_collects_after_each_run() -> None:
 def test_discarded_worlds_are_freed_when_memory_has_grown(monkeypatch: pytest.MonkeyPatch) -> None:
     """If this fails, every world that a long analysis has dropped would stay in memory."""
     collect_between_runs()
-    monkeypatch.setattr(garbage, "_blocks_in_use", sys.getallocatedblocks())
+    monkeypatch.setattr(garbage._Heap, "blocks_in_use", sys.getallocatedblocks())
     discarded = weakref.ref(Resettable(Cycle).reset())
     Resettable(Cycle)
     assert discarded() is not None
-    monkeypatch.setattr(garbage, "_blocks_in_use", sys.getallocatedblocks() // 2)
+    monkeypatch.setattr(garbage._Heap, "blocks_in_use", sys.getallocatedblocks() // 2)
     monkeypatch.setattr(garbage, "_MIN_GROWTH_BLOCKS", 0)
     Resettable(Cycle)
     assert discarded() is None
+
+
+@pytest.mark.usefixtures("manual_gc")
+@pytest.mark.parametrize(("growth", "is_freed"), [(1.1, False), (1.5, True)])
+def test_a_worker_defers_a_collection_but_not_for_long(
+    growth: float, is_freed: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """If this fails, all workers would wait for one's collection, or a long task would never free
+    its worlds.
+    """
+    collect_between_runs()
+    monkeypatch.setattr(garbage, "_Heap", type("Heap", (garbage._Heap,), {}))
+    garbage.defer_world_collection()
+    discarded = weakref.ref(Resettable(Cycle).reset())
+
+    garbage._Heap.blocks_in_use = round(sys.getallocatedblocks() / (1 + growth / 2))
+    monkeypatch.setattr(garbage, "_MIN_GROWTH_BLOCKS", 0)
+    Resettable(Cycle)
+    assert (discarded() is None) == is_freed
+    assert garbage.is_world_collection_due() != is_freed
 
 
 @pytest.mark.usefixtures("manual_gc")
