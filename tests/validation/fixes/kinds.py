@@ -80,6 +80,11 @@ class Fix(NamedTuple):
         before, after = _list_values(self.before), _list_values(self.after)
         return {path: value for path, value in after.items() if before.get(path) != value}
 
+    def omit(self, setting: str) -> Fix | None:
+        """Return the fix without one setting; None if that is invalid, or changes nothing."""
+        after = _change(self.before, *(own for own in self.change.settings if own != setting))
+        return self._replace(after=after) if after and after.spec != self.after.spec else None
+
 
 class _Unbuilt(Design):
     """A design that is validated, but never simulated, so no world is built for it."""

@@ -94,10 +94,11 @@ def _list_deployments(release: Release) -> dict[str, dict[str, str]]:
 
     if is_mariadb:
         return deployments | {"galera": {"my.cnf": _GALERA}}
+    tables = ""
     if release.predates("8.0"):
-        servers = mysql_pair(f"{GTIDS}master_info_repository = TABLE\n")
-        deployments["mysqlfailover"] = {**servers, "monitor.sh": MONITOR}
-    return deployments | {"group": {"my.cnf": _GROUP}}
+        tables = "master_info_repository = TABLE\nrelay_log_info_repository = TABLE\n"
+        deployments["mysqlfailover"] = {**mysql_pair(GTIDS + tables), "monitor.sh": MONITOR}
+    return deployments | {"group": {"my.cnf": _GROUP + tables}}
 
 
 def _list_texts(fix: Fix) -> Iterator[tuple[Step, ...]]:
@@ -137,6 +138,24 @@ def _list_switches(steps: Iterable[Step]) -> Iterator[str]:
             yield from (f"{name} = ON" for name in names if name != "log_bin")
 
 
+def _list_additions(
+    files: Files, fix: Fix, steps: tuple[Step, ...]
+) -> Iterator[tuple[str, list[str]]]:
+    """Yield each server's file, and the lines that it gets. Equal servers get an equal file."""
+    if fix.files is None:  # It follows another fix, whose lines the files lack.
+        return
+
+    for name, edited in apply_steps(files.texts, steps).items():
+        if not name.endswith("my.cnf"):
+            continue
+
+        text = files.texts[name]
+        earlier = fix.files.texts[name].removeprefix(text).splitlines()
+        added = [line for line in earlier if line.startswith("plugin_load")]
+        added += [*edited.removeprefix(text).splitlines(), *_list_switches(steps)]
+        yield re.sub(r"(server_id = |report_host = db)2", r"\g<1>1", text), added
+
+
 def list_trials(release: Release) -> list[Trial]:
     """Return the starts that cover every printed line, with and without ``--version``.
 
@@ -151,19 +170,15 @@ def list_trials(release: Release) -> list[Trial]:
     lines: dict[tuple[str, tuple[str, ...]], dict[str, None]] = {}
     statements: dict[str, None] = {}
     for name, files in deployments.items():
-        servers = {file: text for file, text in files.texts.items() if file.endswith("my.cnf")}
         for fix in list_fixes([name], deployments):
             for steps in _list_texts(fix):
-                if any(_excludes(step, release, servers.values()) for step in steps):
+                if any(_excludes(step, release, files.texts.values()) for step in steps):
                     continue
 
                 statements |= dict.fromkeys(_list_statements(steps, release))
-                edited = apply_steps(servers, steps)
-                for file, text in servers.items():
-                    added = [*edited[file].removeprefix(text).splitlines(), *_list_switches(steps)]
+                for text, added in _list_additions(files, fix, steps):
                     plugins = tuple(line for line in added if line.startswith("plugin_load"))
-                    shared = re.sub(r"(server_id = |report_host = db)2", r"\g<1>1", text)
-                    lines.setdefault((shared, plugins), {}).update(dict.fromkeys(added))
+                    lines.setdefault((text, plugins), {}).update(dict.fromkeys(added))
 
     first, *others = (Trial(file, tuple(added), ()) for (file, _), added in lines.items())
     return [first._replace(statements=tuple(statements)), *_split_provider_options(others)]
@@ -198,9 +213,10 @@ class Server:
         if self.release.program == "mariadb":
             run(str(prefix / "bin" / "mariadb-install-db"), *empty)
         else:
-            self.options += [f"--basedir={prefix}", f"--plugin-dir={prefix}/lib/plugin"]
+            messages = next(prefix.glob("share/**/english/errmsg.sys")).parents[1]
+            self.options += [f"--lc-messages-dir={messages}", f"--plugin-dir={prefix}/lib/plugin"]
             self.options += ["--loose-mysqlx=OFF", "--performance-schema=OFF"]
-            run(str(mysqld), *empty, f"--basedir={prefix}", "--initialize-insecure")
+            run(str(mysqld), *empty, "--initialize-insecure")
 
     def query(self, sql: str) -> str:
         """Return the output of some statements; raise RefusedError if one fails."""
@@ -263,7 +279,8 @@ def try_server(mysqld: Path) -> list[str]:
             try:
                 server.try_start(trial)
             except RefusedError as error:
-                raise RefusedError(f"{trial}: {error}") from error
+                logged = re.findall(r"\[ERROR.*", (server.directory / "log").read_text())
+                raise RefusedError(f"{trial}: {' / '.join(logged) or error}") from None
     return sorted(list_printed(trials))
 
 

@@ -18,6 +18,7 @@ from sengu.experiments.config_files.programs.application.readiness import (
     describe_backends,
     write_readiness_check,
 )
+from sengu.models.application.clients import CLIENTS
 from sengu.models.application.driver import Driver
 from sengu.models.application.driver_options import (
     JVM_PROPERTIES,
@@ -86,8 +87,8 @@ class _ApplicationRenderer(Renderer):
                 role = find_role_option(driver)
                 state = _RESOLVERS[new.resolver].format(store=target, role=role, lookup=new.lookup)
                 yield require(f"the clients of {change.name} {state}")
-            elif old.resolver != new.resolver:
-                continue  # The client library's defaults for the new resolver.
+            elif old.resolver != new.resolver and _follows_resolver(key, new):
+                continue
             elif key == "retry-interval" and rates and new.client:
                 continue  # The library's default follows the load of an instance.
             elif key == "runtime" and old.runtime == "jvm":
@@ -105,6 +106,12 @@ class _ApplicationRenderer(Renderer):
                     yield _set_call_timeout(where, new, key, value_ns)
                 else:
                     yield _set_driver_timeout(where, driver, key, value_ns)
+
+
+def _follows_resolver(key: str, use: Any) -> bool:
+    """Return whether the client library changes an option by itself with another resolver."""
+    client = CLIENTS.get(use.client)
+    return key == "runtime" or (client is not None and key in client.sentinel_overrides)
 
 
 def _set_call_timeout(where: str, call: Any, key: str, value_ns: int) -> Step:

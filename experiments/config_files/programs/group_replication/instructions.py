@@ -34,6 +34,10 @@ class _GroupRenderer(MySqlRenderer):
         "group-replication-member-expel-timeout": "a large transaction can get a member expelled"
     }
 
+    def predates(self, change: BlockChange, release: str) -> bool | None:
+        """Trust only the files: a draft says 8.0 for all older releases, and assumes 8.4."""
+        return super().predates(change, release) if change.deployment else None
+
     def change_members(self, change: BlockChange) -> Iterator[Step]:
         """Yield the new members. Source: ``check_cluster_status`` in MySQL Router 8.0."""
         grows_behind_router = change.added and change.name in change.design.mysql_router

@@ -148,6 +148,8 @@ class _MysqlFailoverRenderer(Renderer):
             f"{_SOURCE}/scripts/mysqlfailover.py",
         )
         yield from super().write(change._replace(values={("exec-fail-check",): str(script)}))
+        if change.deployment:  # The files do not show the tool's version.
+            yield Step("--exec-fail-check needs mysqlfailover 1.6.2 or later; 1.5.3 never runs it")
 
 
 def _write_sysctls(change: BlockChange) -> Iterator[Step]:

@@ -113,6 +113,26 @@ def test_every_kind_of_fix_survives_the_round_trip(monkeypatch: pytest.MonkeyPat
     assert {fix.kind for fix in fixes} == {*table}, REGENERATE
 
 
+NEEDS_NO_TEXT = re.compile(
+    r"-rate=|"  # A new instance takes its share of the load by itself.
+    r"^hosts\.[\w-]+-\d\.site=|"  # One anti-affinity rule moves all pods.
+    r"\.fences-"  # One sentence names both cases in which the script must not fence.
+)
+
+
+@pytest.mark.slow
+@pytest.mark.filterwarnings("ignore::UserWarning")
+def test_every_setting_of_a_change_shows_in_its_text() -> None:
+    """If this fails, a simulated result would rest on a setting that the operator never sees."""
+    unprinted = []
+    for fix in list_fixes():
+        for setting in fix.change.settings:
+            partial_fix = fix.omit(setting)
+            if partial_fix and partial_fix.steps == fix.steps and not NEEDS_NO_TEXT.search(setting):
+                unprinted.append((fix.kind, setting))
+    assert unprinted == []
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("program", PROGRAMS)
 def test_the_real_program_takes_the_simulated_value(program: str) -> None:
@@ -173,6 +193,9 @@ def test_no_fix_has_a_procedure() -> None:
         ("mysql: read-only", "never set read_only on the running master"),
         ("orchestrator: recover-non-writeable-master", "despite the filters.*PostFailover"),
         ("mysqlfailover: forced_restart", "PIDFile="),
+        ("mysqlfailover: hooks (read-only", "clean restart of the master, an operator must"),
+        ("mysqlfailover: hooks (read-only", "alert when the tool exits"),
+        ("mysqlfailover: hooks (restart)", "alert when the tool exits"),
         ("redis: append_only", "starts empty"),
         ("orchestrator: hooks (pre-failover-processes", "graceful-master-takeover"),
         ("orchestrator: hooks (pre-failover-processes", "NoWriteableMasterStructureWarning"),
@@ -379,3 +402,48 @@ def test_a_design_gets_the_commands_of_sentinel() -> None:
         "redis-cli -p 26379 sentinel set shop down-after-milliseconds 5000",
         "redis-cli -p 26379 sentinel set shop quorum 3",
     }
+
+
+def test_a_new_resolver_hides_no_other_setting() -> None:
+    """If this fails, a step that also sets a timeout would print only the resolver."""
+    use = "applications.web.stores.shop"
+    before = Design.of(TWO_SITES, [f"{use}={{resolver: fixed, client: redis-py}}"])
+    text = "\n".join(
+        format_steps(steps_of(before, f"{use}.resolver=sentinel", f"{use}.read-timeout=7s"))
+    )
+    assert "Sentinel mode" in text
+    assert "socket_timeout=7" in text
+    assert "read-only error" not in text
+
+
+def test_redis_writes_its_first_aof_before_the_file_names_it() -> None:
+    """If this fails, an operator who keeps to the order could restart a server without its data."""
+    assert lines_of(TWO_SITES, "redis.shop.appendonly=yes") == [
+        "redis-cli -p PORT CONFIG SET appendonly yes",
+        "appendonly yes",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("kind", "words"),
+    [
+        ("haproxy: writer_check (check, uri)", "\nhttp-check connect port 9200\n"),
+        ("haproxy: session_shutdown", "directly above the first server line"),
+        (
+            "mysqlfailover: hooks (exec-before",
+            "\n--exec-before=/usr/local/bin/power-off-old-master",
+        ),
+        ("mysqlfailover: hooks (exec-before", "one command, without a shell"),
+        (
+            "mysqlfailover: hooks (exec-before",
+            "end it with SIGKILL, and start it once with --force",
+        ),
+        ("mysqlfailover: tcp_timeouts", "\nsysctl -p /etc/sysctl.d/90-mysqlfailover.conf"),
+        ("galera: rejoining", "After a clean shutdown of all nodes, an operator must bootstrap"),
+    ],
+)
+def test_a_step_says_how_it_takes_effect(kind: str, words: str) -> None:
+    """If this fails, a step that is followed word for word would have no effect, or do harm."""
+    texts = [row["text"] for name, row in read_table().items() if name.startswith(kind)]
+    assert texts
+    assert all(words in text for text in texts)
