@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.progress import show_phase
+from sengu.experiments.fmea.evaluator import Scenario
 from sengu.experiments.fmea.loss_frequency import estimate_loss_rate
 from sengu.experiments.fmea.outcome_rows import (
     DesignTrials,
@@ -21,7 +22,6 @@ from sengu.experiments.fmea.trial_summary import FATAL, Harm, TrialSummary
 
 if TYPE_CHECKING:
     from sengu.experiments.fixes.plan import Plan
-    from sengu.experiments.fixes.residual import RemainingCost
     from sengu.experiments.fmea.evaluator import FixEvaluator
     from sengu.experiments.fmea.fault import Fault
     from sengu.experiments.fmea.findings import Finding
@@ -122,7 +122,7 @@ class BeforeAfter:
             stated = {(effect.fault, effect.harm) for effect in worse}
             fatal_losses = [each for each in fatal_losses if (each.fault, each.harm) not in stated]
             if plan and plan.residual:
-                worse = [_blame_step(effect, plan.residual.costs) for effect in worse]
+                worse = [self._blame_step(effect, plan) for effect in worse]
                 worse = [self._add_frequency(effect, plan) for effect in worse]
                 for index, effect in enumerate(fatal_losses[:MAX_LOSSES]):
                     if effect.harm is Harm.DOWN:
@@ -161,15 +161,20 @@ class BeforeAfter:
         )
         return effect._replace(per_year=per_year)
 
+    def _blame_step(self, effect: FaultEffect, plan: Plan) -> FaultEffect:
+        """Add the step with which a harm appears, or without which its placement is impossible."""
+        costs = plan.residual.costs if plan.residual else ()
+        for cost in costs:
+            is_same_fault = cost.regression.mode.fault == effect.fault
+            if is_same_fault and cost.regression.harm in _HARM_KINDS[effect.harm]:
+                return effect._replace(step=cost.step)
 
-def _blame_step(effect: FaultEffect, costs: Sequence[RemainingCost]) -> FaultEffect:
-    """Add the step with which the search has seen the same harm of the same fault appear."""
-    for cost in costs:
-        regression = cost.regression
-        is_same_fault = regression.mode.fault == effect.fault
-        if is_same_fault and regression.harm in _HARM_KINDS[effect.harm]:
-            return effect._replace(step=cost.step)
-    return effect
+        # Stage 0 is the unchanged design, which blames no step.
+        stages = [(), *(step.settings for step in plan.steps)]
+        for number, settings in enumerate(stages):
+            if self._evaluator.build(Scenario(settings, effect.placement)):
+                return effect._replace(step=number)
+        return effect
 
 
 def _find_grown_harm(row: Row, final: DesignTrials) -> FaultEffect:

@@ -28,11 +28,10 @@ def describe_errors(errors: Sequence[RemainingError]) -> str:
 def count_error_needs(errors: Sequence[RemainingError]) -> Iterator[str]:
     """Yield a short sentence for each need, for a reader who has seen the errors."""
     for need, group in _group_by_need(errors).items():
-        rules = join_words(list(dict.fromkeys(remaining.error.rule for remaining in group)))
         if len(group) == 1:
-            yield f"The error {rules} needs {need}."
+            yield f"The error {group[0].error.rule} needs {need}."
         else:
-            yield f"{len(group)} errors ({rules}) need {need}."
+            yield f"{len(group)} errors need {need}."
 
 
 def _group_by_need(errors: Sequence[RemainingError]) -> dict[str, list[RemainingError]]:

@@ -222,7 +222,7 @@ def _list_fatal_texts(
         if is_loss:
             yield f"{first}, then {second}"
         else:
-            yield from (f"{second}, and {first}", f"{second}, {first}")
+            yield from (f"{first}, with {second}", f"{first}, {second}")
 
     for trials in cases.values():
         for harm in FATAL:

@@ -11,7 +11,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.annual_rows import ANNUAL_HEADING
-from sengu.experiments.fmea.clauses import build_label, list_stores_by_master
+from sengu.experiments.fmea.clauses import build_label, label_faults, list_stores_by_master
 from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.fault import lose_host
 from sengu.experiments.fmea.outcome_rows import (
@@ -25,9 +25,10 @@ from sengu.experiments.fmea.outcome_rows import (
 from sengu.experiments.fmea.outcome_wording import (
     NO_OUTAGE,
     NOT_APPLICABLE,
+    describe_placement,
     describe_trials,
     hits_moved_master,
-    label_case,
+    identify_role,
 )
 from sengu.experiments.fmea.placements import Placement, host_signature
 from sengu.experiments.fmea.trial_summary import TrialSummary
@@ -195,12 +196,8 @@ def _group_entries(rows: Collection[Row], designs: Sequence[DesignTrials]) -> li
     by_label: dict[object, list[list[_Entry]]] = {}
     for entry in (entry for row in rows for entry in _list_entries(row)):
         fault = entry.row.fault
-        placement = entry.placement
         template, _ = build_label(fault, _choose_design(entry.row, designs))
-
-        role: object = placement
-        if hits_moved_master(fault, placement):
-            role = *placement.moves, placement.is_temporary
+        role = identify_role(fault, entry.placement)
         candidates = by_label.setdefault((template, fault.sort, role), [])
 
         group = next((each for each in candidates if _behave_alike(each[0], entry, designs)), [])
@@ -241,9 +238,10 @@ def _order_lines(line: Line) -> tuple[bool, ...]:
 
 def _build_line(group: Sequence[_Entry], designs: Sequence[DesignTrials]) -> Line:
     rows = tuple(entry.row for entry in group)
+    faults = [row.fault for row in rows]
     design = _choose_design(rows[0], designs)
     return Line(
-        label=label_case([row.fault for row in rows], group[0].placement, design),
+        label=label_faults(faults, design) + describe_placement(faults, group[0].placement, design),
         texts=_describe_cells(group, designs),
         rows=rows,
         trials=_pool_trials(group),

@@ -7,7 +7,7 @@ from math import log
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.decisions.materiality import MANY_WRITES
-from sengu.experiments.fmea.clauses import label_faults, list_stores_by_master
+from sengu.experiments.fmea.clauses import list_stores_by_master
 from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.finding_wording import name_together
 from sengu.experiments.fmea.trial_summary import Harm, TrialSummary
@@ -31,20 +31,26 @@ _DENOMINATORS: Final = (2, 3, 4, 6, 10, 30, 100, 300, 1000)
 """Heuristic: those of the fractions that a hundred trials can distinguish, and of rarer ones."""
 
 
-def label_case(faults: Sequence[Fault], placement: Placement, design: DesignSpec) -> str:
-    """Name some faults of one kind and their placement, such as ``b or c dies as master``."""
-    label = label_faults(faults, design)
+def describe_placement(faults: Sequence[Fault], placement: Placement, design: DesignSpec) -> str:
+    """Return the suffix for the label of some faults in a placement, such as `` as master``."""
     if not placement.moves:
-        return label
+        return ""
 
     has_several_stores = sum(map(len, list_stores_by_master(design).values())) > 1
     if not any(hits_moved_master(fault, placement) for fault in faults):
-        label += f", {placement.premise}"
+        suffix = f", {placement.premise}"
     elif has_several_stores:
-        label += f" as master of {join_words(list(placement.moves))}"
+        suffix = f" as master of {join_words(list(placement.moves))}"
     else:
-        label += " as master"
-    return f"{label}, before a Sentinel moves" if placement.is_temporary else label
+        suffix = " as master"
+    return f"{suffix}, before a Sentinel moves" if placement.is_temporary else suffix
+
+
+def identify_role(fault: Fault, placement: Placement) -> object:
+    """Return a key that is equal for the cases that `describe_placement` words alike."""
+    if hits_moved_master(fault, placement):
+        return *placement.moves, placement.is_temporary
+    return placement
 
 
 def hits_moved_master(fault: Fault, placement: Placement) -> bool:

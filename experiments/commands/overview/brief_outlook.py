@@ -10,11 +10,12 @@ from sengu.experiments.decisions.materiality import SERIOUS_WRITES, judge_trials
 from sengu.experiments.fixes.before_after import MAX_LOSSES
 from sengu.experiments.fixes.error_line import count_error_needs
 from sengu.experiments.fmea.annual_share import format_share
-from sengu.experiments.fmea.clauses import build_label
+from sengu.experiments.fmea.clauses import build_label, label_faults
 from sengu.experiments.fmea.outcome_wording import (
+    describe_placement,
     format_wait,
     hits_moved_master,
-    label_case,
+    identify_role,
     name_store,
 )
 from sengu.experiments.fmea.trial_summary import Harm
@@ -33,19 +34,19 @@ if TYPE_CHECKING:
 
 def format_outlook(outlook: Outlook, plan: Plan, coverage: Sequence[HarmCoverage]) -> Iterator[str]:
     """Yield the labelled statements. ``coverage`` is that of the printed findings."""
-    fatal = list(_describe_fatal_faults(outlook))
-    errors = plan.residual.errors if plan.residual else plan.errors
-    remaining = [*count_error_needs(errors)]
-
+    losses, other_faults = _describe_fatal_faults(outlook)
+    errors = list(count_error_needs(plan.residual.errors if plan.residual else plan.errors))
     unexplained = [each for each in coverage if each.is_mostly_unexplained]
-    remaining += [_describe_gap(each, is_past=bool(plan.steps)) for each in unexplained]
+    gaps = [_describe_gap(each, is_past=bool(plan.steps)) for each in unexplained]
 
     # Unless the steps were examined, the fatal faults are those of the unchanged design.
     fields = [Field("Worse", list(_describe_worse(outlook, plan)))]
     if plan.residual:
-        fields.append(Field("Remaining", fatal + remaining))
+        counts = " ".join([*other_faults, *errors])
+        fields.append(Field("Remaining", [*losses, *filter(None, [counts]), *gaps]))
     else:
-        fields += [Field("Fatal now" if plan.steps else "Fatal", fatal), Field("Also", remaining)]
+        fields.append(Field("Fatal now" if plan.steps else "Fatal", losses + other_faults))
+        fields.append(Field("Also", errors + gaps))
     return format_fields(fields)
 
 
@@ -70,17 +71,18 @@ def _describe_worse(outlook: Outlook, plan: Plan) -> Iterator[str]:
             yield f"The steps add an error: {remaining.error.text}."
 
 
-def _describe_fatal_faults(outlook: Outlook) -> Iterator[str]:
-    """Yield the fatal losses, and count the other fatal faults."""
-    groups = _group_losses(outlook.fatal_losses, outlook.design)
-    for group in groups[:MAX_LOSSES]:
+def _describe_fatal_faults(outlook: Outlook) -> tuple[list[str], list[str]]:
+    """Return the statements on fatal losses, and any that counts the other fatal faults."""
+    groups = _group_losses(outlook.fatal_losses, outlook.design)[:MAX_LOSSES]
+    losses = []
+    for group in groups:
+        event = _describe_event(group, outlook.design)
         rate = _rate(group[0]) if len(group) == 1 else ""
-        yield f"When {_describe_event(group, outlook.design)}, {_describe_harm(group[0])}{rate}."
+        losses.append(f"When {event}, {_describe_harm(group[0])}{rate}.")
 
-    named = {effect.fault for group in groups[:MAX_LOSSES] for effect in group}
+    named = {effect.fault for group in groups for effect in group}
     count = outlook.more_fatal + len({effect.fault for effect in outlook.fatal_losses} - named)
-    if count:
-        yield f"{pluralise(count, 'other fault')} can do lasting harm."
+    return losses, [f"{pluralise(count, 'other fault')} can do lasting harm."] if count else []
 
 
 def _describe_gap(coverage: HarmCoverage, *, is_past: bool) -> str:
@@ -96,10 +98,7 @@ def _group_losses(losses: Sequence[FaultEffect], design: DesignSpec) -> list[lis
     """Group the losses whose statements differ only in their targets."""
     groups: dict[object, list[FaultEffect]] = {}
     for effect in losses:
-        role: object = effect.placement
-        if hits_moved_master(effect.fault, effect.placement):
-            role = *effect.placement.moves, effect.placement.is_temporary
-
+        role = identify_role(effect.fault, effect.placement)
         template = build_label(effect.fault, design).template
         key = template, role, _begins_on_return(effect), _describe_harm(effect)
         groups.setdefault(key, []).append(effect)
@@ -110,15 +109,18 @@ def _describe_event(effects: Sequence[FaultEffect], design: DesignSpec) -> str:
     """Name some faults of one kind, as the clause after "when"."""
     first = effects[0]
     faults = [effect.fault for effect in effects]
-    if not _begins_on_return(first):
-        return label_case(faults, first.placement, design)
-
+    placement = first.placement
     targets = join_words(compress_names([fault.target for fault in faults]), "or")
-    subject = f"site {targets}" if first.fault.sort == "site" else targets
-    event = f"{subject} returns from an outage"
-    if hits_moved_master(first.fault, first.placement):
-        return f"{event} that hit it as master"
-    return f"{event} that began {first.placement.premise}" if first.placement.moves else event
+
+    if _begins_on_return(first):
+        event = f"{targets} returns from an outage"
+        if hits_moved_master(first.fault, placement):
+            return f"{event} that hit it as master"
+        return f"{event} that began {placement.premise}" if placement.moves else event
+
+    is_site_loss = first.fault.is_loss and first.fault.sort == "site"
+    event = f"{targets} is lost" if is_site_loss else label_faults(faults, design)
+    return event + describe_placement(faults, placement, design)
 
 
 def _begins_on_return(effect: FaultEffect) -> bool:

@@ -141,7 +141,7 @@ def test_only_the_fix_of_an_error_needs_no_gain():
 def test_remaining_errors_take_one_line():
     """The screen would repeat each error, and not say what it needs."""
     design = parse_design(TWO_SITES + "sentinel: {kv: [a, b, c]}\nconsul: [a, b, c]")
-    assert count(design) == ["2 errors (majority-at-one-site) need a third site."]
+    assert count(design) == ["2 errors need a third site."]
     assert "“Consul: no failover once west is lost”" in describe(design)
 
 

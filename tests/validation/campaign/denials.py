@@ -47,9 +47,10 @@ def check_denials(faults: Faults, path: Path) -> int:
     plan = faults._plan
     unsearched = [each._replace(remedy=None, is_searched=False) for each in plan.findings]
     verdict, findings = faults._analysis
+    errors = plan.residual.errors if plan.residual else plan.errors
     parts = [
         *format_advice(replace(plan, findings=unsearched), verdict),
-        *count_error_needs(plan.residual.errors if plan.residual else plan.errors),
+        *(text for error in errors for text in count_error_needs([error])),
         *(plan.residual.describe(with_verdict=False) if plan.residual else ()),
     ]
     text = " ".join(render_text(parts).split())
@@ -148,7 +149,7 @@ def _check_rates(text: str, faults: Faults, path: Path) -> Iterator[tuple[str, s
 
 def _check_needs(text: str, path: Path, settings: Sequence[str]) -> Iterator[tuple[str, str]]:
     """Yield each error that is said to need a purchase, and a move of a voter that ends it."""
-    pattern = r"([\w-]+)\)? needs? (?:\d+ more hosts?|a \w+ site|another site)"
+    pattern = r"([\w-]+) needs (?:\d+ more hosts?|a \w+ site|another site)"
     for match in re.finditer(pattern, text):
         design = sengu.Design.of(path, settings)
         cures = (move for move in _list_voter_moves(design) if _ends_error(design, move, match[1]))

@@ -1,5 +1,6 @@
 """The first screen's few rows, and its statements on what gets worse and what remains."""
 
+from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
@@ -15,8 +16,9 @@ from sengu.experiments.fixes.steps import PlanStep
 from sengu.experiments.fixes.unlisted import UnlistedTargets
 from sengu.experiments.fmea.harm_coverage import HarmCoverage, UnexplainedSource
 from sengu.experiments.fmea.outcome_summary import MAX_CELL, MAX_LINES
-from sengu.experiments.fmea.placements import INITIAL
+from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.remedy import Remedy
+from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.models.base.system import ProposedChange
 from tests.support.made_up_trials import (
@@ -157,8 +159,8 @@ def test_the_steps_are_blamed_only_for_a_loss_that_was_survived():
     (remaining,) = read_statements(final, final)
     (worse,) = read_statements(judge({"down west": [NONE]}, {"down west": [HALF_DOWN]}), final)
 
-    assert remaining == "Remaining When site west is lost, some users are down."
-    assert worse == "Worse With the changes, some users are down when site west is lost."
+    assert remaining == "Remaining When west is lost, some users are down."
+    assert worse == "Worse With the changes, some users are down when west is lost."
 
 
 def test_without_steps_the_fatal_faults_are_listed():
@@ -167,7 +169,7 @@ def test_without_steps_the_fatal_faults_are_listed():
     initial["down east"] = [QUICK] * 99 + [DOWN]
     assert read_statements(judge(initial, {"down west": [SPLIT]})) == [
         "Fatal When c or d dies, users are down.",
-        "When site west returns from an outage that began with b as master, there are two masters.",
+        "When west returns from an outage that began with b as master, there are two masters.",
         "2 other faults can do lasting harm.",
     ]
 
@@ -196,3 +198,18 @@ def test_the_step_that_makes_a_loss_fatal_is_found_by_simulation():
     outlook = BeforeAfter(evaluator, before, []).summarise(plan)
     text = next(format_outlook(outlook, plan, ()))
     assert "After step 2, users are down when b dies (once in 5 years)." in text
+
+
+def test_a_harm_in_a_new_placement_begins_with_the_step_that_adds_the_replica():
+    """The user would not learn which step lets that host become master."""
+    replica = ("redis.shop.replicas=[b, c]",)
+    design = sengu.Design.of(TWO, replica)
+    trials = {INITIAL: [NONE], Placement("shop", "c"): [SLOW]}
+    tables = {key: outcomes_of(design, {"down c": trials[key]}) for key in trials}
+    plan = make_plan(design_verdict(design.spec, tables[INITIAL], [], evidence=tables).survival)
+    (step,) = plan.steps
+    plan = replace(plan, steps=(step, step._replace(settings=replica)))
+
+    outlook = BeforeAfter(build_evaluator(), judge({"down c": [NONE]}), []).summarise(plan)
+    (text,) = format_outlook(outlook, plan, ())
+    assert text == "Worse  After step 2, users wait over 5 min when c dies as master."
