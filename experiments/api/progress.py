@@ -114,6 +114,7 @@ class Progress:
 
 Part: TypeAlias = "Table | str"
 Listener = Callable[[Part], object]
+_Update: TypeAlias = Callable[..., object]
 
 
 def _ignore_part(part: Part) -> None:
@@ -122,7 +123,8 @@ def _ignore_part(part: Part) -> None:
 
 _LISTENER: Final = ContextVar[Listener | None]("listener", default=_ignore_part)
 _COLLECTORS: Final = ContextVar[tuple[list[Part], ...]]("overheard", default=())
-_IS_MUTED: Final = ContextVar[bool]("muted", default=False)
+_STATUS: Final = ContextVar["_Update | None"]("status", default=None)
+"""Receives the progress while a status line is shown in place of it."""
 
 
 @contextmanager
@@ -223,8 +225,10 @@ def show_progress(total: int, *, silent: bool = False, label: str = _RUNS) -> It
     Progress appears below the cell in Jupyter, and otherwise on stderr. In a pipe or in CI, a
     single line gives the estimate.
     """
-    if silent or _IS_MUTED.get() or _LISTENER.get() is None:
+    if silent or _LISTENER.get() is None:
         yield Progress()
+    elif update := _STATUS.get():
+        yield Progress(update)
     elif _is_jupyter():
         line = _NotebookProgressBar(total, label)
         try:
@@ -253,37 +257,55 @@ def show_phase(label: str) -> Iterator[Callable[[float], None]]:
 
 
 @contextmanager
-def mute_progress() -> Iterator[None]:
-    """Show no progress bar and no remaining time during the block."""
-    token = _IS_MUTED.set(True)
-    try:
-        yield
-    finally:
-        _IS_MUTED.reset(token)
+def show_status(status: str, *, in_pipe: bool) -> Iterator[None]:
+    """Show a line in place of any progress bar and remaining time; in a pipe, only on request."""
+    with _display_status(status, in_pipe=in_pipe) as update:
+        token = _STATUS.set(update)
+        try:
+            yield
+        finally:
+            _STATUS.reset(token)
 
 
 @contextmanager
-def show_status(status: str, *, in_pipe: bool) -> Iterator[None]:
-    """Show a line during the block, where `show_progress` would; a pipe gets it only on request."""
+def _display_status(status: str, *, in_pipe: bool) -> Iterator[_Update]:
+    """Yield the receiver of the progress. Only a terminal shows some: the interim results."""
     if _LISTENER.get() is None:
-        yield
+        yield lambda **fields: None
     elif _is_jupyter():
         handle: Any = import_module("IPython.display").DisplayHandle()
         handle.display({"text/plain": status}, raw=True)
         try:
-            yield
+            yield lambda **fields: None
         finally:
             handle.update({}, raw=True)
     elif sys.stderr.isatty():
         from rich.console import Console
         from rich.spinner import Spinner
 
-        with show_display(TransientDisplay(Console(stderr=True), Spinner("line", status))):
-            yield
+        display = TransientDisplay(Console(stderr=True), Spinner("line", status))
+        with show_display(display):
+            yield _InterimResults(display).update
     else:
         if in_pipe:
             print_status(status)
-        yield
+        yield lambda **fields: None
+
+
+class _InterimResults:
+    """Shows the results that `Progress.show` provides below a display."""
+
+    def __init__(self, display: TransientDisplay) -> None:
+        self._display = display
+        self._render: Callable[[], RenderableType] | None = None
+        self._rendered_s = 0.0
+
+    def update(self, *, below: Callable[[], RenderableType] | None = None, **_: object) -> None:
+        """Render in this thread: it holds the process lock, so rich's refresh thread cannot."""
+        self._render = below or self._render
+        if self._render and time.monotonic() - self._rendered_s >= _REFRESH_S:
+            self._display.show_below(self._render())
+            self._rendered_s = time.monotonic()
 
 
 def _is_jupyter() -> bool:
@@ -306,18 +328,13 @@ def _show_in_terminal(total: int, label: str) -> Iterator[Progress]:
     )
     console = Console(stderr=True)
     line = RichProgress(*columns, console=console)
-    task = line.add_task(label, total=total, left="estimating", below=None)
+    task = line.add_task(label, total=total, left="estimating")
     display = TransientDisplay(console, line)
-    rendered_s = 0.0
+    interim_results = _InterimResults(display)
 
     def update(**fields: Any) -> None:
-        # Render in this thread: it holds the process lock, so rich's refresh thread cannot.
-        nonlocal rendered_s
         line.update(task, **fields)
-        below = line.tasks[0].fields["below"]
-        if below and time.monotonic() - rendered_s >= _REFRESH_S:
-            display.show_below(below())
-            rendered_s = time.monotonic()
+        interim_results.update(**fields)
 
     with show_display(display):
         yield Progress(update)

@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import Final, NamedTuple
 
-from sengu.experiments.api.progress import mute_progress, show_status
+from sengu.experiments.api.progress import show_status
 
 _QUIET_S: Final = 10.0
 """A pipe gets no line for a stage that begins this soon after the first."""
@@ -20,6 +20,7 @@ _QUIET_S: Final = 10.0
 class _Stages(NamedTuple):
     names: tuple[str, ...]
     started_s: float
+    begun: set[str]
 
 
 _STAGES: Final = ContextVar[_Stages | None]("stages", default=None)
@@ -28,7 +29,7 @@ _STAGES: Final = ContextVar[_Stages | None]("stages", default=None)
 @contextmanager
 def expect_stages(*names: str) -> Iterator[None]:
     """Number the stages of the block, unless an outer block counts them among its own."""
-    token = _STAGES.set(_STAGES.get() or _Stages(names, time.monotonic()))
+    token = _STAGES.set(_STAGES.get() or _Stages(names, time.monotonic(), begun=set()))
     try:
         yield
     finally:
@@ -45,5 +46,7 @@ def show_stage(name: str) -> Iterator[None]:
 
     status = f"stage {stages.names.index(name) + 1} of {len(stages.names)}: {name}"
     is_late = time.monotonic() - stages.started_s >= _QUIET_S
-    with show_status(status, in_pipe=is_late), mute_progress():
+    is_new = name not in stages.begun
+    stages.begun.add(name)
+    with show_status(status, in_pipe=is_late and is_new):
         yield

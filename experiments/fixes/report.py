@@ -93,6 +93,9 @@ def _format_alternative(alternative: Alternative) -> Iterator[Table | str]:
     purchases = count_purchases(hosts=alternative.added_hosts, sites=alternative.added_sites)
     if purchases:
         yield f"Needs: {purchases}."
+    for cost in alternative.costs:
+        yield wrap_item(f"Cost: {cost.text}.")
+
     rows = list_annual_rows([alternative.year])
     yield compact_table([ANNUAL_HEADING, ""], *rows, text_columns=None)
 

@@ -21,6 +21,7 @@ from sengu.experiments.api.progress import (
     show_annual_progress,
 )
 from sengu.experiments.api.provisional import is_watched, show_provisional
+from sengu.experiments.api.stages import expect_stages, show_stage
 from sengu.experiments.cache.codec import Uncacheable
 from sengu.experiments.cache.memoize import cached
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
@@ -38,7 +39,7 @@ from sengu.experiments.config_files.base.findings import Finding as Violation
 from sengu.experiments.fixes.advice import fix_fatal_faults, plan_changes
 from sengu.experiments.fixes.before_after import BeforeAfter
 from sengu.experiments.fixes.causes import find_causes
-from sengu.experiments.fixes.plan import Plan
+from sengu.experiments.fixes.plan import SEARCH_STAGES, Plan
 from sengu.experiments.fixes.proposals import choose_file, list_saved_settings
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.evaluator import FixEvaluator
@@ -57,6 +58,8 @@ if TYPE_CHECKING:
 _IGNORED: Final = ("_workers", "violations")
 """The values that cannot change a `Screen`. The violations follow from the design's text."""
 
+_TRYING_FAULTS: Final = "trying each fault"
+_ESTIMATING: Final = "simulating a year, and finding its causes"
 _SEARCHING: Final = "searching for changes; Ctrl-C stops the search, and --no-fixes skips it"
 
 
@@ -110,7 +113,8 @@ class FirstLook:
         errors = find_design_errors(self._design.spec, self._design.deployment)
         emit(*format_blocking_errors(errors))
 
-        with collect_output() as printed:
+        stages = () if no_fixes else (_TRYING_FAULTS, _ESTIMATING, *SEARCH_STAGES)
+        with collect_output() as printed, expect_stages(*stages):
             screen = self._simulate(violations=violations, everything=everything, no_fixes=no_fixes)
         if not printed:  # The cache had it.
             emit(*screen.restore())
@@ -144,9 +148,11 @@ class FirstLook:
         from sengu.experiments.commands.faults.search.preview import preview
 
         profile = self._profile.spec
-        faults = analyse_design(
-            self._design, workers=self._workers, called=self._arguments, profile=profile
-        )
+        with show_stage(_TRYING_FAULTS):
+            faults = analyse_design(
+                self._design, workers=self._workers, called=self._arguments, profile=profile
+            )
+
         layout = FullReport if everything else FirstScreen
         report = layout(
             design=self._design,
@@ -185,11 +191,12 @@ class FirstLook:
         If the estimate is interrupted or refused, print the findings of the single faults alone.
         """
         outcomes = report.faults.outcomes
-        weaknesses = find_weaknesses(evaluator, outcomes)
-        verdict, findings = analyse(evaluator, outcomes, weaknesses, None)
+        with show_stage(_TRYING_FAULTS):
+            weaknesses = find_weaknesses(evaluator, outcomes)
+            verdict, findings = analyse(evaluator, outcomes, weaknesses, None)
 
         try:
-            with show_provisional() as show:
+            with show_provisional() as show, show_stage(_ESTIMATING):
                 show([verdict.simulated])
                 with show_annual_progress() as progress:
                     year = estimate_year(

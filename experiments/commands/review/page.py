@@ -41,7 +41,7 @@ from sengu.experiments.fixes.proposals import (
 from sengu.experiments.fmea.annual_rows import ANNUAL_HEADING
 from sengu.experiments.fmea.survival_wording import describe_survival
 from sengu.experiments.fmea.table import finding_command
-from sengu.experiments.phrases import join_words
+from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import format_odds, format_seconds
 from sengu.experiments.results.wrapping import keep_units_attached
 from sengu.experiments.spec.blocking_errors import (
@@ -71,6 +71,7 @@ _HELPERS: Final = {
     "describe_layout": describe_layout,
     "describe_unchanged_errors": describe_unchanged_errors,
     "describe_price": describe_price,
+    "pluralise": pluralise,
     "describe_survival": describe_survival,
     "describe_unfixed": describe_unfixed,
     "list_change_rows": list_change_rows,

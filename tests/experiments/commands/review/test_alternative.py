@@ -1,6 +1,7 @@
-"""The review page gives the price of surviving a site, as the first screen does."""
+"""The review page gives the price of surviving a site, with what that makes worse."""
 
 from html import unescape
+from types import SimpleNamespace
 
 import pytest
 
@@ -21,6 +22,8 @@ def test_the_page_has_the_price_and_the_changes_of_the_alternative(tmp_path, mon
     move = ProposedChange("Put <c> at a third site", ("hosts.c.site=third",))
     year = year_with(down_s=1140)
     alternative = Alternative(("west",), (move,), move.settings, year, added_hosts=0, added_sites=1)
+    cost = SimpleNamespace(text="when <link> is cut, users are down")
+    alternative = alternative._replace(costs=(cost,))
     monkeypatch.setattr(review, "plan_changes", lambda *_: Plan(alternative=alternative))
     monkeypatch.setattr(review, "fix_worst_flaw", lambda evaluator, plan, flaws: plan)
 
@@ -31,3 +34,5 @@ def test_the_page_has_the_price_and_the_changes_of_the_alternative(tmp_path, mon
     assert "Surviving the loss of west takes 1 more site, with 19 min of downtime a year" in text
     assert "<li>Put &lt;c&gt; at a third site.</li>" in html
     assert "--set hosts.c.site=third" in text
+    assert "a year, and makes 1 fault worse" in text
+    assert "Cost: when &lt;link&gt; is cut, users are down." in html
