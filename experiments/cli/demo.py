@@ -71,10 +71,10 @@ _INTRODUCTION: Final = (
     "Design: Redis and web on a (east) and b (west); Sentinels on a, b and c (west)."
 )
 _STEPS: Final = (
-    "Put host c at a third site",
     "Give web a load balancer with a readiness check that writes to Redis",
-    "Add a replica on c; set min-replicas-to-write 1 and min-replicas-max-lag 2",
     "Set appendonly to yes",
+    "Put host c at a third site",
+    "Add a replica on c; set min-replicas-to-write 1 and min-replicas-max-lag 2",
     "Set down-after-milliseconds to 5000",
 )
 _COST: Final = "no writes while no replica is in sync; a 5 s pause starts a failover"

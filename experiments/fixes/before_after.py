@@ -124,9 +124,10 @@ class BeforeAfter:
             if plan and plan.residual:
                 worse = [self._blame_step(effect, plan) for effect in worse]
                 worse = [self._add_frequency(effect, plan) for effect in worse]
-                for index, effect in enumerate(fatal_losses[:MAX_LOSSES]):
-                    if effect.harm is Harm.DOWN:
-                        fatal_losses[index] = self._add_frequency(effect, plan)
+                fatal_losses[:MAX_LOSSES] = [
+                    self._add_frequency(effect, plan) if effect.harm is Harm.DOWN else effect
+                    for effect in fatal_losses[:MAX_LOSSES]
+                ]
 
         named = {effect.fault for effect in (*worse, *fatal_losses) if effect.harm in FATAL}
         named.update(_list_fatal_lines(table))

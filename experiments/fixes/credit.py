@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from sengu.experiments.fmea.annual_effect import AnnualEffect
     from sengu.experiments.fmea.evaluator import FixEvaluator, Settings
     from sengu.experiments.fmea.findings import Finding
+    from sengu.models.base.system import ProposedChange
 
 _LARGE_SHARE: Final = 0.2
 """Heuristic: a step is credited with a finding if it has this share of the gain of all steps."""
@@ -75,6 +76,16 @@ def credit_steps(
     if not steps and finding.reason:
         steps = select_steps(_measure_worst(finding, evaluator, stages))
     return Credit(is_reduced=True, steps=steps)
+
+
+def sets_blamed_option(change: ProposedChange, finding: Finding) -> bool:
+    """Return whether a change sets an option that a finding's cause names, in a harmed store."""
+    causes = [finding.reason, *(factor.cause for factor in finding.reason.factors)]
+    options = {part.option for cause in causes for part in cause.walk()}
+    return any(
+        override.key in options and not finding.stores.isdisjoint(override.keys)
+        for override in change.overrides
+    )
 
 
 def judge_groups(groups: Sequence[HarmGroup], effect: AnnualEffect) -> Trend:

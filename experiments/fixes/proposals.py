@@ -7,6 +7,7 @@ from string import ascii_uppercase
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.designs import apply_change
+from sengu.experiments.fixes.credit import sets_blamed_option
 from sengu.experiments.fixes.error_line import describe_errors
 from sengu.experiments.fmea.annual_effect import OBJECTIONS
 from sengu.experiments.fmea.annual_rows import write_downtime
@@ -148,19 +149,28 @@ def describe_steps(plan: Plan) -> list[Proposal]:
     proposals = []
     for number, step in enumerate(plan.steps, 1):
         earlier_steps = plan.steps[: number - 1]
-        findings = [finding for finding, credit in plan.credits.items() if number in credit.steps]
         proposal = Proposal(
             label=str(number),
             remedy=step.remedy,
             settings=step.settings,
             results=tuple(_describe_step(step, earlier_steps)),
-            findings=tuple(findings),
+            findings=tuple(_list_reduced_findings(plan, number)),
             completed_by=step.completed_by,
             harm=step.reduced_harm,
             aims=tuple(_describe_aims(step)),
         )
         proposals.append(proposal)
     return proposals
+
+
+def _list_reduced_findings(plan: Plan, step_number: int) -> Iterator[int]:
+    """Yield the reduced findings for which a step gains much, or sets the blamed option."""
+    change = plan.steps[step_number - 1].remedy.change
+    findings = dict(enumerate(plan.findings, 1))
+    for number, credit in plan.credits.items():
+        sets_option = number in findings and sets_blamed_option(change, findings[number])
+        if step_number in credit.steps or (credit.is_reduced and sets_option):
+            yield number
 
 
 def _describe_aims(step: PlanStep) -> Iterator[str]:

@@ -5,7 +5,7 @@ A row shows the worst placement of its fault: the usual outcome, and at most one
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Container, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import MAX_STORES
@@ -48,14 +48,15 @@ def summarise_outcomes(
     """Return the death of each store's master and then the ``examples``, out of all ``rows``."""
     designs = list(columns.values())
     first = designs[0]
+    by_fault = {row.faults[0]: row for row in rows}
 
-    subjects = _list_master_deaths(first)
+    subjects = _list_master_deaths(first, by_fault)
     for fault, placement in examples:
         subject = _follow_master(fault, placement, first.design)
-        if subject.fault in first.outcomes and not any(_covers(each, subject) for each in subjects):
+        if subject.fault in by_fault and not any(_covers(each, subject) for each in subjects):
             subjects.append(subject)
 
-    lines = [_build_line(subject, rows, designs) for subject in subjects[:MAX_LINES]]
+    lines = [_build_line(each, by_fault[each.fault], designs) for each in subjects[:MAX_LINES]]
     return OutcomeTable(
         heading=f"Usual outcome of a fault of {describe_duration(first)}",
         names=tuple(columns),
@@ -67,11 +68,9 @@ def summarise_outcomes(
 # The rows
 
 
-def _list_master_deaths(trials: DesignTrials) -> list[_Subject]:
+def _list_master_deaths(trials: DesignTrials, tried: Container[Fault]) -> list[_Subject]:
     """Return the loss of each master's host; of many, the worst."""
-    hosts = [
-        host for host in list_stores_by_master(trials.design) if lose_host(host) in trials.outcomes
-    ]
+    hosts = [host for host in list_stores_by_master(trials.design) if lose_host(host) in tried]
     deaths = [_follow_master(lose_host(host), INITIAL, trials.design) for host in hosts]
     deaths.sort(key=lambda death: _rank(trials.read(death.fault).initial), reverse=True)
     return deaths[:MAX_STORES]
@@ -103,9 +102,7 @@ def _covers(subject: _Subject, other: _Subject) -> bool:
     return subject.fault == other.fault and {*other.stores} <= {*subject.stores}
 
 
-def _build_line(subject: _Subject, rows: Sequence[Row], designs: Sequence[DesignTrials]) -> Line:
-    row = next(row for row in rows if row.faults[0] == subject.fault)
-
+def _build_line(subject: _Subject, row: Row, designs: Sequence[DesignTrials]) -> Line:
     texts = []
     shown: list[TrialSummary | None] = []
     for fault, trials in zip(row.faults, designs, strict=True):
@@ -227,7 +224,8 @@ def _list_fatal_texts(
     for trials in cases.values():
         for harm in FATAL:
             if trials.is_usual(harm) and harm not in harms:
-                yield f"{name_harm(trials, harm)}, or {name}"
+                either, other = sorted((gravest, harm), key=IN_ORDER_OF_TIME.index, reverse=True)
+                yield f"{either.value}, or {other.value}"
 
     for harm in FATAL:
         if worst.is_notable(harm) and harm not in harms:

@@ -8,8 +8,9 @@ from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.api.display import render_text
 from sengu.experiments.cli import main
 from sengu.experiments.config_files.base.instructions import Step, warn
+from sengu.experiments.fixes.credit import Credit
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.proposals import Proposal, format_command
+from sengu.experiments.fixes.proposals import Proposal, describe_steps, format_command
 from sengu.experiments.fixes.remedies import RemedySearch
 from sengu.experiments.fixes.report import format_changes
 from sengu.experiments.fixes.steps import PlanStep
@@ -35,6 +36,25 @@ def finding():
 
 def print_changes(*findings, **options):
     return " ".join(render_text(format_changes(Plan(findings=findings), **options)).split())
+
+
+@pytest.mark.parametrize(
+    ("setting", "is_reduced", "findings"),
+    [
+        ("redis.db.appendonly=yes", True, (1,)),
+        ("redis.db.appendonly=yes", False, ()),
+        ("redis.other.appendonly=yes", True, ()),
+        ("redis.db.repl-timeout=5s", True, ()),
+    ],
+)
+def test_a_step_that_sets_the_blamed_option_is_for_that_finding(
+    finding, setting, is_reduced, findings
+):
+    """A finding would name an option, and the step that sets it would seem to be unrelated."""
+    blaming = finding._replace(reason=finding.reason.suspecting("appendonly"))
+    step = PlanStep(Remedy(ProposedChange("Do it", (setting,)), ""), (setting,), example=None)
+    plan = Plan((step,), findings=[blaming], credits={1: Credit(is_reduced=is_reduced)})
+    assert describe_steps(plan)[0].findings == findings
 
 
 def test_a_fix_of_two_findings_has_one_row_and_one_warning(finding):

@@ -86,7 +86,7 @@ def read_statements(before, after=None, coverage=()):
         ([QUICK], [DOWN], "down if it is on b"),
         ([QUICK], [SPLIT], "two masters if it is on b"),
         ([SPLIT], [DOWN], "two masters, or down"),
-        ([HALF_DOWN], [SPLIT], "20 s, then two masters"),
+        ([HALF_DOWN], [SPLIT], "two masters, or down"),
     ],
 )
 def test_a_row_has_the_worst_placement_and_one_addition(initial, moved, text):
