@@ -254,7 +254,7 @@ def _find_costs(evaluator: FixEvaluator, steps: Sequence[PlanStep]) -> tuple[Rem
     """Return the costs that the later steps leave, each under the last step that has it."""
     settings = steps[-1].settings
     design = evaluator.require(Scenario(settings))
-    rates = FaultRates(design, evaluator.profile)
+    rates = FaultRates(design, evaluator.profile_for(design))
     costs: dict[FailureMode, RemainingCost] = {}
     for number, step in reversed([*enumerate(steps, 1)]):
         for cost in replay_costs(evaluator, step, settings, rates):

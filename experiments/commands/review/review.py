@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from sengu.experiments.api.designs import Design, apply_change, get_display_title
+from sengu.experiments.api.profile_targets import fit_profile
 from sengu.experiments.api.progress import print_status, show_phase
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
@@ -256,7 +257,7 @@ class _FaultSurvey(NamedTuple):
 def _survey_faults(plan: PagePlan, name: str, execution: Execution) -> _FaultSurvey:
     """Simulate a design's single faults, and print its verdict at once if it has a flaw."""
     design = plan.designs[name]
-    profile = plan.study.points[0].profile
+    profile = next(point.profile for point in plan.study.points if point.design_name == name)
     outcomes = single_faults(design.spec, TRIALS, plan.study.seed, execution, profile)
 
     evaluator = FixEvaluator(design, map, outcomes, profile=profile)
@@ -295,8 +296,12 @@ def _estimate_years(
 ) -> dict[tuple[Key, str], YearlyTotal]:
     """Return the annual estimate of each design under each profile."""
     profile_specs = _collect_profiles(plan)
+    originals = [design.spec for design in plan.designs.values()]
     keys = list(product(specs, profiles))
-    jobs = [(specs[key], profile_specs[profile], plan.study.seed) for key, profile in keys]
+    jobs = [
+        (specs[key], fit_profile(profile_specs[profile], specs[key], originals), plan.study.seed)
+        for key, profile in keys
+    ]
 
     years = {}
     with show_phase("annual estimate") as set_share:
