@@ -24,7 +24,7 @@ from contextlib import contextmanager, suppress
 from multiprocessing.connection import Connection
 from multiprocessing.process import BaseProcess
 from pathlib import Path
-from types import ModuleType, SimpleNamespace
+from types import SimpleNamespace
 from typing import Any, Final, NamedTuple
 
 _LATENCY_S: Final = 0.0001
@@ -176,18 +176,24 @@ def _call_after(owner: type, name: str, callback: Callable[[Any], None]) -> None
     setattr(owner, name, call_both)
 
 
-def install(clock: VirtualClock, process_map: ModuleType) -> None:
-    """Make the parallel map of this process run on a virtual clock."""
+def install(clock: VirtualClock) -> None:
+    """Make the parallel map and the cache of this process run on a virtual clock."""
+    from sengu.experiments.cache import session
+    from sengu.experiments.study import process_map
+
     stop = process_map.ProcessMap.stop
 
-    def stop_on_clock(self: object) -> None:
+    def stop_on_clock(self: process_map.ProcessMap) -> None:
         with clock.stopping_workers():
             stop(self)
 
     _call_after(BaseProcess, "start", clock.on_start)
     _call_after(Connection, "send_bytes", clock.on_send)
-    process_map.ProcessMap.stop = stop_on_clock
-    vars(process_map).update(wait=clock.wait, time=SimpleNamespace(monotonic=clock.now))
+    setattr(process_map.ProcessMap, "stop", stop_on_clock)  # noqa: B010  (mypy forbids assigning)
+
+    virtual_time = SimpleNamespace(monotonic=clock.now)
+    vars(process_map).update(wait=clock.wait, time=virtual_time)
+    vars(session).update(time=virtual_time)
 
 
 def main() -> int:
@@ -198,10 +204,9 @@ def main() -> int:
     os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
     from sengu.experiments import cli
-    from sengu.experiments.study import process_map
 
     clock = VirtualClock()
-    install(clock, process_map)
+    install(clock)
     code = cli.main()
     report.write_text(json.dumps(clock.read_usage()._asdict()))
     return code

@@ -3,6 +3,7 @@
 import multiprocessing
 import os
 import signal
+import subprocess
 import sys
 import time
 from contextlib import suppress
@@ -222,3 +223,26 @@ def test_only_sengu_s_own_modules_are_forked(platform, work, expected, monkeypat
     """A fork would copy the locks of a user's threads, or fail on another system."""
     monkeypatch.setattr(sys, "platform", platform)
     assert worker_process.can_fork(work) == expected
+
+
+UNGUARDED_SCRIPT = """
+from sengu.experiments.study import process_map
+from sengu.experiments.study.worker_map import worker_map
+from sengu.experiments.study.workers import limit_workers
+
+print("started", flush=True)
+process_map._FORK_AFTER_S = process_map._SPAWN_AFTER_S = 0
+with worker_map(3) as map_over:
+    while not map_over._is_pool_used:
+        results = list(map_over(limit_workers, [1, 2, 3]))
+print(results)
+"""
+
+
+def test_workers_that_start_early_need_no_main_guard(tmp_path):
+    """Each worker would run the user's script again."""
+    script = tmp_path / "script.py"
+    script.write_text(UNGUARDED_SCRIPT)
+    command = [sys.executable, "-W", "error", script]
+    done = subprocess.run(command, capture_output=True, text=True, check=True)
+    assert (done.stdout, done.stderr) == ("started\n[1, 2, 3]\n", "")
