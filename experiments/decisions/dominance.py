@@ -67,6 +67,7 @@ class Evidence:
 
     Attributes:
         points: the point of each design, by the design's name.
+        reference: the first design, from which every change counts.
         metrics: the metrics that are compared.
         decided: the metric of ``--decide``, if any. Every significant difference in it is decisive.
         counted: the metrics that decide dominance: ``decided`` alone, or else all of them.
@@ -87,6 +88,7 @@ class Evidence:
         self.estimates = estimates
         self.points = points
         self.designs = list(points)
+        self.reference = self.designs[0]
         self.metrics = metrics
         self.decided = decided
         self.counted = [decided] if decided else metrics

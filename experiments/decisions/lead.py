@@ -1,8 +1,12 @@
-"""The leader of a comparison, its runner-up, and their differences, the largest first."""
+"""The leader of a comparison, and the step from the reference that describes it.
+
+The *reference* is the first design. A design is *safe* if it loses no failover that the reference
+has. Annual means hardly show such a loss, so a safe design leads unless another is recommended.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.decisions.materiality import is_material, weigh
@@ -17,7 +21,7 @@ from sengu.experiments.results.metrics import (
 )
 
 if TYPE_CHECKING:
-    from sengu.experiments.decisions.dominance import Advantages, Evidence
+    from sengu.experiments.decisions.dominance import Evidence
     from sengu.experiments.results.statistics.interval import Interval
 
 _MAIN_METRIC: Final = {SPLIT_BRAIN: SPLIT_BRAIN_RISK, WORST_YEAR: DOWNTIME}
@@ -25,16 +29,15 @@ _MAIN_METRIC: Final = {SPLIT_BRAIN: SPLIT_BRAIN_RISK, WORST_YEAR: DOWNTIME}
 
 
 class Gap(NamedTuple):
-    """A metric of a rival (``before``) and of the leader (``after``)."""
+    """A metric of the reference (``before``) and of another design (``after``)."""
 
     metric: Metric
-    rival: str
     before: Interval
     after: Interval
 
     @property
     def change(self) -> float:
-        """The leader's value minus the rival's, in the unit of the metric."""
+        """The other design's value minus the reference's, in the unit of the metric."""
         return self.after.estimate - self.before.estimate
 
     @property
@@ -44,19 +47,24 @@ class Gap(NamedTuple):
 
 
 class Lead(NamedTuple):
-    """The leader's differences from the runner-up. A disadvantage may be against a third design.
+    """The leader, and the differences of one design from the reference.
 
     Attributes:
-        better: the clear advantages.
-        worse: the decisive disadvantages.
+        leader: the design to choose, if one must.
+        alternative: the design that is described: the leader, or the reference's nearest rival.
+        choices: the leader, and the safe designs that are not clearly behind it.
+        better: the alternative's clear advantages.
+        worse: its decisive disadvantages.
         costs: clearly more split brain that is not decisive.
-        unclear: the disadvantages that are large, but not significant.
+        unclear: its disadvantages that are large, but not significant.
         minor: the differences that are significant, but small.
-        is_trade_off: whether each of the two has a decisive advantage.
+        is_trade_off: whether the leading contender and another each have a decisive advantage.
     """
 
+    reference: str
     leader: str
-    runner_up: str
+    alternative: str
+    choices: list[str]
     better: list[Gap]
     worse: list[Gap]
     costs: list[Gap]
@@ -65,58 +73,110 @@ class Lead(NamedTuple):
     is_trade_off: bool
 
 
-def find_lead(evidence: Evidence, contenders: Sequence[str]) -> Lead:
-    """Compare the best of the contenders with its main rival; ties go by weighted harm."""
-    beats = evidence.has_decisive_advantage
+def loses_failover(
+    fatal: Collection[str], reference_fatal: Collection[str], reference_hosts: Collection[str]
+) -> bool:
+    """Return whether a design stays down after the death of a host that the reference survives.
 
-    def rank_by_harm(design: str) -> tuple[int, float, str]:
-        return len(evidence.list_dominating(design)), _weigh_design(evidence, design), design
+    ``fatal`` are such hosts. One that the reference lacks may only have another name there.
+    """
+    new = set(fatal) - set(reference_fatal)
+    return len(fatal) > len(reference_fatal) or not new.isdisjoint(reference_hosts)
 
-    ranked = sorted(evidence.designs, key=rank_by_harm)
-    finalists = [design for design in ranked if design in contenders]
-    leading = evidence.list_leading(finalists) or finalists
-    leader = min(leading, key=lambda design: any(beats(other, design) for other in finalists))
 
-    # A contender that differs from the leader shows the choice better than its twin does.
-    rivals = sorted(
-        (design for design in ranked if design != leader),
-        key=lambda rival: (rival in contenders, beats(leader, rival), beats(rival, leader)),
-        reverse=True,
-    )
-    runner_up = rivals[0]
+def find_lead(evidence: Evidence, contenders: Sequence[str], unsafe: Collection[str]) -> Lead:
+    """Choose among the contenders, and compare one design with the reference."""
+    reference = evidence.reference
+    choices = list_leaders(evidence, _list_eligible(evidence, contenders, unsafe))
 
-    def list_losses(advantages: Advantages) -> dict[Metric, str]:
-        """Return the first rival that has an advantage in each metric."""
-        return {metric: rival for rival in reversed(rivals) for metric in advantages[rival, leader]}
+    # Only a clear gain is a reason to leave the reference.
+    gaining = [design for design in choices if evidence.has_decisive_advantage(design, reference)]
+    leader = (gaining or choices)[0]
+    if reference == choices[0] or (reference in choices and not gaining):
+        leader = reference
 
-    worse = list_losses(evidence.decisive)
-    clear_losses = list_losses(evidence.clear)
-    costs = {metric: rival for metric, rival in clear_losses.items() if metric not in worse}
-    better = dict.fromkeys(evidence.clear[leader, runner_up], runner_up)
-    significant = evidence.better[leader, runner_up] + evidence.better[runner_up, leader]
-    minor = {metric: runner_up for metric in significant if metric not in better | clear_losses}
+    alternative = leader
+    if leader == reference:
+        alternative = _find_nearest_rival(evidence, contenders, unsafe)
 
+    gain = alternative, reference
+    loss = reference, alternative
+    clear = {*evidence.clear[gain], *evidence.clear[loss]}
+    costs = [metric for metric in evidence.clear[loss] if metric not in evidence.decisive[loss]]
+    significant = evidence.better[gain] + evidence.better[loss]
     return Lead(
+        reference=reference,
         leader=leader,
-        runner_up=runner_up,
-        better=list_gaps(evidence, leader, better),
-        worse=list_gaps(evidence, leader, worse),
-        costs=list_gaps(evidence, leader, costs),
-        unclear=list_gaps(evidence, leader, list_losses(evidence.possible)),
-        minor=list_gaps(evidence, leader, minor),
-        is_trade_off=beats(leader, runner_up) and beats(runner_up, leader),
+        alternative=alternative,
+        choices=list(dict.fromkeys((leader, *choices))),
+        better=list_gaps(evidence, alternative, evidence.clear[gain]),
+        worse=list_gaps(evidence, alternative, evidence.decisive[loss]),
+        costs=list_gaps(evidence, alternative, costs),
+        unclear=list_gaps(evidence, alternative, evidence.possible[loss]),
+        minor=list_gaps(evidence, alternative, [each for each in significant if each not in clear]),
+        is_trade_off=_is_trade_off(evidence, _find_front(evidence, contenders), contenders),
     )
 
 
-def list_leaders(evidence: Evidence, contenders: Sequence[str], lead: Lead) -> list[str]:
-    """Return the contenders that are not clearly behind; in a trade-off, by weighted harm."""
-    ranked = sorted(contenders, key=lambda design: _weigh_design(evidence, design))
-    if lead.is_trade_off:
+def _list_eligible(
+    evidence: Evidence, contenders: Sequence[str], unsafe: Collection[str]
+) -> Sequence[str]:
+    """Return the designs that may lead: the recommended one, or else the best safe ones."""
+    if len(contenders) == 1 or set(contenders).isdisjoint(unsafe):
+        return contenders
+
+    safe = [design for design in evidence.designs if design not in unsafe]
+    eligible = [
+        design
+        for design in safe
+        if design in contenders or set(evidence.list_dominating(design)).isdisjoint(safe)
+    ]
+    return eligible or safe
+
+
+def _find_nearest_rival(
+    evidence: Evidence, contenders: Sequence[str], unsafe: Collection[str]
+) -> str:
+    """Return the design that best shows what choosing the reference gains and costs."""
+    beats = evidence.has_decisive_advantage
+    reference = evidence.reference
+
+    def rank(rival: str) -> tuple[bool, bool, bool]:
+        is_twin = not (beats(reference, rival) or beats(rival, reference))
+        return rival not in contenders, is_twin, rival in unsafe
+
+    return min(sort_by_harm(evidence, evidence.designs[1:]), key=rank)
+
+
+def _find_front(evidence: Evidence, designs: Sequence[str]) -> str:
+    """Return the design that is most clearly ahead of the others; ties go by weighted harm."""
+    beats = evidence.has_decisive_advantage
+    ranked = sort_by_harm(evidence, designs)
+    ranked.sort(key=lambda design: len(evidence.list_dominating(design)))
+    leading = evidence.list_leading(ranked) or ranked
+    return min(leading, key=lambda design: any(beats(other, design) for other in ranked))
+
+
+def _is_trade_off(evidence: Evidence, design: str, rivals: Sequence[str]) -> bool:
+    beats = evidence.has_decisive_advantage
+    return any(beats(design, rival) and beats(rival, design) for rival in rivals)
+
+
+def list_leaders(evidence: Evidence, designs: Sequence[str]) -> list[str]:
+    """Return the designs that are not clearly behind; in a trade-off, by weighted harm."""
+    front = _find_front(evidence, designs)
+    ranked = sort_by_harm(evidence, designs)
+    if _is_trade_off(evidence, front, designs):
         first, *others = ranked
         return [first, *(other for other in others if not _does_more_harm(evidence, other, first))]
 
-    ranked.sort(key=lambda design: design != lead.leader)
-    return [design for design in ranked if not evidence.has_decisive_advantage(lead.leader, design)]
+    ranked.sort(key=lambda design: design != front)
+    return [design for design in ranked if not evidence.has_decisive_advantage(front, design)]
+
+
+def sort_by_harm(evidence: Evidence, designs: Sequence[str]) -> list[str]:
+    """Sort designs by weighted harm, and equal ones by name, so that their order does not count."""
+    return sorted(designs, key=lambda design: (_weigh_design(evidence, design), design))
 
 
 def _weigh_design(evidence: Evidence, design: str) -> float:
@@ -146,17 +206,19 @@ def weigh_risk(change: float, risk: float, split_brain_s: float) -> float:
     return abs(change) * max(split_brain_s / (risk or 1.0), LONG_SPLIT_BRAIN_S)
 
 
-def list_gaps(evidence: Evidence, leader: str, rivals: dict[Metric, str]) -> list[Gap]:
-    """Return the gap to each metric's rival, the most harmful first, without repetitions."""
+def list_gaps(evidence: Evidence, design: str, metrics: Sequence[Metric]) -> list[Gap]:
+    """Return a design's gaps to the reference, the most harmful first, without repetitions."""
+    pair = design, evidence.reference
     gaps = {}
-    for metric, rival in rivals.items():
-        before = evidence.estimates.estimate(evidence.points[rival], metric)
-        after = evidence.estimates.estimate(evidence.points[leader], metric)
+    for metric in metrics:
+        after, before = (
+            evidence.estimates.estimate(evidence.points[name], metric) for name in pair
+        )
         if before is not None and after is not None:
-            gaps[metric] = Gap(metric, rival, before, after)
+            gaps[metric] = Gap(metric, before, after)
 
     for metric, main in _MAIN_METRIC.items():
-        is_paired = metric in gaps and main in gaps and rivals[metric] == rivals[main]
+        is_paired = metric in gaps and main in gaps
         # A risk near 100 % hardly moves, even if most of the split brain is gone.
         if is_paired and metric != evidence.decided and gaps[metric].share < 2 * gaps[main].share:
             del gaps[metric]
@@ -164,9 +226,18 @@ def list_gaps(evidence: Evidence, leader: str, rivals: dict[Metric, str]) -> lis
     def rank(gap: Gap) -> tuple[bool, bool, float]:
         harm_s = weigh(gap.metric, abs(gap.change))
         if gap.metric == SPLIT_BRAIN_RISK:
-            split_s = max(evidence.mean_of(SPLIT_BRAIN, name) for name in (leader, gap.rival))
+            split_s = max(evidence.mean_of(SPLIT_BRAIN, name) for name in pair)
             harm_s = weigh_risk(gap.change, max(gap.before.estimate, gap.after.estimate), split_s)
-        is_decisive = gap.metric in evidence.decisive[leader, gap.rival]
-        return gap.metric == evidence.decided, is_decisive, harm_s
+        return gap.metric == evidence.decided, gap.metric in evidence.decisive[pair], harm_s
 
     return sorted(gaps.values(), key=rank, reverse=True)
+
+
+def list_doubts(unclear: Sequence[Gap], worse: Collection[Metric]) -> list[Gap]:
+    """Return the insignificant costs that add something to the clear ones, ``worse``."""
+    costs = {*worse, *(gap.metric for gap in unclear)}
+    return [
+        gap
+        for gap in unclear
+        if gap.change > 0 and gap.metric not in worse and _MAIN_METRIC.get(gap.metric) not in costs
+    ]

@@ -11,13 +11,13 @@ which clients write to both masters.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.decisions import recommendation_reasons as reasons
 from sengu.experiments.decisions.dominance import Advantages, Evidence, list_dominating
-from sengu.experiments.decisions.lead import Lead, find_lead, list_leaders
+from sengu.experiments.decisions.lead import Lead, find_lead, list_leaders, sort_by_harm
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.metrics import (
     CLASS_DOWN,
@@ -50,11 +50,13 @@ class Recommendation:
         possible: the advantages that are large enough to matter, but not significant.
         contenders: the recommended design, or those between which the rule cannot decide.
         clear: the part of ``better`` that is large, even if it is split brain that decides nothing.
-        lead: how the leading design differs from the runner-up.
+        lead: the leading design, and how one design differs from the first.
         headline: the outcome in words.
         fields: ``lead`` in words, by label.
         remarks: sentences that follow the fields.
         details: sentences on the differences that decide nothing.
+        unsafe: the designs that lose a failover which the first design has.
+        ruled_out: the designs that are neither contenders nor among the choices of ``lead``.
         leaders: the contenders that are not clearly behind; in a trade-off, by weighted harm.
     """
 
@@ -72,6 +74,8 @@ class Recommendation:
     remarks: tuple[str, ...]
     details: tuple[str, ...]
     leaders: tuple[str, ...] = ()
+    unsafe: tuple[str, ...] = ()
+    ruled_out: tuple[str, ...] = ()
 
     def list_dominating(self, design: str) -> list[str]:
         """Return the designs that dominate this one; only those rule it out."""
@@ -83,6 +87,11 @@ class Recommendation:
         return list_dominating(design, self.decisive, self.possible, counted)
 
     @property
+    def is_tie(self) -> bool:
+        """Whether no contender has a decisive advantage over another."""
+        return self.outcome == "no significant difference"
+
+    @property
     def cost(self) -> str:
         """The words on much more split brain that does not decide; may be empty."""
         return "; ".join(self.fields.get("Cost", ()))
@@ -90,7 +99,7 @@ class Recommendation:
     @property
     def brief_reason(self) -> str:
         """The fields and the remarks, on one line."""
-        pair = f"with {self.lead.leader} instead of {self.lead.runner_up}"
+        pair = f"with {self.lead.alternative} instead of {self.lead.reference}"
         sentences: list[str] = []
         for label, facts in self.fields.items():
             opening = label if sentences else f"{label} {pair}"
@@ -148,11 +157,13 @@ def recommend(
     decided: Metric | None = None,
     *,
     name: str = "{}",
+    unsafe: Collection[str] = (),
 ) -> Recommendation:
     """Recommend one of two or more points of one profile, or explain the trade-off.
 
     ``decided`` is the metric of ``--decide``, in which every significant difference counts.
-    ``name`` is the format of a design's name.
+    ``name`` is the format of a design's name. Every change counts from the first point, and
+    ``unsafe`` are the designs that lose one of its failovers.
     """
     points_by_name = {name.format(design): (design, profile) for design, profile in points}
     evidence = Evidence(estimates, points_by_name, _choose_metrics(decided), decided)
@@ -163,8 +174,14 @@ def recommend(
     outcome, contenders = _choose_outcome(evidence, candidates)
     winner = candidates[0] if outcome == "take" else ""
     undecided = evidence.list_undecided_metrics(candidates if len(candidates) > 1 else designs)
-    lead = find_lead(evidence, contenders)
-    leaders = list_leaders(evidence, contenders, lead)
+    unsafe = sort_by_harm(
+        evidence, [name.format(design) for design, _ in points if design in unsafe]
+    )
+    lead = find_lead(evidence, contenders, unsafe)
+    leaders = list_leaders(evidence, contenders)
+
+    listed = [evidence.reference, *sort_by_harm(evidence, designs[1:])]
+    contenders = [design for design in listed if design in contenders]
 
     details = list(reasons.list_details(evidence, lead, undecided if winner else ()))
     is_tie = outcome == "no significant difference"
@@ -172,7 +189,9 @@ def recommend(
     if outcome == "trade-off" and lead.is_trade_off:
         weighing = reasons.state_weighing(leaders, len(contenders))
         remarks += [f"{weighing}.", reasons.WEIGHTS]
-    ruled_out = [design for design in designs if design not in contenders]
+    if warned := [design for design in unsafe if design in contenders]:
+        remarks.append(reasons.state_unsafe(warned, lead.choices))
+    ruled_out = [design for design in listed if design not in (*contenders, *lead.choices)]
     if ruled_out and len(designs) > 2:
         remarks.append(f"Ruled out: {join_words(ruled_out)}.")
 
@@ -186,11 +205,13 @@ def recommend(
         contenders=tuple(contenders),
         clear=evidence.clear,
         lead=lead,
-        headline=reasons.state_outcome(evidence, outcome, contenders, lead),
+        headline=reasons.state_outcome(evidence, outcome, contenders, leaders, lead),
         fields=reasons.describe_lead(evidence, lead),
         remarks=tuple(remarks),
         details=() if is_tie else tuple(details),
         leaders=tuple(leaders),
+        unsafe=tuple(unsafe),
+        ruled_out=tuple(ruled_out),
     )
 
 

@@ -17,8 +17,13 @@ if TYPE_CHECKING:
 
 WEIGHTS: Final = f"Weights: 1 min of downtime = 1 min of split brain = {MANY_WRITES:,} lost writes."
 
+CAN_LEAVE_DOWN: Final = "can leave users down"
+"""The warning on a design that stays down after the death of a host which another survives."""
 
-def state_outcome(evidence: Evidence, outcome: str, contenders: Sequence[str], lead: Lead) -> str:
+
+def state_outcome(
+    evidence: Evidence, outcome: str, contenders: Sequence[str], leaders: Sequence[str], lead: Lead
+) -> str:
     """Return the headline. It speaks of a trade-off only if each side has a clear advantage."""
     scope = f" in {evidence.decided.name}" if evidence.decided else ""
     if outcome == "take":
@@ -26,7 +31,9 @@ def state_outcome(evidence: Evidence, outcome: str, contenders: Sequence[str], l
     if outcome == "trade-off" and lead.is_trade_off:
         return f"A trade-off between {join_words(contenders)}"
     if outcome == "trade-off":
-        return f"{lead.leader} is ahead of {lead.runner_up}, but not clearly best"
+        verb = "is" if len(leaders) == 1 else "are"
+        behind = join_words([design for design in contenders if design not in leaders])
+        return f"{join_words(leaders)} {verb} ahead of {behind}, but not clearly best"
     if shortfall := evidence.find_shortfall():
         return (
             f"No recommendation: too few {shortfall.period}s to compare the "
@@ -44,24 +51,33 @@ def state_weighing(leaders: Sequence[str], contenders: int) -> str:
     return f"{leaders[0]} has {'less' if contenders == 2 else 'the least'} weighted harm"
 
 
+def state_unsafe(unsafe: Sequence[str], choices: Sequence[str]) -> str:
+    """Warn of the contenders that lose a failover, and name the leaders among the others."""
+    warning = f"{join_words(unsafe)} {CAN_LEAVE_DOWN}"
+    if choices[0] in unsafe:  # It is recommended.
+        return f"But {warning}."
+    return f"But {warning}; {state_safe_leaders(choices)}."
+
+
+def state_safe_leaders(choices: Sequence[str]) -> str:
+    """Name the leaders among the designs that lose no failover."""
+    verb = "leads" if len(choices) == 1 else "are tied"
+    return f"of those that lose no failover, {join_words(choices)} {verb}"
+
+
 def describe_lead(evidence: Evidence, lead: Lead) -> dict[str, list[str]]:
-    """Return how the leader differs from the runner-up, by label."""
-
-    def describe(gap: Gap) -> str:
-        rival = "" if gap.rival == lead.runner_up else f", compared with {gap.rival}"
-        return describe_gap(gap) + rival
-
+    """Return how the alternative differs from the reference, by label."""
     written = []
     if lead.costs:
-        written = list_gaps(evidence, lead.leader, {BOTH_WRITTEN: lead.costs[0].rival})
+        written = list_gaps(evidence, lead.alternative, [BOTH_WRITTEN])
 
     # In too small a sample, nearly everything is unclear.
     unclear = [] if evidence.find_shortfall() else lead.unclear
     fields = {
-        "Better": [describe(gap) for gap in lead.better],
-        "Worse": [describe(gap) for gap in lead.worse],
-        "Cost": [describe(gap) for gap in (*lead.costs, *written) if gap.change],
-        "Unclear": [f"{describe(gap)} (not significant)" for gap in unclear],
+        "Better": [describe_gap(gap) for gap in lead.better],
+        "Worse": [describe_gap(gap) for gap in lead.worse],
+        "Cost": [describe_gap(gap) for gap in (*lead.costs, *written) if gap.change],
+        "Unclear": [f"{describe_gap(gap)} (not significant)" for gap in unclear],
     }
     return {label: facts for label, facts in fields.items() if facts}
 
@@ -70,7 +86,7 @@ def list_details(evidence: Evidence, lead: Lead, undecided: Sequence[Metric]) ->
     """Yield the differences that decide nothing: small ones, and bounds on insignificant ones."""
     for gap in lead.minor:
         difference = describe_difference(gap.metric, abs(gap.change), is_less=gap.change < 0)
-        yield f"Too small to matter: {lead.leader} has {difference} than {gap.rival}."
+        yield f"Too small to matter: {lead.alternative} has {difference} than {lead.reference}."
     for metric in undecided:
         bound = evidence.bound_excess(lead.leader, metric)
         excess = f"up to {describe_difference(metric, bound)}" if bound else f"more {metric.name}"

@@ -7,7 +7,8 @@ from dataclasses import replace
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from sengu.experiments.figures.choice_title import Panels, Title, title_designs, title_sweep
+from sengu.experiments.figures.choice_title import title_designs, title_sweep
+from sengu.experiments.figures.claim import Panels, Title
 from sengu.experiments.figures.parameter_names import name_swept
 from sengu.experiments.figures.point_names import NamedPoint, name_designs, name_sweep_points
 from sengu.experiments.results.metrics import (
@@ -22,6 +23,7 @@ from sengu.experiments.study.analysis.sweep.changes import SweptPoints
 from sengu.experiments.study.analysis.sweep.conclusion import describe_deaths, describe_fatal_hosts
 from sengu.experiments.study.analysis.sweep.grid import list_swept_keys
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
+from sengu.experiments.study.analysis.sweep.labels import label_name
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE
 
 if TYPE_CHECKING:
@@ -90,8 +92,13 @@ class Alternatives:
         """The points with their labels."""
         if self.record:
             return name_sweep_points(self.points, self.record, self.words)
+
+        designs = list(dict.fromkeys(summary.design for summary in self.points.summaries))
         return [
-            point._replace(stays_down=self.points.leaves_users_down(point.summary.design))
+            point._replace(
+                stays_down=self.points.leaves_users_down(point.summary.design),
+                is_reference=len(designs) > 1 and point.summary.design == designs[0],
+            )
             for point in name_designs(self.points.summaries)
         ]
 
@@ -106,7 +113,7 @@ class Alternatives:
         outages = self.points.outages
         designs = dict.fromkeys(summary.design for summary in self.points.summaries)
         return [
-            describe_deaths(f"“{design}”", outages.list_fatal_hosts(design))
+            describe_deaths(f"“{label_name(design)}”", outages.list_fatal_hosts(design))
             for design in designs
             if outages and self.points.leaves_users_down(design)
         ]
@@ -114,7 +121,8 @@ class Alternatives:
     @cached_property
     def _choices(self) -> dict[str, DesignChoice]:
         stopping = self._study.stopping
-        return choose_designs(self.points, stopping.decision_metric if stopping else None)
+        decided = stopping.decision_metric if stopping else None
+        return choose_designs(self.points, decided, self._asked)
 
     def find_advice(self, summary: DesignSummary) -> Recommendation | None:
         """Return the recommendation among the points with the same profile or rates, if any."""

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
+from sengu.experiments.figures.claim import add_warning
 from sengu.experiments.figures.labels import (
     SECONDARY_TEXT,
     add_legend_below,
@@ -80,12 +81,14 @@ class DowntimeSample(NamedTuple):
         period: the word for one run, "year" or "run".
         length_min: the length of one run.
         bad_years: the p95 from each design's summary; a missing one is computed from ``minutes``.
+        fatal: the designs that leave users down when some host dies.
     """
 
     minutes: dict[str, Floats]
     period: str
     length_min: float
     bad_years: Mapping[str, Interval] = MappingProxyType({})
+    fatal: Sequence[str] = ()
 
 
 def collect_downtime(
@@ -370,8 +373,11 @@ def _compose_title(
     claim = f"{subject} more than {unit.text(most)} of downtime"
     if unit.text(least) == unit.text(most):
         return choose_title(claim, description)
+
+    both = f"{subject} over {unit.text(most)} down with {worst}, {unit.text(least)} with {best}"
+    one = f"With {worst}, {lowercase_first(subject)} over {unit.text(most)} of downtime"
     return choose_title(
-        f"{subject} over {unit.text(most)} down with {worst}, {unit.text(least)} with {best}",
-        f"With {worst}, {lowercase_first(subject)} over {unit.text(most)} of downtime",
+        add_warning(both, [worst, best], downtime.fatal),
+        add_warning(one, [worst], downtime.fatal),
         description,
     )

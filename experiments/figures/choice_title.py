@@ -1,153 +1,52 @@
 """The title of a figure of alternatives: the choice and its largest gain, above its largest cost.
 
-It renders the record of the conclusion: a comparison's `DesignChoice`, or a `SweepRecord`.
+It reads the record of the conclusion, a comparison's `DesignChoice` or a `SweepRecord`, and
+`claim.py` words it.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
-from itertools import product
-from typing import TYPE_CHECKING, Final, NamedTuple
+from collections.abc import Collection, Mapping, Sequence
+from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.decisions.recommendation import HEADLINE
+from sengu.experiments.decisions.recommendation_reasons import CAN_LEAVE_DOWN
+from sengu.experiments.figures.claim import (
+    Claim,
+    Panels,
+    Standing,
+    Tie,
+    Title,
+    list_remarks,
+    word_claim,
+    word_tie,
+    word_tied_lead,
+)
 from sengu.experiments.figures.labels import choose_title
 from sengu.experiments.figures.panel_unit import PanelUnit
-from sengu.experiments.figures.parameter_names import as_noun, list_subjects, name_value
-from sengu.experiments.phrases import capitalise_first, join_first, join_words
+from sengu.experiments.figures.parameter_names import as_noun, list_subjects, name_rate, name_value
+from sengu.experiments.phrases import capitalise_first, join_words
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
-from sengu.experiments.study.analysis.design_choice import Change
+from sengu.experiments.study.analysis.design_choice import Change, read_gap
 from sengu.experiments.study.analysis.sweep.conclusion import describe_levels, format_bound
-from sengu.experiments.study.analysis.sweep.labels import format_values, quote_label
-from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE, name_briefly
+from sengu.experiments.study.analysis.sweep.labels import format_values, label_name, quote_label
+from sengu.experiments.study.analysis.sweep.metrics import name_briefly
 from sengu.experiments.study.analysis.sweep.record import bound_share
 
 if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.analysis.design_choice import DesignChoice
-    from sengu.experiments.study.analysis.sweep.record import PointPair, SweepPoint, SweepRecord
-
-_MAX_NAMES: Final = 3
+    from sengu.experiments.study.analysis.sweep.record import (
+        PointPair,
+        Ranking,
+        SweepPoint,
+        SweepRecord,
+    )
 
 _MAX_BOUND_SHARE: Final = 0.25
 """Heuristic: a wider bound of a change does not show that a setting hardly matters."""
 
-
-class Panels(NamedTuple):
-    """The metrics of a figure. If the user chose them, its title speaks of no other metric."""
-
-    metrics: Sequence[Metric]
-    are_chosen: bool = True
-
-
-class Title(NamedTuple):
-    """A title, its subtitle, and the names of the points that it compares."""
-
-    text: str
-    subtitle: str = ""
-    points: frozenset[str] = frozenset()
-
-
-class _Claim(NamedTuple):
-    """A step from a reference to an alternative.
-
-    Attributes:
-        subjects: ever shorter names of the step.
-        changes: its clear effects, the largest first.
-        comparison: sentences on the reference, and on any alternatives that are as good.
-        identifier: its name in the table, in case no subject is short enough.
-        is_choice: whether somebody can choose the step, unlike a change of a rate.
-        refusals: if the reference leads, ever shorter openings that say so.
-        is_fatal: whether the step leaves users down when some host dies.
-        scope: words for all profiles or rates; ``general`` are the metrics that change in each.
-    """
-
-    subjects: Sequence[str]
-    changes: Sequence[Change]
-    comparison: str
-    identifier: str = ""
-    is_choice: bool = True
-    refusals: Sequence[str] = ()
-    is_fatal: bool = False
-    scope: str = ""
-    general: Collection[Metric] = ()
-
-
-def _word_claim(claim: _Claim, panels: Panels) -> Title | None:
-    """Return the title of a claim; None if the figure shows none of its changes."""
-    drawn = [change for change in claim.changes if change.metric in panels.metrics]
-    ranked = list(dict.fromkeys((*drawn, *claim.changes)))
-    candidates = drawn if panels.are_chosen else ranked
-    if not candidates:
-        return None
-
-    # The leader's gain is a fall, or a rise that it avoids.
-    reasons = [change for change in candidates if change.is_rise == bool(claim.refusals)]
-    if not claim.is_choice:
-        reasons = []
-    main = (reasons or candidates)[0]
-    if not reasons:
-        claim = claim._replace(refusals=())
-
-    opposite = [change for change in ranked if change.is_rise != main.is_rise]
-    named = opposite[:1] + [change for change in opposite[1:] if change.metric == FAILOVER_OUTAGE]
-    opening = "Cost:" if reasons and not claim.refusals else "But"
-    sentences = [f"{opening} {', and '.join(map(_state_change, named))}."] if named else []
-    if reasons and not (named or claim.is_fatal or claim.refusals):
-        sentences = ["It has no clear cost."]
-    return Title(
-        choose_title(*_list_wordings(claim, main)), " ".join([*sentences, claim.comparison])
-    )
-
-
-def _list_wordings(claim: _Claim, main: Change) -> Iterator[str]:
-    """Yield ever shorter titles."""
-    if claim.refusals:
-        clause = _state_change(main)
-        endings = (clause, clause.removesuffix(" a year"), _state_change(main._replace(levels="")))
-        yield from (f"{opening} {ending}" for opening, ending in product(claim.refusals, endings))
-        return
-
-    effect = f"{'raises' if main.is_rise else 'cuts'} {_name(main.metric)}"
-    quantified = f"{effect} {_quantify(main)}".rstrip()
-    predicates = [quantified, quantified.removesuffix(" a year"), effect]
-    if main.metric in claim.general:
-        predicates.insert(0, f"{effect} {claim.scope}")
-    if claim.is_fatal and not main.is_rise:
-        effects = (effect, f"cuts {_name(main.metric, brief=True)}")
-        predicates = [f"{each}, but can leave users down" for each in effects]
-        predicates.append("can leave users down")
-    yield from (f"{subject} {each}" for each, subject in product(predicates, claim.subjects))
-    yield from (f"{claim.identifier} {each}" for each in predicates if claim.identifier)
-
-
-def _state_change(change: Change) -> str:
-    """Word a change as a clause: ``downtime rises from 12 to 21 min a year``."""
-    verb = "rise" if change.is_rise else "fall"
-    if not change.metric.is_count:
-        verb += "s"
-    return f"{_name(change.metric)} {verb} {_quantify(change)}".rstrip()
-
-
-def _quantify(change: Change) -> str:
-    """Return the two levels of a change; nothing if the sample is too small to quote them."""
-    if not change.levels.startswith("from"):
-        return ""
-    is_annual = change.metric.is_per_year and not change.levels.endswith(("seen", "”"))
-    return f"{change.levels} a year" if is_annual else change.levels
-
-
-def _name(metric: Metric, *, brief: bool = False) -> str:
-    """Name a metric within a sentence."""
-    if brief and metric.store and metric.total == SPLIT_BRAIN_RISK:
-        return f"the risk in {metric.store}"  # The heading of its panel has the full name.
-    article = "the " if metric.name.startswith("the ") else ""
-    return article + name_briefly(metric)
-
-
-def _state_tie(equals: Sequence[str]) -> str:
-    """Return a further sentence on the alternatives that are as good as the leader, if any."""
-    names = join_words(equals) if len(equals) <= _MAX_NAMES else join_first(equals, _MAX_NAMES)
-    return f" Overall, it is tied with {names}." if equals else ""
+_EVERY_PROFILE: Final = "under every profile"
 
 
 def _describe(metrics: Sequence[Metric], varied: Sequence[str]) -> Title:
@@ -161,9 +60,21 @@ def _state_dependence(choice: str, condition: str, leaders: Mapping[str, Sequenc
     """Say that the choice depends on a profile or a rate, and name the leaders under each."""
     listed = "; ".join(f"{join_words(names, 'or')} with {key}" for key, names in leaders.items())
     text = choose_title(
-        f"The best {choice} depends on {condition}", "The best choice depends on the rates"
+        f"The choice of {choice} depends on {condition}", "The choice depends on the rates"
     )
     return Title(text, f"Leading: {listed}.")
+
+
+def _mark_fatal(name: str, *, is_fatal: bool) -> str:
+    return f"{name} (which {CAN_LEAVE_DOWN})" if is_fatal else name
+
+
+def _judge_standing(
+    reference: object, alternative: object, choices: Collection[object]
+) -> Standing:
+    if alternative in choices:
+        return "leads"
+    return "trails" if reference in choices else "neither"
 
 
 # Comparisons --------------------------------------------------------------------------------------
@@ -182,46 +93,105 @@ def title_designs(
         downtime = _state_downtime(summaries, panels.metrics) if counts["design"] == 1 else ""
         return Title(choose_title(downtime, description.text))
 
-    advices = {profile: choice.advice for profile, choice in choices.items()}
-    if any(advice.outcome == "too few years" for advice in advices.values()):
+    advices = [choice.advice for choice in choices.values()]
+    if any(advice.outcome == "too few years" for advice in advices):
         return Title("Too few years to tell the designs apart")
-    leaders = {key: [f"“{name}”" for name in advice.leaders] for key, advice in advices.items()}
-    if not set.intersection(*map(set, leaders.values())):
+    if not set.intersection(*(set(advice.lead.choices) for advice in advices)):
+        leaders = {
+            label_name(profile): _quote_marked(choice.advice.lead.choices, choice)
+            for profile, choice in choices.items()
+        }
         return _state_dependence("design", "the profile", leaders)
 
-    for profile in choices:
-        if title := _word_claim(_claim_lead(choices, profile), panels):
+    if all(advice.is_tie for advice in advices):
+        return _title_tied_designs(choices, panels)
+    for profile, choice in choices.items():
+        if not choice.advice.is_tie and (
+            title := word_claim(_claim_lead(choices, profile), panels)
+        ):
             return title
 
-    wins = {metric for each in advices.values() for won in each.clear.values() for metric in won}
+    wins = {metric for advice in advices for won in advice.clear.values() for metric in won}
     if all(metric in HEADLINE and metric not in wins for metric in panels.metrics):
         names = [metric.name for metric in panels.metrics]
         return Title(f"No clear difference in {join_words(names, 'or')}")
-
-    tied, *_ = leaders.values()
-    others = [f"“{each.design}”" for each in summaries if f"“{each.design}”" not in tied]
-    if len(tied) > 1 and others and len(choices) == 1 and not panels.are_chosen:
-        text = choose_title(f"A tie between {join_words(tied)}", description.text)
-        return Title(text, f"Ruled out: {join_first(others)}.")
     return description
 
 
-def _claim_lead(choices: Mapping[str, DesignChoice], profile: str) -> _Claim:
-    """Return the step from the runner-up to the leader, under one of the profiles."""
-    advice, changes, is_fatal = choices[profile]
+def _quote(design: str) -> str:
+    return f"“{label_name(design)}”"
+
+
+def _quote_marked(designs: Sequence[str], choice: DesignChoice) -> list[str]:
+    return [_mark_fatal(_quote(design), is_fatal=design in choice.fatal) for design in designs]
+
+
+def _title_tied_designs(choices: Mapping[str, DesignChoice], panels: Panels) -> Title:
+    """Return the title of a tie. If that rules out the reference, it says what changes."""
+    profile, choice = next(iter(choices.items()))
+    advice = choice.advice
     lead = advice.lead
-    wins = (each.advice.clear.get((lead.leader, lead.runner_up), ()) for each in choices.values())
-    equals = [f"“{name}”" for name in advice.leaders if name != lead.leader]
-    condition = f", under {profile}" if len(choices) > 1 else ""
-    has_third = len({design for design, _ in advice.better}) > 2
-    role = "the runner-up, " if has_third and not equals else ""
-    return _Claim(
-        subjects=[f"“{lead.leader}”"],
-        changes=changes,
-        comparison=f"Compared with {role}“{lead.runner_up}”{condition}.{_state_tie(equals)}",
-        is_fatal=is_fatal,
-        scope="under every profile",
-        general=set.intersection(*map(set, wins)) if condition else (),
+    claim = _claim_lead(choices, profile)
+
+    tied = advice.contenders
+    is_step = claim.standing == "leads" and lead.alternative in tied and lead.reference not in tied
+    equals = _quote_marked([design for design in tied if design != lead.alternative], choice)
+    if is_step and (title := word_claim(claim._replace(tie=word_tied_lead(equals)), panels)):
+        return title
+
+    endings = []
+    if len(choices) > 1:
+        is_general = all(set(each.advice.contenders) >= set(tied) for each in choices.values())
+        endings = [f" {_EVERY_PROFILE}" if is_general else f" under {label_name(profile)}"]
+    tie = Tie(
+        groups=[join_words([_quote(design) for design in tied]), f"{len(tied)} designs"],
+        fatal=[_quote(design) for design in tied if design in choice.fatal],
+        endings=endings,
+    )
+    remarks = list_remarks(ruled_out=[_quote(design) for design in advice.ruled_out])
+    return word_tie(tie, claim._replace(remarks=remarks), panels)
+
+
+def _claim_lead(choices: Mapping[str, DesignChoice], profile: str) -> Claim:
+    """Return the step from the first design to the described one, under one of the profiles."""
+    choice = choices[profile]
+    advice = choice.advice
+    lead = advice.lead
+    advices = [each.advice for each in choices.values()]
+    lasting = [
+        design for design in lead.choices if all(design in each.lead.choices for each in advices)
+    ]
+    standing = _judge_standing(lead.reference, lead.alternative, lasting)
+    favourite = lead.alternative if standing == "leads" else lasting[0]
+
+    others = [
+        design for design in advice.contenders if design not in (*lead.choices, lead.alternative)
+    ]
+    equals = [design for design in lead.choices if design != lead.alternative]
+    remarks = list_remarks(
+        equals=_quote_marked(equals, choice) if standing == "leads" else (),
+        unsafe=[_quote(design) for design in others if design in advice.unsafe],
+    )
+    ties = [label_name(name) for name, each in choices.items() if each.advice.is_tie]
+    if ties and not advice.is_tie:
+        remarks.append(f"Under {join_words(ties)}, it is a tie.")
+
+    wins = (set(each.clear.get((lead.alternative, lead.reference), ())) for each in advices)
+    condition = f", under {label_name(profile)}" if len(choices) > 1 else ""
+    return Claim(
+        subjects=[_quote(lead.alternative)],
+        name=_quote(lead.alternative),
+        references=[_quote(lead.reference)],
+        standing=standing,
+        changes=choice.changes,
+        doubts=choice.doubts,
+        comparison=f"Compared with {_quote(lead.reference)}{condition}.",
+        remarks=remarks,
+        is_fatal=lead.alternative in choice.fatal,
+        is_reference_fatal=lead.reference in choice.fatal,
+        scopes=[_EVERY_PROFILE] if len(choices) > 1 else [],
+        lasting=_quote_marked([favourite], choice),
+        general=set.intersection(*wins),
     )
 
 
@@ -230,7 +200,7 @@ def _state_downtime(summaries: Sequence[DesignSummary], metrics: Sequence[Metric
     if DOWNTIME not in metrics:
         return ""
 
-    design = summaries[0].design
+    design = label_name(summaries[0].design)
     means = [summary.numbers[DOWNTIME.number] for summary in summaries]
     if any(mean.needed for mean in means):
         return f"Too few {summaries[0].period}s to estimate the downtime of “{design}”"
@@ -256,97 +226,197 @@ def title_sweep(record: SweepRecord, panels: Panels, words: Mapping[str, str]) -
     """
     if record.changes_leader:
         leaders = {
-            _join_values(ranking.rates): [
-                _join_values(record.read_settings(point)) for point in ranking.lowest
-            ]
+            _name_values(ranking.rates, words): _name_marked(record, ranking.choices)
             for ranking in record.rankings
         }
         settings = join_words([words[name] for name in record.settings])
-        rates = join_words([as_noun(words[name]) for name in record.rates])
+        rates = join_words([as_noun(name_rate(words[name])) for name in record.rates])
         return _state_dependence(settings, rates, leaders)
 
+    if record.ranking and record.ranking.is_tie:
+        return _title_tied_values(record, record.ranking, panels, words)
+
     pairs = list(record.marks.values())
-    for pair in sorted(pairs, key=lambda pair: (pair is record.focus, pair.size), reverse=True):
+    pairs.sort(key=lambda pair: (pair is record.focus, pair.size, pair.end.name), reverse=True)
+    for pair in pairs:
         if pair.clear and (title := _title_step(record, pair, panels, words)):
             return title
 
     varied = join_words([as_noun(words[name]) for name in record.settings], "or")
-    if len(record.parameters) == 1 and all(map(record.leaves_users_down, record.points)):
+    if _moves_fatal_host(record):
         return Title(f"Changing {varied} moves a single point of failure")
-
-    first = panels.metrics[0]
     description = _describe(panels.metrics, [words[name] for name in record.parameters])
+    if bound := _state_bound(record, panels):
+        return Title(choose_title(f"{bound} with {varied}", description.text))
+    return description
+
+
+def _moves_fatal_host(record: SweepRecord) -> bool:
+    return len(record.parameters) == 1 and all(map(record.leaves_users_down, record.points))
+
+
+def _state_bound(record: SweepRecord, panels: Panels) -> str:
+    """Bound the change in the first panel, if that is small in every row; may be empty."""
+    pairs = list(record.marks.values())
+    first = panels.metrics[0]
     share = bound_share(pairs, first)
     is_percentage = "%" in first.unit or first.total == SPLIT_BRAIN_RISK
     if share is None or share > _MAX_BOUND_SHARE or is_percentage:
-        return description
-    bound = f"{capitalise_first(name_briefly(first))} changes by {format_bound(pairs, first)}"
-    return Title(choose_title(f"{bound} with {varied}", description.text))
+        return ""
+    return f"{capitalise_first(name_briefly(first))} changes by {format_bound(pairs, first)}"
+
+
+def _title_tied_values(
+    record: SweepRecord, ranking: Ranking, panels: Panels, words: Mapping[str, str]
+) -> Title:
+    """Return the title of a tie. If that rules out the reference, it says what changes."""
+    pair = record.focus
+    tied = ranking.tied
+    is_step = pair and pair.start not in tied and pair.end in tied and pair.end in ranking.choices
+    if pair and is_step and (title := _title_step(record, pair, panels, words)):
+        return title
+
+    settings = join_words([words[name] for name in record.settings])
+    if _moves_fatal_host(record):
+        moved = f"A tie: changing {as_noun(settings)} moves a single point of failure"
+        return Title(choose_title(moved, "A tie: each value has a single point of failure"))
+
+    names = join_words([_name_briefly(record, point) for point in tied])
+    groups = [f"{settings} {names}", names] if len(record.settings) == 1 else [names]
+    if len(tied) == len(ranking.points) > 2:
+        groups.insert(0, f"all values of {as_noun(settings)}")
+    tie = Tie(
+        groups=[*groups, f"{len(tied)} values"],
+        fatal=[_name_briefly(record, each) for each in tied if record.leaves_users_down(each)],
+        endings=_list_tie_endings(record, tied, words),
+    )
+    if pair is None:
+        bound = _state_bound(record, panels)
+        return word_tie(tie, None, panels)._replace(subtitle=f"{bound}." if bound else "")
+
+    ruled_out = [point for point in ranking.points if point not in (*tied, *ranking.choices)]
+    remarks = list_remarks(ruled_out=[_name_briefly(record, point) for point in ruled_out])
+    title = word_tie(tie, _claim_step(record, pair, words)._replace(remarks=remarks), panels)
+    return title._replace(points=frozenset((pair.start.name, pair.end.name)))
+
+
+def _list_tie_endings(
+    record: SweepRecord, tied: Sequence[SweepPoint], words: Mapping[str, str]
+) -> list[str]:
+    """Return ever shorter words on whether a tie holds at every rate."""
+    if not record.is_ranked_at_every_rate:
+        return []
+
+    scopes = _list_scopes(record, words)
+    always_tied = record.list_common([ranking.contenders for ranking in record.rankings])
+    if all(each.is_tie for each in record.rankings) and set(tied) <= set(always_tied):
+        return [f" {scope}" for scope in scopes]
+
+    lasting = [point for point in tied if point in record.lasting_choices]
+    names = join_words(_name_marked(record, lasting or record.lasting_choices[:1]), "or")
+    return [f"; {names} holds {scope}" for scope in scopes]
+
+
+def _list_scopes(record: SweepRecord, words: Mapping[str, str]) -> list[str]:
+    rates = join_words([name_rate(words[name]) for name in record.rates])
+    return [f"at every {rates}", "at every rate"]
 
 
 def _title_step(
     record: SweepRecord, pair: PointPair, panels: Panels, words: Mapping[str, str]
 ) -> Title | None:
-    """Return the title of a row. A gain at every rate gets the cost of the largest change."""
+    """Return the title of a row. A gain at every rate gets a cost that it has at any rate."""
+    claim = _claim_step(record, pair, words)
+    costly = [step for step in _list_same_steps(record, pair.end) if step.gains and step.costs]
+    if claim.scopes and claim.standing == "leads" and costly and not pair.costs:
+        pair = max(costly, key=lambda step: step.size)
+        claim = _claim_step(record, pair, words)._replace(tie=claim.tie)
 
-    def rank(step: PointPair) -> tuple[bool, tuple[float, float]]:
-        has_cost = any(shift.direction == "higher" for shift in step.clear)
-        return has_cost, step.size
-
-    largest = max(_list_same_steps(record, pair.end), key=rank)
-    for step in (largest, pair):
-        claim = _claim_step(record, step, words)
-        title = _word_claim(claim, panels)
-        is_general = bool(title and claim.scope and title.text.endswith(claim.scope))
-        if title and (is_general or step is pair):
-            return title._replace(points=frozenset((step.start.name, step.end.name)))
-    return None
+    title = word_claim(claim, panels)
+    return title and title._replace(points=frozenset((pair.start.name, pair.end.name)))
 
 
-def _claim_step(record: SweepRecord, pair: PointPair, words: Mapping[str, str]) -> _Claim:
+def _claim_step(record: SweepRecord, pair: PointPair, words: Mapping[str, str]) -> Claim:
     """Return the step from a row's reference to that row."""
-    old = {key: text for key, text in pair.start.values.items() if text != pair.end.values[key]}
-    new = {key: pair.end.values[key] for key in old}
-
-    def name_values(values: Mapping[str, str]) -> str:
-        return join_words([name_value(words[key], text) for key, text in values.items()])
-
-    subjects = [capitalise_first(name_values(new))]
+    new = _list_changed(pair)
+    old = {key: pair.start.values[key] for key in new}
+    subjects = [capitalise_first(_name_values(new, words))]
     if len(old) == 1:
         (key,) = old
         subjects = list_subjects(words[key], old[key], new[key])
 
     is_current = old.items() <= record.current.items()
-    reference = f"the current value, {_join_values(old)}" if is_current else _join_values(old)
-    if len(old) > 1:
-        reference = name_values(old) + (" (current)" if is_current else "")
+    role = "current" if is_current else "first"
+    reference = f"the {role} value, {_join_values(old)}"
+    if len(record.settings) > 1:
+        reference = f"{_name_values(old, words)} ({role})"
     rates = {key: pair.start.values[key] for key in record.rates}
-    condition = f", with {name_values(rates)}" if rates else ""
+    condition = f", with {_name_values(rates, words)}" if rates else ""
 
     ranking = next((each for each in record.rankings if pair.end in each.points), None)
-    leaders = ranking.lowest if ranking and pair.end in ranking.lowest else ()
-    equals = [_join_values(record.read_settings(each)) for each in leaders if each is not pair.end]
-    refusals = []
-    if ranking and pair.start in ranking.lowest and pair.end not in ranking.lowest:
-        verb = "Keep" if is_current else "Prefer"
-        names = (name_values(old), format_values(old))
-        refusals = [f"{verb} {name}: with {_join_values(new)}," for name in names]
+    lasting = [point for point in record.lasting_choices if ranking and point in ranking.choices]
+    standing = _judge_standing(pair.start, pair.end, lasting)
+    holds = record.is_ranked_at_every_rate
 
+    tie = ""
+    if ranking and ranking.is_tie and pair.end in ranking.contenders:
+        equals = [point for point in ranking.contenders if point is not pair.end]
+        tie = word_tied_lead(_name_marked(record, equals))
+
+    return Claim(
+        subjects=subjects,
+        name=_join_values(new) if len(record.settings) == 1 else _name_values(new, words),
+        references=[_name_values(old, words), format_values(old)],
+        standing=standing,
+        changes=_list_changes(record, pair),
+        doubts=[read_gap(gap) for gap in pair.doubts],
+        comparison=f"Compared with {reference}{condition}.",
+        remarks=_list_remarks(record, ranking, pair, words) if ranking else (),
+        identifier=format_values(new),
+        refusal="Keep {}" if is_current else "Prefer {}",
+        tie=tie,
+        is_fatal=record.leaves_users_down(pair.end),
+        is_reference_fatal=record.leaves_users_down(pair.start),
+        scopes=_list_scopes(record, words) if holds else (),
+        lasting=_name_choice(record, pair.end if standing == "leads" else lasting[0], words)
+        if holds
+        else (),
+        general=_list_general(record, pair.end) if holds else (),
+    )
+
+
+def _list_changed(pair: PointPair) -> dict[str, str]:
+    """Return the values in which a row differs from its reference."""
+    return {key: text for key, text in pair.end.values.items() if text != pair.start.values[key]}
+
+
+def _list_changes(record: SweepRecord, pair: PointPair) -> list[Change]:
     changes = []
     for shift in pair.rank(pair.clear):
         before, after = (point.estimates.get(shift.metric) for point in (pair.start, pair.end))
         levels = describe_levels(record.format_of(shift.metric), before, after)
         changes.append(Change(shift.metric, is_rise=shift.direction == "higher", levels=levels))
-    return _Claim(
-        subjects=subjects,
-        changes=changes,
-        comparison=f"Compared with {reference}{condition}.{_state_tie(equals)}",
-        identifier=format_values(new),
-        is_choice=ranking is not None,
-        refusals=refusals,
-        is_fatal=record.leaves_users_down(pair.end),
-        scope=f"at every {join_words([words[key] for key in rates])}" if rates else "",
-        general=_list_general(record, pair.end) if rates else (),
+    return changes
+
+
+def _list_remarks(
+    record: SweepRecord, ranking: Ranking, pair: PointPair, words: Mapping[str, str]
+) -> list[str]:
+    """Name the rows that are as good as a leader, and the values that cost others the lead."""
+    equals = [point for point in ranking.choices if point is not pair.end]
+    passed_over = [
+        _list_changed(record.marks[point])
+        for point in ranking.contenders
+        if point.name in ranking.advice.unsafe and point not in (*ranking.choices, pair.end)
+    ]
+    smallest = [
+        values
+        for values in passed_over
+        if not any(other.items() < values.items() for other in (*passed_over, _list_changed(pair)))
+    ]
+    return list_remarks(
+        equals=_name_marked(record, equals) if pair.end in ranking.choices else (),
+        unsafe=[_name_values(values, words) for values in smallest],
     )
 
 
@@ -364,6 +434,30 @@ def _list_same_steps(record: SweepRecord, point: SweepPoint) -> list[PointPair]:
     """Return the step to a row's settings at each rate."""
     settings = record.read_settings(point)
     return [pair for end, pair in record.marks.items() if record.read_settings(end) == settings]
+
+
+def _name_values(values: Mapping[str, str], words: Mapping[str, str]) -> str:
+    return join_words([name_value(words[key], text) for key, text in values.items()])
+
+
+def _name_briefly(record: SweepRecord, point: SweepPoint) -> str:
+    settings = record.read_settings(point)
+    remark = " (current)" if settings.items() <= record.current.items() else ""
+    return _join_values(settings) + remark
+
+
+def _name_choice(record: SweepRecord, point: SweepPoint, words: Mapping[str, str]) -> list[str]:
+    """Return ever shorter names of a row's settings, with any warning."""
+    settings = record.read_settings(point)
+    names = _name_values(settings, words), format_values(settings)
+    return [_mark_fatal(name, is_fatal=record.leaves_users_down(point)) for name in names]
+
+
+def _name_marked(record: SweepRecord, points: Sequence[SweepPoint]) -> list[str]:
+    return [
+        _mark_fatal(_name_briefly(record, point), is_fatal=record.leaves_users_down(point))
+        for point in points
+    ]
 
 
 def _join_values(values: Mapping[str, str]) -> str:

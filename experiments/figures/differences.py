@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from typing import TYPE_CHECKING
 
 from sengu.experiments.figures.bars import Bar, draw_bars, set_up_bar_axes
+from sengu.experiments.figures.claim import add_warning
 from sengu.experiments.figures.labels import choose_title, set_footnote, set_heading
 from sengu.experiments.figures.palette import BASELINE, INK
 from sengu.experiments.figures.panel_unit import PanelUnit
@@ -26,6 +27,7 @@ def plot_differences(
     *,
     sample: SampleText = NO_SAMPLE,
     caveat: str = "",
+    fatal: Collection[str] = (),
     grow: bool = False,
 ) -> Axes:
     """Draw a bar for each design's excess over the best; it is grey unless it is significant.
@@ -35,6 +37,7 @@ def plot_differences(
         ax: the axes to draw on, which are also returned.
         sample: what was simulated, for the subtitle and the footnote.
         caveat: a sentence that begins the subtitle.
+        fatal: the designs that leave users down when some host dies.
         grow: enlarge the figure if the bars need it.
     """
     metric = rankings[0].metric
@@ -52,7 +55,7 @@ def plot_differences(
 
     gaps = verdicts(rankings[0])
     description = f"Differences in {metric.name} between the designs"
-    claims = _state_lead(gaps, unit) if len(rankings) == 1 else ()
+    claims = _state_lead(gaps, unit, fatal) if len(rankings) == 1 else ()
     level = f"{100 * gaps[0].more.confidence:g} %"
 
     with figure_style(em(ax)):
@@ -86,7 +89,7 @@ def _make_bar(gap: Verdict, unit: PanelUnit) -> Bar:
     )
 
 
-def _state_lead(gaps: Sequence[Verdict], unit: PanelUnit) -> list[str]:
+def _state_lead(gaps: Sequence[Verdict], unit: PanelUnit, fatal: Collection[str]) -> list[str]:
     """Return ever shorter claims about the best design; none if only some gaps are significant."""
     metric = unit.metric
     nearest = gaps[0]
@@ -96,7 +99,10 @@ def _state_lead(gaps: Sequence[Verdict], unit: PanelUnit) -> list[str]:
     if len(significant) < len(gaps):
         return []
     if len(gaps) > 1:
-        return [f"{nearest.best} has the {metric.least}"]
+        return [add_warning(f"{nearest.best} has the {metric.least}", [nearest.best], fatal)]
 
     saving = f"{nearest.best} has {unit.text(nearest.more.estimate)} {metric.less} a year"
-    return [f"{saving} than {nearest.other}", saving]
+    return [
+        add_warning(f"{saving} than {nearest.other}", [nearest.best, nearest.other], fatal),
+        add_warning(saving, [nearest.best], fatal),
+    ]

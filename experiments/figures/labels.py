@@ -29,7 +29,7 @@ from sengu.experiments.figures.text_size import (
 )
 from sengu.experiments.figures.y_label import move_y_label_above
 from sengu.experiments.results.wrapping import count_columns, wrap
-from sengu.experiments.study.analysis.sweep.labels import label_names
+from sengu.experiments.study.analysis.sweep.labels import label_name, label_names
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -458,7 +458,7 @@ def summary_names(summaries: Sequence[DesignSummary]) -> list[str]:
     labels = label_names(summary.design for summary in summaries)
     profiles = {summary.profile for summary in summaries}
     if len(profiles) > 1:
-        return [f"{labels[summary.design]}, {summary.profile}" for summary in summaries]
+        return [f"{labels[summary.design]}, {label_name(summary.profile)}" for summary in summaries]
     return [labels[summary.design] for summary in summaries]
 
 
@@ -467,5 +467,5 @@ def point_names(table: pd.DataFrame) -> list[str]:
     labels = label_names(table["design"].unique())
     if table["profile"].nunique() > 1:
         points = zip(table["design"], table["profile"], strict=True)
-        return [f"{labels[design]}, {profile}" for design, profile in points]
+        return [f"{labels[design]}, {label_name(profile)}" for design, profile in points]
     return [labels[design] for design in table["design"]]

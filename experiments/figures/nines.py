@@ -131,7 +131,7 @@ def plot_nines(
         style = _fit_rows(ax, columns, height_rows, grow=grow)
         for panel, column in zip(panels, columns, strict=True):
             for point, cell, top in zip(points, column.cells, positions, strict=True):
-                colour = BASELINE if point.is_current else harm_colour(column.unit.metric.number)
+                colour = BASELINE if point.is_reference else harm_colour(column.unit.metric.number)
                 _draw_cell(panel, cell, top, colour, style, gid=point.name)
     return ax
 

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
 
+from sengu.experiments.figures.claim import add_warning
 from sengu.experiments.figures.labels import (
     add_legend_below,
     choose_title,
@@ -47,7 +49,13 @@ class _YearGroup(NamedTuple):
 
 
 def plot_paired(
-    runs: pd.DataFrame, ax: Axes, verdict: Verdict, *, first: str = "", seed: int | None = None
+    runs: pd.DataFrame,
+    ax: Axes,
+    verdict: Verdict,
+    *,
+    first: str = "",
+    seed: int | None = None,
+    fatal: Collection[str] = (),
 ) -> Axes:
     """Plot the yearly values of two designs against each other, with the line y = x.
 
@@ -61,6 +69,7 @@ def plot_paired(
         verdict: the verdict on the two designs, for the title and the subtitle.
         first: the design on the y-axis; by default the one with the higher mean.
         seed: the seed of the study, for the footnote.
+        fatal: the designs that leave users down when some host dies.
 
     Raises:
         NotDrawable: if the designs have no finished year in common, or there are several profiles.
@@ -97,7 +106,7 @@ def plot_paired(
         ax.set_xlabel(f"{second}: {amount}")
         ax.set_ylabel(f"{first}: {amount}")
 
-        title = _compose_title(verdict)
+        title = _compose_title(verdict, fatal)
         subtitle = f"{_compare_means(verdict, unit)} {sample.condition}".strip()
         set_heading(ax, title, subtitle)
 
@@ -120,7 +129,7 @@ def _group_years(runs: pd.DataFrame, first: str, second: str, excess: Floats) ->
     ]
 
 
-def _compose_title(verdict: Verdict) -> str:
+def _compose_title(verdict: Verdict, fatal: Collection[str]) -> str:
     """Say in how many years a design is better, if the sign test is significant."""
     metric = verdict.metric
     counts = verdict.apart
@@ -135,8 +144,8 @@ def _compose_title(verdict: Verdict) -> str:
         better, worse = worse, better
     how_often = f"in {max(counts.less, counts.more):,} of {counts.years:,} {verdict.period}s"
     return choose_title(
-        f"{better} has {metric.less} than {worse} {how_often}",
-        f"{better} has {metric.less} {how_often}",
+        add_warning(f"{better} has {metric.less} than {worse} {how_often}", [better, worse], fatal),
+        add_warning(f"{better} has {metric.less} {how_often}", [better], fatal),
         description,
     )
 

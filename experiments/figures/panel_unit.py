@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from math import floor, log10
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.ticks import format_tick, log_tick_values
@@ -107,28 +106,6 @@ class PanelUnit(NamedTuple):
         if value.needed is not None or is_unseen(value):
             return self.amounts.bounds(value)
         return value.ci(self.text, brief=True)
-
-    def apportion(self, parts: Sequence[float]) -> list[float]:
-        """Round parts to the last digit of their total, so that they add up to it as written.
-
-        This is the largest remainder method.
-        """
-        total = sum(parts) * self.amounts.factor
-        if total <= 0:
-            return list(parts)
-
-        # The value of the total's last written digit, in the panel's unit and in the metric's.
-        last_digit = 10.0 ** (floor(log10(total)) + 1 - self._count_digits(total))
-        step = last_digit / self.amounts.factor
-
-        # Round all parts down, then round up those that have lost the most.
-        counts = [floor(part / step) for part in parts]
-        remainders = [part / step - count for part, count in zip(parts, counts, strict=True)]
-        missing = round(total / last_digit) - sum(counts)
-        largest_first = sorted(range(len(parts)), key=lambda index: -remainders[index])
-        for index in largest_first[:missing]:
-            counts[index] += 1
-        return [count * step for count in counts]
 
     def set_ticks(self, axis: Axis) -> None:
         """Put ticks at round numbers of this unit, within the current limits of an axis."""

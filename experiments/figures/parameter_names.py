@@ -23,6 +23,8 @@ _SITE_OF: Final = "site of "
 _RECONNECT: Final = "clients reconnect after a read-only error"
 _SWITCHOVER_INTERVAL: Final = "time between switchovers"
 
+_SCALE: Final = "factor on all failure rates"
+
 _PHRASES: Final = {
     "leaves-on-read-only": _RECONNECT,
     "consul-template.order": "order of the /etc/hosts lines",
@@ -46,6 +48,9 @@ def name_in_words(path: str) -> str:
             return phrase
 
     path = path.removeprefix("profile.").removeprefix("faults.").removesuffix(".mean")
+    if path == "scale":
+        return _SCALE
+
     match = _FAULT_SETTING.fullmatch(path)
     if match:
         fault, key, parameter = match.groups()
@@ -101,6 +106,11 @@ def list_subjects(name: str, old: str, new: str) -> list[str]:
     """Return ever shorter ways to name a setting's new value, as the subject of a sentence."""
     if name.startswith(_SITE_OF):
         return [f"Moving {name.removeprefix(_SITE_OF)} to {new}"]
+    if name == _SCALE:
+        return [
+            f"Multiplying all failure rates by {new}",
+            f"Failure rate \N{MULTIPLICATION SIGN} {new}",
+        ]
     if name == _RECONNECT and new in _RECONNECT_LABELS:
         return [f"Letting {_RECONNECT_LABELS[new]}"]
 
@@ -149,7 +159,14 @@ def _phrase_value(name: str, value: str) -> str:
     """Return the words for a value that needs no name of its setting; empty for any other."""
     if name.startswith(_SITE_OF):
         return f"{name.removeprefix(_SITE_OF)} in {value}"
+    if name == _SCALE:
+        return f"failure rates \N{MULTIPLICATION SIGN} {value}"
     return _RECONNECT_LABELS.get(value, "") if name == _RECONNECT else ""
+
+
+def name_rate(name: str) -> str:
+    """Return the name of a swept rate, as it stands after "at every"."""
+    return "failure rate" if name == _SCALE else name
 
 
 def as_noun(name: str) -> str:

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.figures.labels import summary_names
 from sengu.experiments.figures.parameter_names import name_value
+from sengu.experiments.study.analysis.sweep.labels import label_name
 from sengu.experiments.study.analysis.sweep.metrics import STILL_DOWN
 
 if TYPE_CHECKING:
@@ -23,6 +24,7 @@ class NamedPoint(NamedTuple):
         short_name: its name within its group.
         group: the heading above its row; empty if the rows are not grouped.
         is_current: whether it is the unchanged design of a sweep.
+        is_reference: whether the changes of the others count from it.
         has_other_rates: whether a swept rate is not the profile's own.
         stays_down: whether its values leave users down when a master's host dies.
     """
@@ -34,6 +36,7 @@ class NamedPoint(NamedTuple):
     is_current: bool = False
     stays_down: bool = False
     has_other_rates: bool = False
+    is_reference: bool = False
 
     def label(self, *, in_group: bool = False) -> str:
         """Return the name with its marks; ``in_group`` if the figure shows the group."""
@@ -54,7 +57,10 @@ def name_designs(summaries: Sequence[DesignSummary]) -> list[NamedPoint]:
     for summary, name in zip(summaries, summary_names(summaries), strict=True):
         short = summary.profile if has_profiles and not has_designs else summary.design
         group = summary.profile if has_profiles and has_designs else ""
-        points.append(NamedPoint(summary=summary, name=name, short_name=short, group=group))
+        point = NamedPoint(
+            summary=summary, name=name, short_name=label_name(short), group=label_name(group)
+        )
+        points.append(point)
     return points
 
 
@@ -81,6 +87,7 @@ def name_sweep_points(
             short_name=name_values(settings),
             group=f"{group} (current)" if rates and not has_other_rates else group,
             is_current=settings.items() <= record.current.items(),
+            is_reference=swept not in record.marks,
             has_other_rates=has_other_rates,
             stays_down=record.leaves_users_down(swept),
         )

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_range
+from sengu.experiments.study.analysis.sweep.labels import label_name
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
@@ -58,7 +59,7 @@ def describe_sample(
     if seed is not None:
         size += f", seed {seed}"
 
-    names = list(dict.fromkeys(str(name) for name in profiles))
+    names = list(dict.fromkeys(label_name(str(name)) for name in profiles))
     # A profile that was passed as a dict is called "profile", which tells the reader nothing.
     if names == ["profile"]:
         return SampleText(size=f"{size}.")

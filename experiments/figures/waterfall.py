@@ -7,9 +7,11 @@ small parts are drawn together, as the *rest*.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from types import MappingProxyType
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.experiments.figures.bars import Bar, choose_hatch, draw_bars, set_up_bar_axes
+from sengu.experiments.figures.cause_names import PartNames, label_part
 from sengu.experiments.figures.labels import (
     SECONDARY_TEXT,
     add_legend_below,
@@ -25,7 +27,7 @@ from sengu.experiments.figures.sample_text import NO_SAMPLE, SampleText
 from sengu.experiments.figures.size import SMALL, em, em_px
 from sengu.experiments.figures.style import figure_style, harm_colour
 from sengu.experiments.figures.text_size import fit_xlim_to_labels, space_px, text_width_px
-from sengu.experiments.figures.waterfall_title import compose_waterfall_title, name_part, sum_parts
+from sengu.experiments.figures.waterfall_title import compose_waterfall_title, sum_parts
 from sengu.experiments.results import wording
 from sengu.experiments.results.metrics import DOWNTIME, Metric
 from sengu.experiments.results.wrapping import wrap
@@ -93,6 +95,7 @@ def plot_waterfall(
     *,
     metric: Metric = DOWNTIME,
     by: By = "stage",
+    names: PartNames = MappingProxyType({}),
     sample: SampleText = NO_SAMPLE,
     grow: bool = False,
 ) -> Axes:
@@ -104,6 +107,7 @@ def plot_waterfall(
         points: each design, with its result of `split_metric`.
         ax: the axes to draw on, which are also returned.
         metric, by: the harm, and the kind of its parts.
+        names: the causes in words, by their keys.
         sample: the texts that describe the sample.
         grow: enlarge the figure if the bars need it.
 
@@ -116,18 +120,20 @@ def plot_waterfall(
 
     unit = PanelUnit.fit(metric, (breakdown.total.estimate for breakdown in breakdowns.values()))
     keys = _select_parts(breakdowns, by)
-    title = compose_waterfall_title(breakdowns, keys, metric, by)
+    fatal = [point.name for point, _ in points if point.stays_down]
+    title = compose_waterfall_title(breakdowns, keys, metric, by, names, fatal)
 
     title_keys_first = sorted(keys, key=lambda key: key not in title.keys)
     if by == "cause":
         keys = title_keys_first  # Bars are easiest to compare where they start together.
     rest = f"other {by}s"
-    stacks = {name: _stack(breakdown, keys, rest, unit) for name, breakdown in breakdowns.items()}
+    drawn = {key: label_part(key, names) for key in keys}
+    stacks = {name: _stack(breakdown, drawn, rest, unit) for name, breakdown in breakdowns.items()}
 
     with figure_style(em(ax)):
         if len(breakdowns) == 1:
             (name,) = breakdowns
-            stressed = title.keys or keys
+            stressed = [label_part(key, names) for key in title.keys or keys]
             rows = _list_steps(stacks[name], breakdowns[name], rest, unit, stressed)
             footnote = _compose_footnote(breakdowns, keys, "Thin line and small text", sample)
 
@@ -139,7 +145,7 @@ def plot_waterfall(
             set_up_bar_axes(ax, [point.label() for point, _ in points], unit.heading)
             set_heading(ax, title.text, sample.condition)
 
-            fills = _choose_fills(ax, title_keys_first, rest, metric)
+            fills = _choose_fills(ax, {key: drawn[key] for key in title_keys_first}, rest, metric)
             footnote = _compose_footnote(breakdowns, keys, "Below each total", sample)
             _draw_stacks(ax, stacks, breakdowns, fills, unit, footnote, grow=grow)
     return ax
@@ -170,21 +176,23 @@ def _select_parts(breakdowns: Mapping[str, Breakdown], by: By) -> list[str]:
     return sorted(selected, key=order.index)
 
 
-def _stack(breakdown: Breakdown, keys: Sequence[str], rest: str, unit: PanelUnit) -> list[_Segment]:
-    """Return a design's segments, whose labels add up to its total."""
+def _stack(
+    breakdown: Breakdown, labels: Mapping[str, str], rest: str, unit: PanelUnit
+) -> list[_Segment]:
+    """Return a design's segments: one for each key of ``labels`` that it has, and the rest."""
     parts = breakdown.parts
-    groups = {name_part(key): [parts[key]] for key in keys if key in parts}
-    small = [part for key, part in parts.items() if key not in keys]
+    groups = {label: [parts[key]] for key, label in labels.items() if key in parts}
+    small = [part for key, part in parts.items() if key not in labels]
     if small:
         groups[rest] = small
-    lengths = [sum(part.mean for part in group) for group in groups.values()]
 
     segments = []
     start = 0.0
-    for name, length, rounded in zip(groups, lengths, unit.apportion(lengths), strict=True):
-        is_rough = all(part.is_rough for part in groups[name])
-        label = unit.approximate(rounded, is_rough=is_rough) if rounded else "almost none"
-        number = f"~{unit.number(rounded)}" if is_rough else unit.number(rounded)
+    for name, group in groups.items():
+        length = sum(part.mean for part in group)
+        is_rough = all(part.is_rough for part in group)
+        label = unit.approximate(length, is_rough=is_rough)
+        number = f"~{unit.number(length)}" if is_rough else unit.number(length)
         segments.append(_Segment(name=name, start=start, length=length, label=label, number=number))
         start += length
     return segments
@@ -217,15 +225,13 @@ def _list_steps(
     unit: PanelUnit,
     stressed: Sequence[str],
 ) -> dict[str, list[Bar]]:
-    """Return a row for each segment, and one for the total. The ``stressed`` keys stand out."""
-    stressed_names = [name_part(key) for key in stressed]
-
+    """Return a row for each segment, and one for the total. The ``stressed`` names stand out."""
     rows = {}
     for segment in segments:
         colour = harm_colour(unit.metric.number)
         if segment.name == rest:
             colour = BASELINE
-        elif segment.name not in stressed_names:
+        elif segment.name not in stressed:
             colour = tint(colour, _UNNAMED_TINT)
         rows[segment.name] = [Bar(segment.start, segment.length, segment.label, colour)]
 
@@ -241,14 +247,16 @@ def _list_steps(
 # Several designs ----------------------------------------------------------------------------------
 
 
-def _choose_fills(ax: Axes, keys: Sequence[str], rest: str, metric: Metric) -> dict[str, _Fill]:
+def _choose_fills(
+    ax: Axes, labels: Mapping[str, str], rest: str, metric: Metric
+) -> dict[str, _Fill]:
     """Return a tint of the harm's colour for each part, by its name."""
     fills = {}
-    for number, key in enumerate(keys):
+    for number, (key, label) in enumerate(labels.items()):
         colour = tint(harm_colour(metric.number), _TINTS[number])
         if key == "split-brain":
             colour = SPLIT_BRAIN
-        fills[name_part(key)] = _Fill(colour, choose_hatch(ax, number))
+        fills[label] = _Fill(colour, choose_hatch(ax, number))
     return fills | {rest: _Fill(BASELINE, None)}
 
 

@@ -5,13 +5,14 @@ A *part* is the harm of one cause or one stage, and its *key* is that in `Breakd
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from itertools import product
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.figures.cause_names import PartNames, list_part_names
+from sengu.experiments.figures.claim import add_warning
 from sengu.experiments.figures.labels import choose_title
-from sengu.experiments.phrases import capitalise_first, join_words
-from sengu.experiments.results import wording
+from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.formatting import format_percent
 
 if TYPE_CHECKING:
@@ -29,9 +30,13 @@ class WaterfallTitle(NamedTuple):
     keys: Sequence[str] = ()
 
 
-def name_part(key: str) -> str:
-    """Return the name of a stage or a cause in words."""
-    return wording.STAGES.get(key) or wording.cause_label(key)
+class _Draft(NamedTuple):
+    """A title around the names of some parts, and the designs that it names."""
+
+    opening: str
+    keys: Sequence[str]
+    ending: str = ""
+    designs: Sequence[str] = ()
 
 
 def sum_parts(breakdown: Breakdown) -> float:
@@ -40,38 +45,48 @@ def sum_parts(breakdown: Breakdown) -> float:
 
 
 def compose_waterfall_title(
-    breakdowns: Mapping[str, Breakdown], keys: Sequence[str], metric: Metric, by: str
+    breakdowns: Mapping[str, Breakdown],
+    keys: Sequence[str],
+    metric: Metric,
+    by: str,
+    names: PartNames,
+    fatal: Collection[str],
 ) -> WaterfallTitle:
     """Return the first title that is true and fits on one line.
 
     For several designs, the candidates name a part that dominates all of them, the part in which
-    they differ most, and the largest part of the worst design.
+    another design differs most from the first, and the largest part of the first that has any.
 
     Args:
         breakdowns: the parts of each design, by its name.
         keys: the parts that are drawn.
         metric: the harm.
         by: the kind of the parts, "stage" or "cause".
+        names: the causes in words.
+        fatal: the designs that leave users down when some host dies.
     """
+    first = next(design for design, breakdown in breakdowns.items() if breakdown.parts)
     if len(breakdowns) == 1:
-        (breakdown,) = breakdowns.values()
-        titles = [_describe_largest_share(breakdown, metric)]
+        drafts = [_describe_largest_share(breakdowns[first], metric)]
     else:
-        worst = max(breakdowns, key=lambda design: sum_parts(breakdowns[design]))
-        titles = [
+        drafts = [
             *_describe_common_part(breakdowns, keys, metric),
-            *_describe_contrast(breakdowns, keys, metric),
-            _describe_largest_share(breakdowns[worst], metric, owner=f" of “{worst}”"),
+            *_describe_contrast(breakdowns, keys, metric, fatal),
+            _describe_largest_share(breakdowns[first], metric, first),
         ]
+
+    titles = []
+    for draft in drafts:
+        for parts in list_part_names(draft.keys, names):
+            text = add_warning(f"{draft.opening} {parts}{draft.ending}", draft.designs, fatal)
+            titles.append(WaterfallTitle(text, draft.keys))
     titles.append(WaterfallTitle(f"{capitalise_first(metric.name)} by {by}"))
 
     by_text = {title.text: title for title in titles}
     return by_text[choose_title(*by_text)]
 
 
-def _describe_largest_share(
-    breakdown: Breakdown, metric: Metric, owner: str = ""
-) -> WaterfallTitle:
+def _describe_largest_share(breakdown: Breakdown, metric: Metric, design: str = "") -> _Draft:
     """Give the share of the largest part, or of the largest two if neither clearly leads."""
     parts = breakdown.parts
     ranked = sorted(parts, key=lambda key: -parts[key].mean)
@@ -83,12 +98,12 @@ def _describe_largest_share(
         share = "All" if len(named) == len(parts) else "Nearly all"
     if breakdown.total.needed or any(parts[key].is_rough for key in named):
         share = f"In this sample, {share.lower()}"
-    return _attribute_share(share, metric, named, owner)
+    return _attribute_share(share, metric, named, design)
 
 
 def _describe_common_part(
     breakdowns: Mapping[str, Breakdown], keys: Sequence[str], metric: Metric
-) -> list[WaterfallTitle]:
+) -> list[_Draft]:
     """Return a title on the part that is most of each design's harm, if its amounts are similar."""
     for key in keys:
         if not all(_is_majority(key, breakdown) for breakdown in breakdowns.values()):
@@ -106,36 +121,39 @@ def _is_majority(key: str, breakdown: Breakdown) -> bool:
     return key in breakdown.parts and breakdown.parts[key].mean > sum_parts(breakdown) / 2
 
 
-def _attribute_share(
-    share: str, metric: Metric, keys: Sequence[str], owner: str = ""
-) -> WaterfallTitle:
-    """Say that a share of the harm is due to some parts; ``owner`` names the design."""
+def _attribute_share(share: str, metric: Metric, keys: Sequence[str], design: str = "") -> _Draft:
+    """Say that a share of the harm, or of one design's, is due to some parts."""
     verb = "are" if metric.is_count else "is"
-    causes = join_words([name_part(key) for key in keys])
-    return WaterfallTitle(f"{share} of the {metric.name}{owner} {verb} due to {causes}", keys)
+    owner = f" of “{design}”" if design else ""
+    opening = f"{share} of the {metric.name}{owner} {verb} due to"
+    return _Draft(opening=opening, keys=keys, designs=[design] if design else [])
 
 
 def _describe_contrast(
-    breakdowns: Mapping[str, Breakdown], keys: Sequence[str], metric: Metric
-) -> list[WaterfallTitle]:
-    """Return ever shorter titles on the part in which two designs differ most, if by much."""
+    breakdowns: Mapping[str, Breakdown], keys: Sequence[str], metric: Metric, fatal: Collection[str]
+) -> list[_Draft]:
+    """Return ever shorter titles on the part that differs most from the first design."""
 
     def mean_of(design: str, key: str) -> float:
         part = breakdowns[design].parts.get(key)
         return part.mean if part else 0.0
 
-    gaps = {}
-    for key, worse, better in product(keys, breakdowns, breakdowns):
-        gaps[key, worse, better] = mean_of(worse, key) - mean_of(better, key)
-    key, worse, better = max(gaps, key=lambda comparison: gaps[comparison])
+    reference, *others = breakdowns
+    others = [design for design in others if design not in fatal] or others
+    key, other = max(
+        product(keys, sorted(others)),
+        key=lambda pair: abs(mean_of(pair[1], pair[0]) - mean_of(reference, pair[0])),
+    )
+    better, worse = sorted((reference, other), key=lambda design: mean_of(design, key))
 
     if mean_of(worse, key) <= _CONTRAST_FACTOR * mean_of(better, key):
         return []
     if breakdowns[worse].parts[key].is_rough or breakdowns[worse].total.needed:
         return []
 
-    claim = f"“{worse}” has far more {metric.name} from {name_part(key)}"
-    titles = [WaterfallTitle(f"{claim} than “{better}”", [key])]
+    amount = f"more {metric.name}" if other == worse else metric.less
+    opening = f"“{other}” has far {amount} from"
+    drafts = [_Draft(opening, [key], ending=f" than “{reference}”", designs=[other, reference])]
     if len(breakdowns) == 2:
-        titles.append(WaterfallTitle(claim, [key]))
-    return titles
+        drafts.append(_Draft(opening, [key], designs=[other]))
+    return drafts

@@ -5,7 +5,8 @@ from math import hypot
 import numpy as np
 
 from sengu.experiments.figures.alternatives import choose_default_panels
-from sengu.experiments.figures.choice_title import Panels, title_sweep
+from sengu.experiments.figures.choice_title import title_sweep
+from sengu.experiments.figures.claim import Panels
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.analysis.sweep.changes import SweptPoints

@@ -127,6 +127,7 @@ class Comparison(AnnualResults):
     _stored: StudyResult | None = None
     _results: RunResults | None = None
     _fault_parts: Sequence[Table | str] = ()
+    _fatal: Sequence[str] = ()
     _is_profile_guessed = False
 
     def __init__(
@@ -330,6 +331,7 @@ class Comparison(AnnualResults):
             target.axes(),
             sample=describe_study(summaries) if summaries else SampleText(),
             caveat=" ".join(self._describe_other_winners(by_profile)),
+            fatal=self._fatal,
             grow=target.is_resizable,
         )
         return to_picture(drawn, f"the differences in {harm.name} between the designs")
@@ -409,7 +411,7 @@ class Comparison(AnnualResults):
             yield ""
 
     def _conclude(self, advice: Recommendation, profile: str) -> Iterable[str]:
-        """Yield the outcome, and the fields that compare the leader with the runner-up."""
+        """Yield the outcome, and the fields that compare one design with the first."""
         totals = self._stored.estimates.totals if self._stored else {}
         years = {design: year for (design, under), year in totals.items() if under == profile}
         fields = [Field(label, facts) for label, facts in advice.fields.items()]
@@ -417,7 +419,7 @@ class Comparison(AnnualResults):
 
         yield format_heading(f"{advice.headline}.")
         if advice.fields:
-            yield f"Compared with {advice.lead.runner_up}, {advice.lead.leader} is"
+            yield f"Compared with {advice.lead.reference}, {advice.lead.alternative} is"
             yield from format_fields(fields, indent=2)
         yield from advice.remarks
         yield from describe_gaps(self._shown, profile)
@@ -492,7 +494,10 @@ class _StudyComparison(Comparison):
         decided = stopping.decision_metric if stopping else None
         outages = stored.context.outages
         summaries = add_failover_outages(self._shown_summaries, outages)
-        choices = choose_designs(SweptPoints(stored.estimates, summaries, outages=outages), decided)
+        inputs = {point.design_name: point for point in stored.points}
+        points = SweptPoints(stored.estimates, summaries, outages=outages, inputs=inputs)
+        choices = choose_designs(points, decided)
+        self._fatal = list(filter(points.leaves_users_down, self.hosts))
         self.recommendations = {}
         for profile in dict.fromkeys(ranking.profile for ranking in self._shown):
             self.recommendations[profile] = _break_tie(choices[profile].advice, faults.resilience)
@@ -523,7 +528,7 @@ class _StudyComparison(Comparison):
 
 def _break_tie(advice: Recommendation, resilience: Mapping[str, Resilience]) -> Recommendation:
     """Add to the reason for a tie which design survives more. The outcome remains a tie."""
-    if advice.outcome != "no significant difference" or not resilience:
+    if not advice.is_tie or not resilience:
         return advice
     survivor = describe_survivor({name: resilience[name] for name in advice.contenders})
     return advice.add_sentence(survivor) if survivor else advice

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.commands.review.avoided_findings import list_avoided_findings
-from sengu.experiments.decisions.recommendation_reasons import describe_gap
+from sengu.experiments.decisions.recommendation_reasons import CAN_LEAVE_DOWN, describe_gap
 from sengu.experiments.fmea.contrast import QUOTED
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.metrics import HARM
@@ -35,7 +35,7 @@ def choose_design(review: Review) -> PageVerdict:
 
     lines = [("Result", " ".join([f"{advice.headline}.", *advice.remarks]))]
     if advice.fields:
-        lines.append(("Compared", f"{advice.lead.leader} instead of {advice.lead.runner_up}"))
+        lines.append(("Compared", f"{advice.lead.alternative} instead of {advice.lead.reference}"))
     lines += [(label, "; ".join(facts)) for label, facts in advice.fields.items()]
     lines += [("Cause", source) for source in explain_differences(advice, years)]
     if losses := _list_losses_survived_alone(review, advice.lead.leader):
@@ -54,17 +54,31 @@ def choose_design(review: Review) -> PageVerdict:
 def _state_lead(advice: Recommendation, *, omits_harm: bool) -> str:
     """State the largest clear difference, if any. Figures that omit a harm give no advice."""
     lead = advice.lead
-    if advice.outcome not in ("take", "trade-off") or not lead.better:
+    if advice.outcome not in ("take", "trade-off"):
         return ""
+    if lead.alternative in advice.unsafe and lead.better:
+        gain = lead.better[0].metric.less
+        return f"{lead.alternative} has {gain} than {lead.reference}, but {CAN_LEAVE_DOWN}"
 
-    gain = lead.better[0]
-    if lead.is_trade_off:
-        loss = lead.worse[0]
-        return f"A trade-off: {lead.leader} has {gain.metric.less}, {loss.rival} {loss.metric.less}"
+    sides = [(lead.alternative, lead.better), (lead.reference, lead.worse)]
+    if lead.leader == lead.reference:
+        sides.reverse()
+    (leader, gains), (rival, losses) = sides
+    if not gains:
+        return ""
+    if lead.is_trade_off and losses:
+        return f"A trade-off: {leader} has {gains[0].metric.less}, {rival} {losses[0].metric.less}"
 
-    subject = f"Take {lead.leader}: it" if advice.design and not omits_harm else lead.leader
-    period = " a year" if gain.metric in HARM else ""
-    return f"{subject} cuts {describe_gap(gain)}{period}"
+    is_advised = advice.design and not omits_harm
+    period = " a year" if gains[0].metric in HARM else ""
+    change = describe_gap(gains[0]) + period
+    if leader != lead.reference:
+        return f"Take {leader}: it cuts {change}" if is_advised else f"{leader} cuts {change}"
+
+    opening = f"Take {leader}" if is_advised else f"{leader} leads"
+    if rival in advice.unsafe:
+        return f"{opening}: {rival} {CAN_LEAVE_DOWN}"
+    return f"{opening}: {rival} raises {change}"
 
 
 def _list_losses_survived_alone(review: Review, leader: str) -> list[str]:

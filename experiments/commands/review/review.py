@@ -16,6 +16,7 @@ from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.faults.search.preview import Preview, preview
 from sengu.experiments.commands.run.answer import Results
+from sengu.experiments.decisions.lead import loses_failover
 from sengu.experiments.decisions.recommendation import Recommendation, recommend
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
 from sengu.experiments.fixes.advice import fix_worst_flaw, plan_changes
@@ -175,7 +176,7 @@ def run_review(
     profiles = _collect_profiles(plan)
     with worker_map(execution.workers, execution.dask) as map_over:
         annual = stored.estimates.totals or _estimate_years(specs, profiles, plan, map_over)
-    recommendations = _recommend(stored, annual)
+    recommendations = _recommend(stored, annual, _list_unsafe(surveys, specs))
     subject = _choose_subject(annual, recommendations)
 
     first_profile = plan.study.points[0].profile_name
@@ -252,6 +253,7 @@ class _FaultSurvey(NamedTuple):
     evaluator: FixEvaluator
     outcomes: Sequence[FaultOutcome]
     weaknesses: Sequence[Finding]
+    fatal_hosts: Sequence[str]
 
 
 def _survey_faults(plan: PagePlan, name: str, execution: Execution) -> _FaultSurvey:
@@ -267,14 +269,14 @@ def _survey_faults(plan: PagePlan, name: str, execution: Execution) -> _FaultSur
     verdict = analyse(evaluator, outcomes, weaknesses, year=None).verdict
     if not verdict.is_sound:  # The annual estimate may still find a flaw.
         print_status(f"{name}: {verdict.summary}")
-    return _FaultSurvey(evaluator, outcomes, weaknesses)
+    return _FaultSurvey(evaluator, outcomes, weaknesses, verdict.survival.fatal_targets.hosts)
 
 
 def _review_design(
     plan: PagePlan, name: str, survey: _FaultSurvey, year: YearlyTotal, subject: str
 ) -> DesignReview:
     """Rank and explain a design's findings, and print its verdict if it is sound."""
-    evaluator, outcomes, weaknesses = survey
+    evaluator, outcomes, weaknesses, _ = survey
     verified = SHOWN if name == subject else 0
     verdict, findings = find_causes(evaluator, outcomes, weaknesses, year, verified=verified)
     if verdict.is_sound:
@@ -338,8 +340,17 @@ def _estimate_fixes(
     return changed
 
 
+def _list_unsafe(surveys: Mapping[str, _FaultSurvey], specs: Mapping[str, DesignSpec]) -> list[str]:
+    """Return the designs that lose a failover which the first one has."""
+    first, *others = surveys
+    fatal = {name: survey.fatal_hosts for name, survey in surveys.items()}
+    return [
+        name for name in others if loses_failover(fatal[name], fatal[first], specs[first].hosts)
+    ]
+
+
 def _recommend(
-    stored: StudyResult, annual: Mapping[tuple[str, str], YearlyTotal]
+    stored: StudyResult, annual: Mapping[tuple[str, str], YearlyTotal], unsafe: Sequence[str]
 ) -> dict[str, Recommendation]:
     """Return the recommendation under each profile, based on the figures that the page shows.
 
@@ -354,7 +365,7 @@ def _recommend(
             points_by_profile.setdefault(summary.profile, []).append(summary.point)
 
     return {
-        profile: recommend(estimates, points, decided, name=QUOTED)
+        profile: recommend(estimates, points, decided, name=QUOTED, unsafe=unsafe)
         for profile, points in points_by_profile.items()
         if len(points) > 1
     }

@@ -23,6 +23,7 @@ from sengu.experiments.commands.run.metric_names import (
 )
 from sengu.experiments.figures.alternatives import Alternatives, select_points
 from sengu.experiments.figures.captions import Captions
+from sengu.experiments.figures.cause_names import name_causes
 from sengu.experiments.figures.parameter_names import name_swept
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
 from sengu.experiments.figures.plot_options import PlotOptions
@@ -90,6 +91,9 @@ METRICS: Final[Mapping[str, Mapping[str, str]]] = {
 OF_WHOLE_YEARS: Final = ("timeline", "paired", "convergence", "names", "load")
 """The figures that the annual model cannot supply."""
 
+_MAX_BARS: Final = 24
+"""Heuristic: a sweep with more points would be too tall as bars."""
+
 
 class FigureKind(NamedTuple):
     """A kind of figure: its one-line description, and the function that draws it."""
@@ -153,7 +157,8 @@ def choose_default_figure(
     """Return the kind of figure for a study, and its options.
 
     A sweep gets curves over its first setting with numbers, and bars if it has none; its rates are
-    like profiles. With chosen metrics, axes or labels, it gets curves over its first parameter.
+    like profiles, so a sweep of a setting and a rate gets a group of bars for each rate. With
+    chosen metrics, axes or labels, it gets curves over its first parameter.
     """
     summaries = result.estimates.summaries
     if not list_swept_keys([summary.point for summary in summaries]):
@@ -163,6 +168,9 @@ def choose_default_figure(
     if has_labels or options.metric or result.context.metrics or options.by or target.ax:
         return "curve", options
     sweep = SweptPoints.of(result)
+    if len(sweep.groups) > 1 and len(summaries) <= _MAX_BARS:
+        return "nines", options
+
     values = collect_values(summary.design for summary in summaries)
     for parameter in sweep.settings or sweep.names:
         if parse_numeric_values(values[parameter]):
@@ -225,8 +233,17 @@ def _measure_panels(study: StoredStudy, names: str) -> tuple[StoredStudy, list[M
 
 def _draw_ccdf(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.ccdf import collect_downtime, plot_exceedance
+    from sengu.experiments.figures.labels import summary_names
 
     downtime = collect_downtime(study.result.estimates, study.finished_summaries)
+    points = _select_finished(study)
+    fatal = [
+        name
+        for name, summary in zip(summary_names(points.summaries), points.summaries, strict=True)
+        if points.leaves_users_down(summary.design)
+    ]
+    downtime = downtime._replace(fatal=fatal)
+
     sample = study.sample
     if study.result.estimates.totals:
         sample = sample._replace(size=f"The years are drawn from {sample.size}")
@@ -263,6 +280,9 @@ def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
         target.axes(),
         metric=metric,
         by=by,
+        names=name_causes([point.profile for point in study.result.points])
+        if by == "cause"
+        else {},
         sample=shown.sample,
         grow=target.is_resizable,
     )
@@ -463,7 +483,8 @@ def _draw_paired(study: StoredStudy, target: PlotTarget) -> Axes:
         raise NotDrawable(f"{' and '.join(names)} have no completed year in common")
 
     (verdict,) = verdicts(ranking)
-    return plot_paired(runs, target.axes(), verdict, first=names[0], seed=study.seed)
+    fatal = list(filter(_select_finished(study).leaves_users_down, names))
+    return plot_paired(runs, target.axes(), verdict, first=names[0], seed=study.seed, fatal=fatal)
 
 
 def _draw_convergence(study: StoredStudy, target: PlotTarget) -> Axes:

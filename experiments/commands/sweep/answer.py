@@ -201,10 +201,7 @@ class Sweep(Results):
     @property
     def best(self) -> str | None:
         """The row that `sengu.compare` would recommend, at the current rates; None if none is."""
-        ranking = self._record.ranking
-        if ranking is None or self._record.changes_leader or self._stored.known_errors:
-            return None
-        return ranking.advice.design or None
+        return None if self._stored.known_errors else self._record.best
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the tables, the conclusion, and explanatory notes."""

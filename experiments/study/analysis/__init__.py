@@ -4,7 +4,7 @@ annual_estimates.py    the interface to means, risks, percentiles, differences a
 model_estimates.py     its implementation by the annual model; whole_years.py: by whole years
 year_totals.py         the annual harm of each fault in whole years
 paired_comparison.py   designs ranked by their paired differences
-design_choice.py       the recommended design, and its clear differences from the runner-up
+design_choice.py       the recommended design, and its clear differences from the first one
 comparison_table.py    rankings for the terminal and as JSON
 metric_table.py        the compact table of `compare`
 breakdown.py           each harm by cause, and downtime by stage

@@ -49,16 +49,17 @@ class DifferenceSource(NamedTuple):
 
 
 def explain_differences(advice: Recommendation, years: Mapping[str, YearlyTotal]) -> Iterator[str]:
-    """Name the main source of the leader's largest advantage, and of its largest disadvantage.
+    """Name the main source of the alternative's largest advantage, and of its largest disadvantage.
 
     ``years`` has each design's annual estimate; whole years have none.
     """
     if not years:
         return
 
-    leader = advice.lead.leader
-    for gap in (*advice.lead.better[:1], *advice.lead.worse[:1]):
-        better, worse = (leader, gap.rival) if gap.change < 0 else (gap.rival, leader)
+    lead = advice.lead
+    pair = lead.alternative, lead.reference
+    for gap in (*lead.better[:1], *lead.worse[:1]):
+        better, worse = pair if gap.change < 0 else reversed(pair)
         metric = SPLIT_BRAIN if gap.metric == SPLIT_BRAIN_RISK else gap.metric
         if metric in HARM and metric in advice.clear[better, worse]:
             yield _find_main_source(metric, years[better], years[worse]).describe(worse)

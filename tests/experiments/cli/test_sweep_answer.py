@@ -167,7 +167,7 @@ def test_a_value_that_prevents_the_failover_is_shown() -> None:
     assert sweep.frame["failover_outage_s"].isna().tolist() == [False, True]
     assert sweep.conclusion.startswith(
         "With quorum=3, users are still down after 30 min when host a dies. "
-        "quorum=2 (current) is best. The runner-up is 3: "
+        "quorum=2 (current) is best. With 3 instead of 2 (current): "
     )
     assert "over 30 min" in render_text(sweep.details())
 

@@ -48,7 +48,7 @@ def test_the_board_and_fixes_count_the_bad_year():
 
 @pytest.mark.parametrize(
     ("boot", "title"),
-    [("10min", "with 10min, downtime rises from 750 to 847 min"), ("3min", "Downtime by ")],
+    [("10min", "with 10min, downtime rises from 750 to 847 min"), ("3min", "A tie between ")],
 )
 def test_a_sweep_does_not_deny_a_significant_effect(boot, title):
     """A plot would be titled "No significant effect" where `compare` finds one."""

@@ -78,7 +78,8 @@ def apply_rule(
         ),
         (
             {"a": (10, 0, 0), "b": (11, 0, 0), "c": (50, 0, 0)},
-            "A tie between a and b. Ruled out: c.",
+            "A tie between a and b. Unclear with b instead of a: downtime from 10 to 11 min "
+            "(not significant). Ruled out: c.",
         ),
     ],
 )
@@ -143,7 +144,7 @@ def test_a_tiny_relative_difference_decides_nothing() -> None:
     """If this fails, pairing makes 1 % significant, and a design is recommended for it."""
     advice = apply_rule({"a": (1000, 0, 0), "b": (1010, 0, 0)})
     assert not advice.design
-    assert "a has 10 min less downtime a year than b" in advice.text
+    assert "b has 10 min more downtime a year than a" in advice.text
 
 
 def test_decide_follows_its_metric_and_names_the_cost() -> None:
@@ -204,12 +205,12 @@ def test_the_largest_difference_comes_first(before, after, better) -> None:
     assert apply_rule({"old": before, "new": after}).fields == {"Better": better}
 
 
-def test_the_runner_up_shows_the_choice_in_any_order() -> None:
+def test_the_nearest_rival_shows_the_choice_in_any_order() -> None:
     """If this fails, a trade-off is illustrated by two equal designs, or by one that is out."""
-    means = {"fast": (10, 0, 900), "twin": (11, 0, 900), "safe": (30, 0, 9), "bad": (90, 0, 900)}
-    for order in permutations(means.items()):
-        advice = apply_rule(dict(order))
-        assert (advice.lead.leader, advice.lead.runner_up) == ("fast", "safe")
+    others = {"twin": (11, 0, 900), "safe": (30, 0, 9), "bad": (90, 0, 900)}
+    for order in permutations(others.items()):
+        advice = apply_rule({"fast": (10, 0, 900), **dict(order)})
+        assert (advice.lead.leader, advice.lead.alternative) == ("fast", "safe")
         assert advice.remarks == (
             "fast and twin are tied for the least weighted harm.",
             WEIGHTS,
@@ -217,7 +218,10 @@ def test_the_runner_up_shows_the_choice_in_any_order() -> None:
         )
 
 
-def test_a_disadvantage_against_a_third_design_is_named() -> None:
-    """If this fails, --decide hides that another design loses far fewer writes."""
-    advice = apply_rule({"a": (10, 0, 900), "b": (20, 0, 900), "c": (50, 0, 9)}, DOWNTIME)
-    assert advice.fields["Worse"] == ["lost writes from 9 to 900, compared with c"]
+def test_a_leader_is_compared_with_the_first_design_alone() -> None:
+    """If this fails, "from" is the value of a design that nobody runs."""
+    advice = apply_rule({"a": (50, 0, 90), "b": (20, 0, 9), "c": (10, 0, 900)}, DOWNTIME)
+    assert advice.fields == {
+        "Better": ["downtime from 50 to 10 min"],
+        "Worse": ["lost writes from 90 to 900"],
+    }

@@ -61,7 +61,7 @@ def test_downtime_and_risk_stand_side_by_side_with_the_numbers_of_the_table():
     """A slide would lack the risk, or recommend a value that never fails over."""
     figure = draw("two values", staying_down=["x=3"], metrics=BOTH, settings=["x"])
 
-    title = "Keep Sentinel quorum 2: with 3, downtime rises from 12 to 21 min a year"
+    title = "Keep Sentinel quorum 2: 3 cuts split-brain risk, but can leave users down"
     assert read_title(figure) == title
     warning = "With x=3, users are still down after 30 min when host a dies."
     assert warning in " ".join(read_texts(figure))

@@ -10,7 +10,8 @@ from matplotlib.colors import to_hex
 from matplotlib.figure import Figure
 
 from sengu.experiments.figures import palette
-from sengu.experiments.figures.choice_title import Panels, Title, title_designs
+from sengu.experiments.figures.choice_title import title_designs
+from sengu.experiments.figures.claim import Panels, Title
 from sengu.experiments.figures.nines import plot_nines
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
 from sengu.experiments.figures.point_names import (
@@ -180,11 +181,12 @@ def title_of(*profiles: Means, metrics: Sequence[Metric] = ()) -> Title:
         (
             {"a" * 50: (100, 0.5, 9), "b" * 50: (60, 0.5, 9)},
             f"“{'b' * 50}” cuts downtime",
-            f"It has no clear cost. Compared with “{'a' * 50}”.",
+            "Downtime falls from 100 to 60 min a year. It has no clear cost. "
+            f"Compared with “{'a' * 50}”.",
         ),
         (
             {"a": (100, 0.5, 9), "b": (102, 0.5, 9)},
-            "No clear difference in downtime, split-brain risk or lost writes",
+            "A tie between “a” and “b”",
             "",
         ),
         (
@@ -195,13 +197,18 @@ def title_of(*profiles: Means, metrics: Sequence[Metric] = ()) -> Title:
         ),
         (
             {"a": (100, 0.5, 9), "b": (30, 0.5, 9), "c": (60, 0.5, 9)},
-            "“b” cuts downtime from 60 to 30 min a year",
-            "It has no clear cost. Compared with the runner-up, “c”.",
+            "“b” cuts downtime from 100 to 30 min a year",
+            "It has no clear cost. Compared with “a”.",
         ),
         (
             {"a": (100, 0.5, 9), "b": (60, 0.5, 9), "c": (61, 0.5, 9)},
-            "A tie between “b” and “c”",
-            "Ruled out: “a”.",
+            "“b” cuts downtime from 100 to 60 min a year, in a tie with “c”",
+            "It has no clear cost. Compared with “a”. Overall, it is tied with “c”.",
+        ),
+        (
+            {"a": (60, 0.5, 9), "b": (100, 0.5, 9), "c": (80, 0.5, 9)},
+            "“a” leads: with “c”, downtime rises from 60 to 80 min a year",
+            "Compared with “a”.",
         ),
     ],
 )
@@ -210,7 +217,8 @@ def test_a_title_is_one_claim_that_the_figure_shows(
 ) -> None:
     """If this fails, a title calls a design best by chance, or hides one side of a trade-off."""
     assert title_of(means) == Title(title, subtitle)
-    assert title_of(dict(reversed(means.items()))) == Title(title, subtitle)
+    first, *others = means.items()
+    assert title_of(dict([first, *reversed(others)])) == Title(title, subtitle)
 
 
 def test_a_drawback_that_is_not_drawn_is_in_the_subtitle() -> None:
@@ -226,7 +234,7 @@ def test_a_claim_holds_under_every_profile() -> None:
     second = {"a": (40, 0.5, 9), "b": (90, 0.5, 9)}
     assert title_of(first, first).text == "“b” cuts downtime under every profile"
     assert title_of(first, second) == Title(
-        "The best design depends on the profile", "Leading: “b” with p0; “a” with p1."
+        "The choice of design depends on the profile", "Leading: “b” with p0; “a” with p1."
     )
 
 
@@ -238,4 +246,7 @@ def test_a_longer_failover_is_a_cost_in_the_text_and_the_title() -> None:
 
     title = title_designs(points.summaries, choices, Panels(PANELS, are_chosen=False))
     assert title.text == "“b” cuts downtime, but can leave users down"
-    assert title.subtitle.startswith("Cost: the outage per failover rises from 7 s to over 30 min.")
+    assert title.subtitle.startswith(
+        "Downtime falls from 100 to 60 min a year. "
+        "Cost: the outage per failover rises from 7 s to over 30 min."
+    )

@@ -2,25 +2,31 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from types import SimpleNamespace
-from typing import Any
+from typing import Any, get_args
 
-import numpy as np
 import pytest
 from matplotlib.colors import to_hex
 from matplotlib.figure import Figure
 
+import sengu
 from sengu.experiments.figures import palette
-from sengu.experiments.figures.panel_unit import PanelUnit
+from sengu.experiments.figures.cause_names import name_causes
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
 from sengu.experiments.figures.point_names import name_designs
 from sengu.experiments.figures.size import parse_size
 from sengu.experiments.figures.waterfall import plot_waterfall
-from sengu.experiments.results.metrics import DOWNTIME, HARM, SPLIT_BRAIN, WRITES_LOST, Metric
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WRITES_LOST,
+    Metric,
+)
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.experiments.study.analysis.breakdown import Breakdown, Part, split_metric
 from tests.support.figure_texts import read_headings, read_texts, read_title, require_readable
 
@@ -86,25 +92,40 @@ def test_small_causes_are_grey_and_the_total_is_preserved() -> None:
     assert bars["total/0"].get_width() == sum(range(1, 21))
 
 
-def test_the_labels_add_up_to_the_total_in_one_unit() -> None:
-    """If this fails, 29 min and 34 min add up to "1 h 5 min", or to 64 min."""
-    texts = read_texts(draw({"deck": {"crash": 29.4, "flap": 34.4}}, by="cause"))
-    minutes = [int(text[:-4]) for text in texts if re.fullmatch(r"\d+ min", text)]
-    assert len(minutes) == 3
-    assert sum(minutes[:-1]) == minutes[-1] == 64
+@pytest.mark.parametrize(
+    ("metric", "means", "labels"),
+    [
+        (DOWNTIME, (11.1, 86 / 60, 32 / 60), {"11 min", "1.4 min", "32 s"}),
+        (DOWNTIME, (29.4, 34.4), {"29 min", "34 min", "64 min"}),
+        (SPLIT_BRAIN_RISK, (0.098, 0.0178, 0.0081), {"9.8 %", "1.8 %", "0.81 %"}),
+        (WRITES_LOST, (26_000, 1340, 920), {"26,000", "1,300", "920"}),
+    ],
+)
+def test_each_part_has_two_digits_of_its_own(metric, means, labels) -> None:
+    """If this fails, 1.8 % and 0.81 % are both "1 %", or 29 and 34 min make "1 h 5 min"."""
+    parts = {f"cause-{number}": mean for number, mean in enumerate(means)}
+    assert labels <= set(read_texts(draw({"deck": parts}, by="cause", metric=metric)))
 
 
-@pytest.mark.parametrize("metric", HARM, ids=lambda metric: metric.word)
-def test_rounded_parts_add_up_at_any_magnitude(metric: Metric) -> None:
-    """If this fails, a reader who adds up the parts gets another total."""
-    random = np.random.default_rng(0)
-    for _ in range(300):
-        parts = (10 ** random.uniform(0, 5) * random.uniform(0.1, 1, 5)).tolist()
-        unit = PanelUnit.fit(metric, [sum(parts)])
-        written = [
-            float(unit.number(x).replace(",", "")) for x in (*unit.apportion(parts), sum(parts))
-        ]
-        assert sum(written[:-1]) == pytest.approx(written[-1]), parts
+def test_a_cause_is_named_in_words_and_a_guessed_rate_is_marked() -> None:
+    """If this fails, an audience has to know the keys of the profile, and trusts a guess."""
+    names = name_causes([sengu.profile("two-regions").spec])
+    parts = {"zone-cut": 9.8, "cut-off": 1.8, "zone-network": 0.81}
+    figure = draw({"deck": parts}, by="cause", names=names)
+    assert read_title(figure) == "79 % of the downtime is due to cuts of a link between sites"
+    assert {
+        "cuts of a link between sites (zone-cut)",
+        "isolation of a host (cut-off, guessed rate)",
+        "isolation of part of a site (zone-network)",
+    } <= set(read_texts(figure))
+
+
+@pytest.mark.parametrize("kind", get_args(FaultSpec.model_fields["fault"].annotation))
+def test_every_kind_of_fault_has_words(kind: str) -> None:
+    """If this fails, a waterfall of a profile with that kind of fault cannot be drawn."""
+    fault = FaultSpec.model_construct(fault=kind, on=("a", "b"))
+    (name,) = name_causes([ProfileSpec.model_construct(faults={"own": fault})]).values()
+    assert name.words.endswith(" a or b")
 
 
 def test_harm_outside_any_incident_is_a_part_too() -> None:
@@ -156,7 +177,7 @@ def test_each_harm_has_its_heading_and_colour(metric: Metric, heading: str, colo
         ({"a": {"crash": 30}}, "All of the downtime is due to crash"),
         (
             {"a": {"crash": 75, "flap": 86}, "b": {"crash": 134, "flap": 14}},
-            "“a” has far more downtime from flap than “b”",
+            "“b” has far less downtime from flap than “a”",
         ),
         (
             {"a": {"crash": 75, "flap": 9}, "b": {"crash": 80, "flap": 14}},

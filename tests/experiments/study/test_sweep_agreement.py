@@ -35,7 +35,7 @@ UNITS = {"ms": 0.001, "s": 1, "min": 60, "h": 3600, "million": 1e6}
 WEIGHTS_S = {DOWNTIME: 60, SPLIT_BRAIN: 1, WRITES_LOST: 0.06}
 SEEDS = range(300)
 GRID = [f"x={x}, y={y}" for x, y in product((1, 2, 3), (1, 2))]
-ROW = r"(?:\[x=\d, y=\d\]|(?:x=)?\d)(?: \(current\))?"
+ROW = r"(?:\[x=\d, y=\d\]|(?:x=)?\d)(?: \((?:current|first)\))?"
 
 one_or_two_settings = pytest.mark.parametrize("names", [None, GRID], ids=["one", "two"])
 
@@ -70,7 +70,7 @@ def read_amount(text):
 
 def read_rows(text):
     """Return the full names of the rows in a phrase."""
-    names = [name.removesuffix(" (current)").strip("[]") for name in re.findall(ROW, text)]
+    names = [name.partition(" (")[0].strip("[]") for name in re.findall(ROW, text)]
     return [name if "=" in name else f"x={name}" for name in names]
 
 
@@ -149,7 +149,16 @@ def test_the_conclusion_follows_from_the_table(names):
             assert table.check_quotes(row, clauses) == set.union(*table.split_marks(row))
         assert not (table.marked and "No row differs" in text)
 
-    for kind in ("is best", "weighted harm", "A tie", "ahead", "runner-up", "instead of", "No row"):
+    for kind in (
+        "is best",
+        "weighted harm",
+        "A tie",
+        "ahead",
+        "lose no failover",
+        "Unclear",
+        "instead of",
+        "No row",
+    ):
         assert any(kind in text for text in texts), kind
 
 
@@ -190,7 +199,10 @@ def check_ranking(text, table, sweep):
         return [f"{row}, {rate[1]}" if rate else row for row in read_rows(phrase)]
 
     points = [each.point for each in sweep.summaries if not rate or rate[1] in each.design]
-    advice = recommend(sweep.estimates, points)
+    reference = table.reference_of(points[0][0])
+    points.sort(key=lambda point: point[0] != reference)
+    unsafe = sweep.list_unsafe([design for design, _ in points])
+    advice = recommend(sweep.estimates, points, unsafe=unsafe)
     best = re.search(r"(?m)^(.*) is best", text)
     assert (read_full_rows(best[1]) if best else [""]) == [advice.design], text
     assert ("A trade-off" in text) == advice.headline.startswith("A trade-off"), text
@@ -210,10 +222,13 @@ def check_ranking(text, table, sweep):
     is_fatal = any(fatal[row] - set.intersection(*fatal.values()) for row in advice.leaders)
     assert ("leave users down" in text) == is_fatal, text
 
-    heading = re.search(r"(?m)^(Compared with|The runner-up is|With) (.*):$", text)
-    row = advice.leaders[0] if heading[1] == "Compared with" else read_full_rows(heading[2])[0]
-    marked_leaders = [leader for leader in advice.leaders if any(table.split_marks(leader))]
-    assert any(table.split_marks(row)) and row in (marked_leaders or [row]), text
+    heading = re.search(r"(?m)^(Compared with|With) (.*):$", text)
+    *named, start = read_full_rows(heading[2])
+    row = named[0] if named else advice.lead.leader
+    assert start == reference, text
+    marked_choices = [choice for choice in advice.lead.choices if any(table.split_marks(choice))]
+    assert any(table.split_marks(row)) or "Unclear" in text, text
+    assert row in marked_choices or reference in advice.lead.choices or not marked_choices, text
     sides = dict(re.findall(r"(Better|Worse): (.*)", text))
     quoted = tuple(table.check_quotes(row, sides.get(side, "")) for side in ("Better", "Worse"))
     assert quoted == table.split_marks(row), text
@@ -235,7 +250,7 @@ def test_the_title_follows_from_the_table(names):
             if title.points:
                 claims += 1
                 check_claim(title, table)
-            elif metrics and "depends" not in title.text:
+            elif metrics and not re.search("depends|A tie", title.text):
                 assert not any(name == name_briefly(metrics[0]) for _, name in table.marked), title
 
     assert claims > len(SEEDS) / 2
@@ -248,12 +263,14 @@ def test_the_default_title_names_the_row_of_the_conclusion():
         sweep = generate(seed, None)
         text = " ".join(conclude(judge_sweep(sweep)))
         title = title_of_sweep(sweep).text
-        if value := re.search(r"(?:x to|with) (\d)", title):
+        if value := re.search(r"(?:x to|: with|^x(?! \d leads)|:) (\d)", title):
             claims += 1
             row = rf"(x=)?{value[1]}"
-            assert re.search(rf"With {row} instead|runner-up is {row}|{row} (has|is) ", text), title
-        if sole_leader := re.search(r"x=(\d)( \(current\))? (is best|has (less|the least))", text):
-            assert not value or re.search(rf"x (to )?{sole_leader[1]}", title), (title, text)
+            assert re.search(rf"With {row} instead|{row} (has|is|leads)\b", text), title
+        if sole_leader := re.findall(
+            r"x=(\d)(?: \(\w+\))? (?:is best|has less|has the|leads)", text
+        ):
+            assert not value or re.search(rf"x (to )?{sole_leader[-1]}", title), (title, text)
 
     assert claims > len(SEEDS) / 2
 
@@ -269,9 +286,9 @@ def check_claim(title, table):
     assert title.points == {row, table.reference_of(row)}
     lower, higher = table.split_marks(row)
 
-    is_fall = bool(re.search("cuts|fall", title.text))
-    same, opposite = (lower, higher) if is_fall else (higher, lower)
-    assert read_metrics(title.text) <= same, title
-    if read_metrics(title.text):
-        assert read_metrics(title.subtitle) <= opposite, title
-        assert bool(read_metrics(title.subtitle)) == bool(opposite), title
+    for clause in re.split(r"[.:,] ", f"{title.text}. {title.subtitle}".partition("Possible")[0]):
+        marked = lower if re.search("cuts|fall", clause) else higher
+        assert read_metrics(clause) <= marked, title
+
+    named = read_metrics(f"{title.text}. {title.subtitle}")
+    assert all(named & side for side in (lower, higher) if side), title

@@ -148,7 +148,7 @@ def test_a_rate_has_only_effects(downtimes, sentences, title) -> None:
             [5, 5, 5],
             [
                 "x=3 (current) is best.",
-                "The runner-up is 1:",
+                "With 1 instead of 3 (current):",
                 "  Worse: downtime from 2 to 9 min.",
             ],
             "Keep x 3: with 1, downtime rises from 2 to 9 min a year",
@@ -161,7 +161,7 @@ def test_a_rate_has_only_effects(downtimes, sentences, title) -> None:
                 "With 1 instead of 3 (current):",
                 "  Better: downtime from 15 to 2 min.",
             ],
-            "Reducing the x to 1 cuts downtime from 15 to 2 min a year",
+            "Reducing the x to 1 cuts downtime from 15 to 2 min a year, in a tie with 2",
         ),
     ],
 )
@@ -189,7 +189,7 @@ def test_a_value_without_a_failover_is_never_simply_best() -> None:
     assert conclude_on(sweep) == [
         "With x=2, users are still down after 30 min when host a dies.",
         "x=2 is best, but it can leave users down.",
-        "Compared with 1:",
+        "Compared with 1 (first):",
         "  Better: downtime from 9 to 2 min.",
         "  Worse: outage per failover from 7 s to over 30 min.",
     ]
@@ -208,10 +208,11 @@ def test_a_tie_describes_the_row_of_the_title_and_a_common_fatal_host_last() -> 
 
     opening, heading, *_, last = conclude_on(sweep)
     assert opening == "A tie between x=3 and 2."
-    assert heading == "With 2 instead of 1:"
+    assert heading == "With 2 instead of 1 (first):"
     assert last == "With any of these values, users are still down after 30 min when host d dies."
     assert (
-        title_of(sweep, [DOWNTIME]) == "Increasing the x to 2 cuts downtime from 10 to 8 min a year"
+        title_of(sweep, [DOWNTIME])
+        == "Increasing the x to 2 cuts downtime from 10 to 8 min a year, in a tie with 3"
     )
 
 
@@ -223,7 +224,7 @@ def test_two_settings_are_ranked_as_combinations() -> None:
     sweep = given_sweep(GRID, {DOWNTIME: [60, 60, 60, 5]}, settings=["x", "y"])
     assert conclude_on(sweep) == [
         "[x=2, y=2] is best.",
-        "Compared with [x=1, y=1]:",
+        "Compared with [x=1, y=1] (first):",
         "  Better: downtime from 60 to 5 min.",
     ]
 
@@ -247,14 +248,18 @@ def test_a_setting_is_ranked_at_the_current_rate() -> None:
             [
                 "The choice holds:",
                 "  With y=1, x=2 leads.",
-                "  With y=2, x=1 and 2 are tied.",
+                "  With y=2, x=1 (first) and 2 are tied.",
             ],
-            "Increasing the x to 2 cuts downtime from 60 to 45 min a year",
+            "The choice holds at every y: x 2",
         ),
         (
             [60, 45, 5, 9],
-            ["The leader changes with y:", "  With y=1, x=2 leads.", "  With y=2, x=1 leads."],
-            "The best x depends on the y",
+            [
+                "The leader changes with y:",
+                "  With y=1, x=2 leads.",
+                "  With y=2, x=1 (first) leads.",
+            ],
+            "The choice of x depends on the y",
         ),
     ],
 )
@@ -282,7 +287,7 @@ def test_a_title_speaks_only_of_what_is_drawn() -> None:
 def test_gains_and_costs_are_both_named() -> None:
     """If this fails, a reader picks the value that lowers one harm and never sees the other."""
     assert conclusion([10, 20, 30], [900, 500, 100]) == [
-        "With x=3 instead of 1: downtime from 10 to 30 min; split brain from 15 to 1.7 min."
+        "With x=3 instead of 1 (first): downtime from 10 to 30 min; split brain from 15 to 1.7 min."
     ]
 
 
@@ -339,7 +344,7 @@ def test_a_trivial_change_gives_no_conclusion() -> None:
 def test_a_paired_effect_is_reported_without_unreliable_means() -> None:
     """If this fails, an effect in every year is denied, or "too few years" is quoted as a mean."""
     assert conclusion([10, 20, 30], [5, 5, 5], needed=200) == [
-        "With x=3 instead of 1: downtime higher in 40 of 40 paired years."
+        "With x=3 instead of 1 (first): downtime higher in 40 of 40 paired years."
     ]
 
 
@@ -362,7 +367,7 @@ def test_an_effect_in_every_year_outweighs_the_allowance_for_unseen_outages() ->
     runs = pd.DataFrame(rows, columns=[*PAIRED_BY, DOWNTIME.column])
     sweep = SweptPoints(given_years(runs, summaries), summaries)
     assert conclude_on(sweep) == [
-        "With x=30s instead of 1s: downtime from 1.5 to 5 min (in 20 of 20 paired years)."
+        "With x=30s instead of 1s (first): downtime from 1.5 to 5 min (in 20 of 20 paired years)."
     ]
     assert (
         title_of(sweep, [DOWNTIME])

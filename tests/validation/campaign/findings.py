@@ -15,6 +15,7 @@ from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.harm import MEASURED, NEGLIGIBLE
 from sengu.experiments.commands.board.year import describe_yearly_change
 from sengu.experiments.decisions.materiality import NOTEWORTHY, WEIGHTS_S
+from sengu.experiments.decisions.recommendation_reasons import CAN_LEAVE_DOWN
 from sengu.experiments.fmea.findings import SHOWN
 from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM, SEVERE, HarmGroup
 from sengu.experiments.fmea.source_table import OTHERS, list_share_rows, split_by_source
@@ -262,9 +263,10 @@ def check_agreement(case: Case) -> Figures:
     elif advice.lead.is_trade_off:
         expected = "A trade-off", "Trade-off"
     elif advice.outcome == "trade-off":
-        expected = f"“{advice.lead.leader}” cuts", "Unclear"
+        expected = f"“{advice.lead.leader}”", "Unclear"
     else:
         expected = "The simulation does not show", "No meaningful"
-    if not (title.startswith(expected[0]) and board.startswith(expected[1])):
+    has_title = title.startswith(expected[0]) or title.endswith(CAN_LEAVE_DOWN)
+    if not (has_title and board.startswith(expected[1])):
         raise Disagreement("the commands disagree", f"{advice.text} / {title} / {board}")
     return {"outcome": advice.outcome}

@@ -32,9 +32,10 @@ def recommend_point(sweep: SweptPoints, points: Sequence[DesignSummary]) -> Reco
     if not sweep.settings or not others or not reference.runs:
         return None
 
-    candidates = [reference, *sorted(others, key=weigh_point)][:MAX_CANDIDATES]
-    advice = recommend(sweep.estimates, [point.point for point in candidates])
-    is_tie = advice.outcome == "no significant difference"
-    if advice.outcome == "too few years" or (is_tie and sweep.estimates.has_few_years):
+    others.sort(key=lambda point: (weigh_point(point), point.design))
+    candidates = [reference, *others][:MAX_CANDIDATES]
+    unsafe = sweep.list_unsafe([point.design for point in candidates])
+    advice = recommend(sweep.estimates, [point.point for point in candidates], unsafe=unsafe)
+    if advice.outcome == "too few years" or (advice.is_tie and sweep.estimates.has_few_years):
         return None
     return advice

@@ -48,6 +48,8 @@ def find_caveat(
     own = summaries[best[0].name]
     other = summaries[rival.name]
     gain_s = weigh_point(other) - weigh_point(own)
+    if gain_s < 0 and sweep.list_unsafe([own.design, other.design]):
+        return None  # The choice rests on a failover, and not on an annual gain.
 
     inputs = sweep.inputs.get(own.design)
     if inputs and not _has_transient_faults(inputs):

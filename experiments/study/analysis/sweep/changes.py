@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import TYPE_CHECKING, NamedTuple
 
+from sengu.experiments.decisions.lead import loses_failover
 from sengu.experiments.decisions.materiality import NOTABLE_S, is_material, judge_trials
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK
 from sengu.experiments.results.scale import Scale
@@ -158,6 +159,18 @@ class SweptPoints:
             return False
         list_fatal = self.outages.list_fatal_hosts
         return any({*list_fatal(design)} - {*list_fatal(other.design)} for other in self.summaries)
+
+    def list_unsafe(self, designs: Sequence[str]) -> list[str]:
+        """Return those of some designs that lose a failover which the first of them has."""
+        if self.outages is None:
+            return []
+
+        reference, *others = designs
+        fatal = {design: self.outages.list_fatal_hosts(design) for design in designs}
+        hosts = {host for each in fatal.values() for host in each}
+        if reference in self.inputs:
+            hosts = set(self.inputs[reference].design.hosts)
+        return [other for other in others if loses_failover(fatal[other], fatal[reference], hosts)]
 
     def list_lines(self, name: str) -> list[list[DesignSummary]]:
         """Return the finished points of each line of a parameter, the reference's line first."""

@@ -10,8 +10,14 @@ from collections.abc import Iterator, Sequence
 from math import ceil
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.decisions.recommendation_reasons import WEIGHTS, state_weighing
-from sengu.experiments.phrases import join_first, join_words
+from sengu.experiments.decisions.recommendation_reasons import (
+    CAN_LEAVE_DOWN,
+    WEIGHTS,
+    state_safe_leaders,
+    state_weighing,
+)
+from sengu.experiments.phrases import capitalise_first, join_first, join_words
+from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.study.analysis.sweep.best_value import MAX_CANDIDATES
 from sengu.experiments.study.analysis.sweep.labels import format_values
@@ -19,7 +25,7 @@ from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_LIMIT, STILL
 from sengu.experiments.study.analysis.sweep.record import bound_share
 
 if TYPE_CHECKING:
-    from sengu.experiments.results.amounts import AmountFormat
+    from sengu.experiments.decisions.lead import Gap
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.study.analysis.sweep.record import (
         Caveat,
@@ -86,7 +92,7 @@ def describe_effect(record: SweepRecord) -> list[str]:
 
     ranking = record.ranking
     if ranking and focus.end in ranking.points:
-        weights = [WEIGHTS] if _is_weighed(record, ranking) else []
+        weights = [WEIGHTS] if _is_weighed(record, _select_caveat(ranking, focus)) else []
         choice = _describe_ranking(record, ranking, focus)
         return [*choice, *_describe_other_rates(record), *bounds, *weights]
 
@@ -114,16 +120,20 @@ def format_bound(pairs: Sequence[PointPair], metric: Metric) -> str:
 
 
 def _name_row(record: SweepRecord, point: SweepPoint) -> str:
-    """Name a row: ``quorum=2 (current)``, or a combination in brackets."""
+    """Name a row: ``quorum=2 (current)``, ``quorum=1 (first)``, or a combination in brackets."""
     name = point.label if len(point.values) == 1 else f"[{point.label}]"
-    return f"{name} (current)" if record.is_current(point) else name
+    if record.is_current(point):
+        return f"{name} (current)"
+    return f"{name} (first)" if point is record.reference else name
 
 
 def _name_choice(record: SweepRecord, point: SweepPoint) -> str:
     """Name a row like `_name_row`, but without the rates under which it is compared."""
     values = record.read_settings(point)
     name = format_values(values) if len(values) == 1 else f"[{format_values(values)}]"
-    return f"{name} (current)" if values.items() <= record.current.items() else name
+    if values.items() <= record.current.items():
+        return f"{name} (current)"
+    return f"{name} (first)" if values == record.read_settings(record.reference) else name
 
 
 def _name_again(record: SweepRecord, point: SweepPoint) -> str:
@@ -165,28 +175,31 @@ def _describe_ranking(record: SweepRecord, ranking: Ranking, pair: PointPair) ->
     """State the outcome, and compare the focus with its reference."""
     statement = _state_outcome(record, ranking)
     if subject := _name_fatal_rows(record, ranking.lowest):
-        statement += f", but {subject} can leave users down"
+        statement += f", but {subject} {CAN_LEAVE_DOWN}"
     yield (
         f"{statement} (with {format_values(ranking.rates)})." if ranking.rates else f"{statement}."
     )
+    if set(ranking.choices) != set(ranking.lowest):
+        choices = [_name_choice(record, point) for point in ranking.choices]
+        yield f"{capitalise_first(state_safe_leaders(choices))}."
     if len(ranking.points) > MAX_CANDIDATES:
         yield f"Only the {MAX_CANDIDATES - 1} least harmful alternatives were ranked."
 
-    if pair.gains or pair.costs:
-        row = _name_again(record, pair.end)
+    if pair.gains or pair.costs or pair.doubts:
         reference = _name_again(record, pair.start)
-        if list(ranking.lowest) == [pair.end]:
+        if list(ranking.choices) == [pair.end]:
             yield f"Compared with {reference}:"
-        elif list(ranking.lowest) == [pair.start] and pair.end is ranking.points[1]:
-            yield f"The runner-up is {row}:"
         else:
-            yield f"With {row} instead of {reference}:"
+            yield f"With {_name_again(record, pair.end)} instead of {reference}:"
 
     for label, shifts in (("Better", pair.gains), ("Worse", pair.costs)):
         if shifts:
             yield f"  {label}: {_describe_shifts(record, pair, shifts)}."
-    if ranking.caveat:
-        yield _describe_caveat(record, ranking.caveat)
+    if pair.doubts:
+        doubts = [f"{name_briefly(gap.metric)} {describe_gap_levels(gap)}" for gap in pair.doubts]
+        yield f"  Unclear: {'; '.join(doubts)} (not significant)."
+    if caveat := _select_caveat(ranking, pair):
+        yield _describe_caveat(record, caveat)
 
 
 def _state_outcome(record: SweepRecord, ranking: Ranking) -> str:
@@ -210,9 +223,17 @@ def _is_trade_off(ranking: Ranking) -> bool:
     return not ranking.advice.design and ranking.advice.lead.is_trade_off
 
 
-def _is_weighed(record: SweepRecord, ranking: Ranking) -> bool:
+def _select_caveat(ranking: Ranking, pair: PointPair) -> Caveat | None:
+    """Return the caveat of a ranking, unless it is about the gain over a third row."""
+    caveat = ranking.caveat
+    if caveat and (caveat.kind == "unpunished" or caveat.rival in (pair.start, pair.end)):
+        return caveat
+    return None
+
+
+def _is_weighed(record: SweepRecord, caveat: Caveat | None) -> bool:
     """Return whether the conclusion rests on weighted harm, or mentions it."""
-    is_small = ranking.caveat is not None and ranking.caveat.kind == "small"
+    is_small = caveat is not None and caveat.kind == "small"
     return is_small or any(map(_is_trade_off, record.rankings))
 
 
@@ -220,7 +241,7 @@ def _describe_other_rates(record: SweepRecord) -> Iterator[str]:
     """Say whether the leader changes with the swept rates."""
     rates_by_leaders: dict[str, list[str]] = {}
     for ranking in record.rankings:
-        in_order = [point for point in record.points if point in ranking.lowest]
+        in_order = sorted(ranking.choices, key=record.points.index)
         verb = "leads" if len(in_order) == 1 else "are tied"
         leaders = f"{_name_choices(record, in_order)} {verb}"
         rates_by_leaders.setdefault(leaders, []).append(format_values(ranking.rates))
@@ -257,6 +278,13 @@ def _describe_shift(record: SweepRecord, pair: PointPair, shift: Shift) -> str:
     before = pair.start.estimates.get(shift.metric)
     after = pair.end.estimates.get(shift.metric)
     return describe_levels(record.format_of(shift.metric), before, after, shift.years)
+
+
+def describe_gap_levels(gap: Gap) -> str:
+    """Describe a gap with enough digits to show it: ``from 13.5 to 14.3 min``."""
+    means = gap.before.estimate, gap.after.estimate
+    amounts = AmountFormat.fit(gap.metric, means).distinguish([means])
+    return describe_levels(amounts, gap.before, gap.after)
 
 
 def describe_levels(

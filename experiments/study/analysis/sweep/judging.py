@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from sengu.experiments.decisions.lead import Gap, list_doubts
 from sengu.experiments.results.metrics import WORST_YEAR, Metric
 from sengu.experiments.study.analysis.sweep.best_value import recommend_point, weigh_point
 from sengu.experiments.study.analysis.sweep.caveats import find_caveat
@@ -51,9 +52,11 @@ def judge_sweep(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> SweepRecord
     marks = []
     rankings = []
     for group, advice in choices:
-        marks += _compare_with(sweep, points, sweep.find_reference(group), group, metrics)
+        pairs = _compare_with(sweep, points, sweep.find_reference(group), group, metrics)
         if advice:
+            pairs = [_add_doubts(sweep, pair, advice) for pair in pairs]
             rankings.append(_build_ranking(sweep, points, group, advice))
+        marks += pairs
 
     # The conclusion is about the current rates, unless the rows differ only at others.
     reference = points[sweep.find_reference(sweep.summaries).design]
@@ -62,7 +65,7 @@ def judge_sweep(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> SweepRecord
     start = marked[0].start if marked else reference
     ranking = next((each for each in rankings if start in each.points), None)
 
-    return SweepRecord(
+    record = SweepRecord(
         points=list(points.values()),
         current=_label_current(sweep),
         reference=reference,
@@ -74,23 +77,51 @@ def judge_sweep(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> SweepRecord
         ranking=ranking,
         rankings=rankings,
         rates=list(sweep.read_rates(sweep.summaries[0])),
-        focus=_choose_focus([pair for pair in marked if pair.start is start], ranking),
         store_risks=sweep.store_risks,
     )
+    own_marks = [pair for pair in marks if pair.start is start]
+    return replace(record, focus=_choose_focus(record, own_marks))
 
 
-def _choose_focus(marks: Sequence[PointPair], ranking: Ranking | None) -> PointPair | None:
-    """Return the row to describe: the best of those that differ clearly from the reference.
+def _choose_focus(record: SweepRecord, marks: Sequence[PointPair]) -> PointPair | None:
+    """Return the row to describe: that of the recommendation, if there is anything to say of it.
 
-    The order of tied rows is noise, and rates have none, so there the largest difference decides.
+    Rates have no order, so among them the largest difference decides.
     """
-    marked = {pair.end: pair for pair in marks}
-    candidates = list(marked.values())
-    if ranking:
-        lowest = [marked[point] for point in ranking.lowest if point in marked]
-        ranked = [marked[point] for point in ranking.points if point in marked]
-        candidates = lowest or ranked[:1] or candidates
-    return max(candidates, key=lambda pair: pair.size, default=None)
+    ranking = record.ranking
+    if ranking is None:
+        marked = [pair for pair in marks if pair.clear]
+        return max(marked, key=lambda pair: (pair.size, pair.end.name), default=None)
+
+    lead = ranking.advice.lead
+    lasting = record.lasting_choices
+    is_leader_lasting = any(point.name == lead.leader for point in lasting)
+
+    def rank(pair: PointPair) -> tuple[bool, bool, bool, bool, bool, int]:
+        point = pair.end
+        return (
+            point not in (*ranking.contenders, *ranking.choices),
+            not pair.clear,
+            not is_leader_lasting and point not in lasting,
+            point.name != lead.alternative,
+            point.name in ranking.advice.unsafe,
+            ranking.points.index(point),
+        )
+
+    notable = [pair for pair in marks if pair.end in ranking.points and (pair.clear or pair.doubts)]
+    return min(notable, key=rank, default=None)
+
+
+def _add_doubts(sweep: SweptPoints, pair: PointPair, advice: Recommendation) -> PointPair:
+    """Return a pair with the costs that are large, but not significant."""
+    profile = sweep.summaries[0].profile
+    unclear = []
+    for metric in advice.possible.get((pair.start.name, pair.end.name), ()):
+        before = sweep.estimates.estimate((pair.start.name, profile), metric)
+        after = sweep.estimates.estimate((pair.end.name, profile), metric)
+        if before is not None and after is not None and not (before.needed or after.needed):
+            unclear.append(Gap(metric, before, after))
+    return replace(pair, doubts=list_doubts(unclear, [shift.metric for shift in pair.costs]))
 
 
 def _label_current(sweep: SweptPoints) -> dict[str, str]:
@@ -115,18 +146,21 @@ def _wins_by_bad_year(advice: Recommendation | None) -> bool:
 def _build_ranking(
     sweep: SweptPoints, points: _Points, group: Sequence[DesignSummary], advice: Recommendation
 ) -> Ranking:
-    by_harm = [point.design for point in sorted(group, key=weigh_point) if point.runs]
+    finished = [point for point in group if point.runs]
+    finished.sort(key=lambda point: (weigh_point(point), point.design))
+    by_harm = [point.design for point in finished]
     contenders = [name for name in by_harm if name in advice.contenders]
     ranked = [points[name] for name in dict.fromkeys((*advice.leaders, *contenders, *by_harm))]
-    lowest = ranked[: len(advice.leaders)]
+    choices = [points[name] for name in advice.lead.choices]
     reference = sweep.find_reference(group)
     return Ranking(
         points=ranked,
-        lowest=lowest,
+        lowest=ranked[: len(advice.leaders)],
+        choices=choices,
         contenders=ranked[: len(contenders)],
         advice=advice,
         rates=sweep.read_rates(reference),
-        caveat=find_caveat(sweep, ranked, lowest, points[reference.design]),
+        caveat=find_caveat(sweep, ranked, choices, points[reference.design]),
     )
 
 

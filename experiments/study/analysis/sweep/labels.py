@@ -5,6 +5,7 @@ The names of the points, and the columns of data frames, keep the values as they
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
@@ -32,9 +33,19 @@ def label_points(names: Iterable[str]) -> dict[str, dict[str, str]]:
 def label_names(names: Iterable[str]) -> dict[str, str]:
     """Return each design's name with the labels of its values, if it has any that need one."""
     return {
-        name: name if labels == parse_swept_values(name) else format_values(labels)
+        name: label_name(name) if labels == parse_swept_values(name) else format_values(labels)
         for name, labels in label_points(names).items()
     }
+
+
+def label_name(name: str) -> str:
+    """Return the name of a changed design or profile, with labels for its lists and mappings."""
+    parts = []
+    for part in re.split(r", (?=[^,=\s]+=)", name):
+        key, equals, text = part.partition("=")
+        label = label_values([text])[text]
+        parts.append(key + equals + (text if label == text else f"({label})"))
+    return ", ".join(parts)
 
 
 def collect_values(names: Iterable[str]) -> dict[str, list[str]]:

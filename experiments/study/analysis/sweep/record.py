@@ -27,6 +27,7 @@ from sengu.experiments.study.analysis.sweep.labels import format_values
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE, SWEPT, WRITE_OUTAGE
 
 if TYPE_CHECKING:
+    from sengu.experiments.decisions.lead import Gap
     from sengu.experiments.decisions.recommendation import Recommendation
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.study.analysis.verdict import SignTestCounts
@@ -110,11 +111,15 @@ def _is_bad(metric: Metric) -> bool:
 
 @dataclass(frozen=True, eq=False)
 class PointPair:
-    """Two points, and the shift of each metric that both have."""
+    """Two points, and the shift of each metric that both have.
+
+    ``doubts`` are the costs of the end that are large, but not significant.
+    """
 
     start: SweepPoint
     end: SweepPoint
     shifts: Mapping[Metric, Shift]
+    doubts: Sequence[Gap] = ()
 
     @property
     def clear(self) -> list[Shift]:
@@ -180,18 +185,30 @@ class Ranking(NamedTuple):
     Attributes:
         points: the leaders, the other contenders and the rest, each by weighted harm.
         lowest: the leaders of ``advice``.
+        choices: its leaders among the points that lose no failover.
         contenders: its contenders.
         advice: what ``sengu compare`` says of these points.
         rates: the values of the parameters that nobody chooses.
-        caveat: the first reason not to rely on the lowest points, if any.
+        caveat: the first reason not to rely on the choices, if any.
     """
 
     points: Sequence[SweepPoint]
     lowest: Sequence[SweepPoint]
+    choices: Sequence[SweepPoint]
     contenders: Sequence[SweepPoint]
     advice: Recommendation
     rates: Mapping[str, str]
     caveat: Caveat | None = None
+
+    @property
+    def is_tie(self) -> bool:
+        """Whether no contender has a decisive advantage over another."""
+        return self.advice.is_tie
+
+    @property
+    def tied(self) -> list[SweepPoint]:
+        """The contenders, the reference first."""
+        return sorted(self.contenders, key=lambda point: point.name != self.advice.lead.reference)
 
 
 @dataclass(frozen=True, eq=False)
@@ -272,14 +289,41 @@ class SweepRecord:
         """Return a point's values, without the rates under which it is compared."""
         return {name: point.values[name] for name in self.settings}
 
+    def list_common(self, groups: Sequence[Sequence[SweepPoint]]) -> list[SweepPoint]:
+        """Return the points of all groups whose settings occur in each group."""
+        settings = [[self.read_settings(point) for point in group] for group in groups]
+        return [
+            point
+            for group in groups
+            for point in group
+            if all(self.read_settings(point) in each for each in settings)
+        ]
+
+    @property
+    def lasting_choices(self) -> list[SweepPoint]:
+        """The points whose settings are among the choices at every rate."""
+        return self.list_common([ranking.choices for ranking in self.rankings])
+
     @property
     def changes_leader(self) -> bool:
-        """Whether no values of the settings are among the leaders at every rate."""
-        leaders = [
-            {format_values(self.read_settings(point)) for point in ranking.lowest}
-            for ranking in self.rankings
-        ]
-        return bool(leaders) and not set.intersection(*leaders)
+        """Whether no values of the settings are among the choices at every rate."""
+        return bool(self.rankings) and not self.lasting_choices
+
+    @property
+    def is_ranked_at_every_rate(self) -> bool:
+        """Whether several rates are swept, and the sample is large enough to choose at each."""
+        return 1 < len(self.rankings) == len({pair.start for pair in self.marks.values()})
+
+    @property
+    def best(self) -> str | None:
+        """The name of the point that is recommended at the reference's rates, if any.
+
+        There is none if no settings have the least harm at every rate.
+        """
+        if not self.list_common([ranking.lowest for ranking in self.rankings]):
+            return None
+        own = (each.advice.design for each in self.rankings if self.reference in each.points)
+        return next(own, "") or None
 
     def is_current(self, point: SweepPoint) -> bool:
         """Return whether a point is the unchanged design under the unchanged profile."""

@@ -99,7 +99,7 @@ def test_annual_differences_are_weighed_in_the_unit_of_their_metric(tmp_path: Pa
     worse = year.restrict_to(fault.scaled(1.01) for fault in year.faults)
     advice = recommend_by_year({"a": year, "b": worse})
     assert not advice.design
-    assert f"a has {format_seconds(0.01 * year.mean_of('down_s'))} less downtime" in advice.text
+    assert f"b has {format_seconds(0.01 * year.mean_of('down_s'))} more downtime" in advice.text
 
 
 def read_row(screen: str, label: str) -> tuple[int, list[str]]:

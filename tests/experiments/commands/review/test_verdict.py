@@ -18,6 +18,7 @@ from sengu.experiments.commands.review.annual_figures import list_annual_rows
 from sengu.experiments.commands.review.design_table import build_rows, is_best
 from sengu.experiments.commands.review.review import DesignReview
 from sengu.experiments.commands.review.verdict import build_verdict
+from sengu.experiments.decisions.recommendation import recommend
 from sengu.experiments.decisions.recommendation_reasons import WEIGHTS
 from sengu.experiments.fmea.annual_effect import recommend_by_year
 from sengu.experiments.fmea.counterparts import MatchedFault
@@ -25,6 +26,7 @@ from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
 from sengu.experiments.fmea.wording import NO_HARM
+from sengu.experiments.study.analysis.model_estimates import ModelEstimates
 
 CRASH = IncidentSource("crash", "a", 1.0)
 
@@ -69,11 +71,11 @@ def test_a_comparison_has_its_reasons() -> None:
     weighing = f"“fast” has less weighted harm. {WEIGHTS}"
     assert lines == [
         ("Result", f"A trade-off between “fast” and “safe”. {weighing}"),
-        ("Compared", "“fast” instead of “safe”"),
-        ("Better", "downtime from 5 to 1.7 min"),
-        ("Worse", "lost writes from 50 to 500"),
-        ("Cause", "crash (a): all of the extra downtime of “safe”"),
+        ("Compared", "“safe” instead of “fast”"),
+        ("Better", "lost writes from 500 to 50"),
+        ("Worse", "downtime from 1.7 to 5 min"),
         ("Cause", "crash (a): all of the extra lost writes of “fast”"),
+        ("Cause", "crash (a): all of the extra downtime of “safe”"),
     ]
 
 
@@ -83,6 +85,10 @@ def test_an_insignificant_disadvantage_is_no_trade_off_and_not_green() -> None:
     review.annual["fast", "any"] = make_year(100, 500, lost_error=2000)
     years = {f"“{name}”": year for (name, _), year in review.annual.items()}
     review.recommendations["any"] = recommend_by_year(years)
+    title, lines = build_verdict(review)
+    assert title == "“fast” leads: “safe” raises downtime from 1.7 to 5 min a year"
+
+    review.recommendations["any"] = recommend_by_year(dict(reversed(years.items())))
     title, lines = build_verdict(review)
     assert title == "“fast” cuts downtime from 5 to 1.7 min a year"
     assert dict(lines)["Unclear"] == "lost writes from 50 to 500 (not significant)"
@@ -110,7 +116,7 @@ def test_the_page_names_a_loss_that_only_the_winner_survives(
     review.recommendations["any"] = recommend_by_year(years)
     review.designs["fast"].survived_losses, review.designs["safe"].survived_losses = own, others
     title, lines = build_verdict(review)
-    assert title == "Take “fast”: it cuts downtime from 5 to 1.7 min a year"
+    assert title == "Take “fast”: “safe” raises downtime from 1.7 to 5 min a year"
     assert dict(lines).get("Only “fast”", "") == reason
 
 
@@ -131,6 +137,16 @@ def test_the_losses_that_a_design_survives(sites: str, sentinels: str, survived:
     outcomes = [*FixEvaluator(design, map).replay(Scenario(()), modes, range(1)).values()]
     verdict = design_verdict(design.spec, outcomes, [])
     assert DesignReview(design.spec, outcomes, [], verdict, None).survived_losses == survived
+
+
+def test_a_title_warns_of_a_design_that_loses_a_failover() -> None:
+    """If this fails, a page would weigh a design without saying that it never fails over."""
+    review = make_review()
+    estimates = ModelEstimates(review.annual, 60)
+    advice = recommend(estimates, list(review.annual), name="“{}”", unsafe=["safe"])
+    review.recommendations["any"] = advice
+    title, _ = build_verdict(review)
+    assert title == "“safe” has fewer lost writes than “fast”, but can leave users down"
 
 
 def test_a_trade_off_is_named_with_both_sides() -> None:
@@ -172,7 +188,7 @@ def test_a_harm_without_a_rate_is_weighed(tmp_path: Path) -> None:
     stalls = sengu.profile({"title": "Stalls", "faults": faults})
     sengu.review([fast, safe], profiles=stalls, out=tmp_path / "page.html", workers=1)
     page = " ".join((tmp_path / "page.html").read_text(encoding="utf-8").split())
-    assert "<h1>“fast” cuts downtime from " in page
+    assert "<h1>“fast” leads: “safe” raises downtime from " in page
     assert "acknowledged writes are lost. Not so in “safe”." in page
 
 

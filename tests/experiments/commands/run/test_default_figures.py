@@ -64,7 +64,7 @@ def test_a_comparison_and_a_sweep_draw_and_decide_alike(comparison) -> None:
     (advice,) = comparison.recommendations.values()
     assert (sweep.best is None) == (comparison.best is None)
     assert ("A trade-off" in sweep.conclusion) == (advice.outcome == "trade-off")
-    assert read_title(comparison.figure().figure).startswith(f"“{advice.leaders[0]}” cuts")
+    assert read_title(comparison.figure().figure).startswith(f"“{advice.leaders[0]}” ")
     assert "outage per failover from" in comparison.conclusion
 
 
@@ -95,7 +95,7 @@ def test_a_comparison_draws_bars_by_default() -> None:
     crashes = profile(crash=fault("down", ["db"], "4y", "1min"))
     slow = sengu.design(ALONE).set("hosts.db.boot", "20min")
     comparison = sengu.run({"fast": ALONE, "slow": slow}, crashes, workers=1).compare()
-    assert read_title(comparison.figure().figure).startswith("“fast” cuts downtime from")
+    assert read_title(comparison.figure().figure).startswith("“fast” leads: with “slow”, downtime")
 
     for picture in (comparison.figure("downtime"), comparison.figure(ax=new_figure()[1])):
         (heading,) = read_headings(picture.figure)
@@ -110,7 +110,7 @@ def test_the_risk_has_other_causes_than_the_minutes(results) -> None:
     assert causes["split_brain_risk"].sum() == pytest.approx(float(results.split_brain_risk))
 
     title = read_title(results.figure("waterfall", metric="split-brain-risk").figure)
-    assert "of the split-brain risk is due to short-cut" in title
+    assert "of the split-brain risk is due to isolation of a (short-cut)" in title
 
 
 def test_whole_years_have_causes_unless_they_lack_the_episodes(tmp_path) -> None:

@@ -1,0 +1,114 @@
+"""The causes of a harm in words, for an audience that does not know the profile's keys."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from sengu.experiments.phrases import join_words
+from sengu.experiments.results import wording
+from sengu.experiments.spec.provenance import find_provenance
+from sengu.experiments.study.analysis.assumed_rates import TARGET_LABELS
+
+if TYPE_CHECKING:
+    from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
+
+_EVENTS: Final = {
+    "kill": "crashes of",
+    "restart": "restarts of",
+    "down": "outages of",
+    "hang": "hangs of",
+    "slow": "slowdowns of",
+    "disk-stall": "disk stalls on",
+    "isolate": "isolation of",
+    "cut": "cuts of",
+    "loss": "packet loss on",
+    "delay": "packet delays on",
+    "starve": "I/O starvation of",
+    "detour": "detours of",
+    "resolv-conf": "a broken resolv.conf on",
+    "latent": "hidden defects of",
+    "logins": "refused logins on",
+    "shutdown": "shutdowns of",
+    "reboot": "reboots of",
+    "drain": "drains of",
+    "evict": "evictions of",
+    "switchover": "switchovers of",
+    "partition": "partitions of",
+    "stop-replication": "stopped replication on",
+}
+"""The words before the target, for each kind of fault of a profile."""
+
+_TARGETS: Final = {"site-paths": "a link between sites", "stores": "a data server"}
+
+_MAX_NAMED_TARGETS: Final = 2
+
+
+class CauseName(NamedTuple):
+    """A cause in words, and whether its rate is only a guess."""
+
+    words: str
+    is_guess: bool = False
+
+
+PartNames = Mapping[str, CauseName]
+"""The names of the faults, by their keys in the profile."""
+
+
+def name_causes(profiles: Sequence[ProfileSpec]) -> dict[str, CauseName]:
+    """Name the faults of some profiles, except one that is something else in each."""
+    variants: dict[str, list[CauseName]] = {}
+    for profile in profiles:
+        for cause, fault in profile.faults.items():
+            words = f"{_EVENTS[fault.fault]} {_name_target(fault)}"
+            name = CauseName(words, is_guess=find_provenance(cause, fault).is_guess)
+            variants.setdefault(cause, []).append(name)
+
+    return {
+        cause: max(names)  # A guess in any profile is marked.
+        for cause, names in variants.items()
+        if len({name.words for name in names}) == 1
+    }
+
+
+def _name_target(fault: FaultSpec) -> str:
+    """Name what one occurrence of a fault affects: ``a host``, ``part of a site``, ``a or b``."""
+    if isinstance(fault.on, str):
+        each = TARGET_LABELS[fault.on]
+        noun = each.removeprefix("each ")
+        article = "an" if noun.lower().startswith(("a", "e", "haproxy")) else "a"
+        target = f"every {noun}" if fault.together else _TARGETS.get(fault.on, f"{article} {noun}")
+    elif len(fault.on) <= _MAX_NAMED_TARGETS:
+        target = join_words(fault.on, "and" if fault.together else "or")
+    else:
+        target = f"{len(fault.on)} targets" if fault.together else f"one of {len(fault.on)} targets"
+
+    is_partial = fault.share is not None and fault.share < 1
+    return f"part of {target}" if is_partial else target
+
+
+def _name_briefly(key: str) -> str:
+    """Return the name of a stage, or that of a cause in the tables."""
+    return wording.STAGES.get(key) or wording.cause_label(key)
+
+
+def label_part(key: str, names: PartNames) -> str:
+    """Return the label of a stage or a cause: ``hangs of a host (pause, guessed rate)``."""
+    if key not in names:
+        return _name_briefly(key)
+    remark = ", guessed rate" if names[key].is_guess else ""
+    return f"{names[key].words} ({key}{remark})"
+
+
+def list_part_names(keys: Sequence[str], names: PartNames) -> list[str]:
+    """Return ever shorter names of some parts, for a title."""
+    brief = join_words([_name_briefly(key) for key in keys])
+    if not all(key in names for key in keys):
+        return [brief]
+
+    # Several faults can have the same words; then only the key identifies one.
+    all_words = [name.words for name in names.values()]
+    words = [names[key].words for key in keys]
+    if all(all_words.count(each) == 1 for each in words):
+        return [join_words(words), brief]
+    return [join_words([f"{names[key].words} ({key})" for key in keys]), brief]

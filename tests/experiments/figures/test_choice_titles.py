@@ -1,0 +1,184 @@
+"""The titles and conclusions of typical comparisons and sweeps of a Redis in two regions."""
+
+import pytest
+
+from sengu.experiments.decisions.lead import loses_failover
+from sengu.experiments.figures.choice_title import title_designs
+from sengu.experiments.figures.claim import Panels
+from sengu.experiments.figures.parameter_names import name_in_words
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
+from sengu.experiments.study.analysis.design_choice import choose_designs
+from sengu.experiments.study.analysis.sweep.conclusion import conclude
+from sengu.experiments.study.analysis.sweep.judging import judge_sweep
+from sengu.experiments.study.analysis.sweep.labels import label_name
+from tests.support.given_sweeps import given_sweep, title_of_sweep
+
+METRICS = (DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
+TODAY = (14, 570, 0.12, 26_000)
+THIRD_SITE = (21, 96, 0.029, 2200)
+QUORUM_3 = (22, 0.2, 0.0, 2100)
+FAST_CHECKS = (11, 576, 0.125, 26_000)
+
+THREE = {"today": TODAY, "third site": THIRD_SITE, "quorum 3": QUORUM_3}
+FOUR = THREE | {"fast checks": FAST_CHECKS}
+WORDS = {
+    "quorum": "Sentinel quorum",
+    "ops": "site of ops",
+    "interval": "Consul check interval",
+    "scale": name_in_words("scale"),
+}
+
+
+def build(rows, error=0.05, **options):
+    means = dict(zip(METRICS, zip(*rows.values(), strict=True), strict=True))
+    fatal = [name for name in rows if name.startswith(("quorum 3", "quorum=3"))]
+    return given_sweep(list(rows), means, error=error, staying_down=fatal, **options)
+
+
+def title_of(rows, metrics=()):
+    points = build(rows)
+    panels = Panels(metrics or METRICS, are_chosen=bool(metrics))
+    return title_designs(points.summaries, choose_designs(points, asked=metrics), panels)
+
+
+@pytest.mark.parametrize("rows", [THREE, FOUR], ids=["three", "four"])
+@pytest.mark.parametrize(
+    ("metrics", "gain"),
+    [
+        ((), "lost writes from 26,000 to 2,200 a year"),
+        ((DOWNTIME, SPLIT_BRAIN), "split brain from 9.5 to 1.6 min a year"),
+        ((DOWNTIME, SPLIT_BRAIN_RISK), "split-brain risk from 12 to 2.9 %"),
+    ],
+)
+def test_the_title_says_what_changes_from_today(rows, metrics, gain):
+    """A design that raises the downtime would be said to cut it."""
+    title = title_of(rows, metrics)
+    assert title.text == f"“third site” cuts {gain}"
+    assert title.subtitle == (
+        "Cost: downtime rises from 14 to 21 min a year. Compared with “today”. "
+        "Not chosen: “quorum 3”, which can leave users down."
+    )
+
+
+def test_the_conclusion_describes_the_design_that_still_fails_over():
+    """The text would list a gain over today as a disadvantage, or recommend no failover."""
+    advice = choose_designs(build(THREE))["p"].advice
+    assert (advice.design, advice.outcome) == ("", "trade-off")
+    assert advice.fields == {
+        "Better": ["lost writes from 26,000 to 2,200", "split-brain risk from 12 to 2.9 %"],
+        "Worse": ["downtime from 14 to 21 min"],
+    }
+    assert advice.brief.endswith(
+        "But quorum 3 can leave users down; of those that lose no failover, third site leads."
+    )
+
+
+@pytest.mark.parametrize(
+    ("rows", "title"),
+    [
+        (
+            {"today": TODAY, "quorum 3": QUORUM_3},
+            "“today” leads: “quorum 3” cuts lost writes, but can leave users down",
+        ),
+        ({"quorum 3": QUORUM_3, "today": TODAY}, "“quorum 3” leads, but can leave users down"),
+        (
+            {"today": TODAY, "quorum 3": TODAY},
+            "A tie between “today” and “quorum 3”, but “quorum 3” can leave users down",
+        ),
+    ],
+)
+def test_a_design_without_a_failover_has_its_warning(rows, title):
+    """A slide would name a design without saying that it never fails over."""
+    assert title_of(rows).text == title
+
+
+def test_every_figure_of_a_quorum_that_only_harms_has_the_warning():
+    """The warning would depend on whether the figure shows a gain."""
+    title = title_of({"today": TODAY, "quorum 3": QUORUM_3}, [DOWNTIME])
+    assert title.text == "“today” leads: “quorum 3” raises downtime and can leave users down"
+
+
+@pytest.mark.parametrize(
+    ("fatal", "reference_fatal", "loses"),
+    [("a", "", True), ("a", "a", False), ("b", "a", True), ("z", "a", False), ("az", "a", True)],
+)
+def test_a_renamed_host_loses_no_failover(fatal, reference_fatal, loses):
+    """Of two designs with a single server each, the first would always lead."""
+    assert loses_failover(fatal, reference_fatal, reference_hosts="ab") == loses
+
+
+def test_two_settings_describe_the_row_that_still_fails_over():
+    """The conclusion would never state what the third site gains."""
+    rows = {
+        "quorum=2, ops=paris": TODAY,
+        "quorum=2, ops=lille": THIRD_SITE,
+        "quorum=3, ops=paris": QUORUM_3,
+        "quorum=3, ops=lille": QUORUM_3,
+    }
+    sweep = build(rows, settings=["quorum", "ops"], current={"quorum": "2", "ops": "paris"})
+    title = title_of_sweep(sweep, words=WORDS)
+    assert title.text == "Moving ops to lille cuts lost writes from 26,000 to 2,200 a year"
+    assert title.subtitle.endswith("Not chosen: Sentinel quorum 3, which can leave users down.")
+    assert "  Worse: downtime from 14 to 21 min." in conclude(judge_sweep(sweep))
+
+
+def test_a_number_with_a_rate_says_that_the_choice_holds():
+    """The leader of a trade-off would be called best, without its warning."""
+    rows = {
+        "quorum=2, scale=1": TODAY,
+        "quorum=2, scale=10": (140, 5700, 0.74, 260_000),
+        "quorum=3, scale=1": QUORUM_3,
+        "quorum=3, scale=10": (220, 2, 0.0, 21_000),
+    }
+    sweep = build(rows, settings=["quorum"], current={"quorum": "2", "scale": "1"})
+    title = title_of_sweep(sweep, words=WORDS)
+    assert title.text == "Keep Sentinel quorum 2 at every failure rate: 3 can leave users down"
+    assert title.subtitle.startswith(
+        "With 3, lost writes fall from 26,000 to 2,100 a year. But downtime rises from 14 to 22"
+    )
+    assert judge_sweep(sweep).best is None
+
+
+def test_a_tie_is_drawn_as_a_tie_with_its_unclear_cost():
+    """A slide would promote a value that has more downtime with every seed."""
+    rows = {
+        "interval=2s": (14.3, *TODAY[1:]),
+        "interval=10s": (13.5, *TODAY[1:]),
+        "interval=30s": (19, *TODAY[1:]),
+    }
+    sweep = build(rows, error=0.1, settings=["interval"], current={"interval": "10s"})
+    title = title_of_sweep(sweep, words=WORDS)
+    assert title.text == "A tie between Consul check interval 10s (current) and 2s"
+    assert title.subtitle.startswith(
+        "Possible cost of 2s: downtime rises from 13.5 to 14.3 min a year (not significant)."
+    )
+    unclear = "  Unclear: downtime from 13.5 to 14.3 min (not significant)."
+    assert unclear in conclude(judge_sweep(sweep))
+
+
+def test_an_insignificant_cost_of_a_leader_is_named():
+    """A title would say "no clear cost" above a much longer bar."""
+    points = build({"today": TODAY, "new": (16, 570, 0.12, 2000)}, error=0.3)
+    title = title_designs(points.summaries, choose_designs(points), Panels(METRICS))
+    assert title.subtitle == (
+        "Possible cost: downtime rises from 14 to 16 min a year (not significant). "
+        "Compared with “today”."
+    )
+
+
+@pytest.mark.parametrize(("own_rate", "best"), [("1", None), ("2", "x=2, y=2")])
+def test_the_best_row_is_never_that_of_another_rate(own_rate, best):
+    """A program would deploy the winner of a failure rate that the profile does not have."""
+    names = ["x=1, y=1", "x=2, y=1", "x=1, y=2", "x=2, y=2"]
+    current = {"x": "1", "y": own_rate}
+    sweep = given_sweep(names, {DOWNTIME: [60, 60, 9, 3]}, settings=["x"], current=current)
+    assert judge_sweep(sweep).best == best
+
+
+def test_a_name_never_shows_json():
+    """The subtitle of a changed profile would be a line of JSON."""
+    name = (
+        'two-regions, host-crash.mtbf={"distribution": "weibull", "shape": 3, "mean": "10y"}, x=2'
+    )
+    assert label_name(name) == "two-regions, host-crash.mtbf=(Weibull, shape 3), x=2"
+    assert label_name("reconnect, 2s checks") == "reconnect, 2s checks"
