@@ -10,14 +10,16 @@ from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.extents import find_lost_application
 from sengu.experiments.fmea.failure_modes import (
+    BEGINS_NS,
     REPAIRED_NS,
     build_boot_failure,
     build_failure_mode,
+    build_overlap,
     resolve_faults,
 )
 from sengu.experiments.fmea.fault import Fault
 from sengu.experiments.fmea.harm_groups import SEVERE, HarmGroup
-from sengu.experiments.fmea.placements import Placement, locate_masters
+from sengu.experiments.fmea.placements import INITIAL, Placement, locate_masters
 from sengu.experiments.fmea.wording import PERSON, fault_row
 from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.models.base.people.operator import DEFAULT_OPERATOR
@@ -44,6 +46,9 @@ OPERATORS: Final = "evidence-2026"
 ATTENDED_NS: Final = from_seconds(3600)
 """Heuristic: the shortest fault in such an example, since a manual failover takes half an hour."""
 
+SETTLED_NS: Final = from_seconds(300)
+"""Heuristic: after this time, a cluster has adjusted to a server that has left."""
+
 
 class Example(NamedTuple):
     """A trial of a group's fault; unless it ``shows_harm``, it explains nothing.
@@ -60,12 +65,13 @@ class Example(NamedTuple):
 
 
 class _Attempt(NamedTuple):
-    """Simultaneous faults that may reproduce an incident."""
+    """Simultaneous faults that may reproduce an incident; the ``absent`` servers stop before."""
 
     row: IncidentRow
     placement: Placement
     faults: Sequence[Fault]
     operators: str = ""
+    absent: Sequence[Fault] = ()
 
 
 class StartState(NamedTuple):
@@ -111,7 +117,33 @@ def find_example(group: HarmGroup, year: YearlyTotal, evaluator: FixEvaluator) -
 
     if fallback is None:
         return None
-    return _find_attended_example(likeliest, group, evaluator) or fallback
+    return (
+        _find_attended_example(likeliest, group, evaluator)
+        or _find_degraded_example(likeliest.row, group, year, evaluator)
+        or fallback
+    )
+
+
+def _find_degraded_example(
+    row: IncidentRow, group: HarmGroup, year: YearlyTotal, evaluator: FixEvaluator
+) -> Example | None:
+    """Return a trial in which a cluster has already lost a writer, as it has for part of a year."""
+    designed = set(next(iter(year.placements), ()))
+    shares = year.placements if row.masters is None else {row.masters: 1.0}
+    degraded = [masters for masters in shares if set(masters) < designed]
+    faults = next(list_faults(row, {}, evaluator), None)
+    if not degraded or not faults:
+        return None
+
+    writers = max(degraded, key=shares.__getitem__)
+    names = list_targets(evaluator.design.spec)
+    absent = [Fault.resolve("down", server, names) for server in sorted(designed - set(writers))]
+
+    attempt = _Attempt(row=row, placement=INITIAL, faults=faults, absent=absent)
+    outcome = _run(attempt, evaluator, evaluator.seeds[:1])
+    if outcome and _shows_harm(outcome, group, row):
+        return Example(outcome, INITIAL, shows_harm=True)
+    return None
 
 
 def _find_attended_example(
@@ -142,10 +174,13 @@ def _run(
     spec = evaluator.profile.faults.get(attempt.row.source.cause)
     lasts_ns = lasts_ns or _choose_duration_ns(attempt, spec)
 
-    mode = build_failure_mode(design, attempt.faults, lasts_ns, spec)
+    at_ns = BEGINS_NS + SETTLED_NS if attempt.absent else BEGINS_NS
+    mode = build_failure_mode(design, attempt.faults, lasts_ns, spec, at_ns)
     mode = mode._replace(passes=mode.lasts_ns < from_seconds(LONG_S))
     if spec and spec.at_boot:
         mode = build_boot_failure(design, attempt.faults[0], lasts_ns, spec)
+    if attempt.absent:
+        mode = build_overlap(build_failure_mode(design, attempt.absent, lasts_ns=None), mode)
     mode = mode._replace(operators=attempt.operators)
 
     return evaluator.replay_one(Scenario((), attempt.placement), mode, seeds)

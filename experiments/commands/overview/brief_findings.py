@@ -108,6 +108,10 @@ def _describe_example(finding: Finding, design: DesignSpec) -> str:
     if annual is None:
         return label if is_single else describe_fault(finding.outcome, design)
 
+    # The fault does this harm only after another, such as the stop of a cluster's node.
+    if not is_single and finding.reason and not finding.is_pair:
+        return _qualify_event(describe_fault(finding.outcome, design), annual)
+
     # The profile's fault may be a pair, or spare some hosts of a site.
     is_plain = is_single and not (annual.second_event or annual.group.extent)
     event = label if is_plain and finding.reason else annual.short_event or annual.event

@@ -5,10 +5,20 @@ from __future__ import annotations
 import pytest
 
 import sengu
+from sengu.experiments.annual.estimate import YearlyTotal
+from sengu.experiments.annual.harm import to_vector
+from sengu.experiments.annual.incident_rows import IncidentRow
+from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design, parse_design
+from sengu.experiments.commands.overview.brief_findings import format_brief_findings
+from sengu.experiments.fmea.annual_share import AnnualShare
+from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.examples import find_example
+from sengu.experiments.fmea.explanation import build_explanation
 from sengu.experiments.fmea.finding_builder import describe_harm
 from sengu.experiments.fmea.finding_wording import list_store_causes, name_harm
 from sengu.experiments.fmea.harm_coverage import measure_coverage
+from sengu.experiments.fmea.harm_groups import HarmGroup
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
 from sengu.models.base.stores.cause import NO_CAUSE
 from tests.support.single_faults import HOST_CRASHES, analyse_under, survey
@@ -30,6 +40,12 @@ patroni: {orders: {}}
 etcd: {members: [pg1, pg2, util]}
 haproxy: {lb: {hosts: [app1, app2], listen: {orders: {on-marked-down: null}}}}
 applications: {shop: {instances: [app1, app2], stores: [orders]}}
+""")
+GALERA = parse_design("""
+hosts: [app, db1, db2, db3]
+galera: {db: {members: [db1, db2, db3], restart: null}}
+proxysql: {db: [app]}
+applications: {web: [app]}
 """)
 SENTINEL = parse_design("""
 hosts: [a, b, c, d]
@@ -166,3 +182,30 @@ def test_a_split_brain_that_nobody_ends_is_the_risk_of_all_later_years():
 
     assert year.fallback
     assert analysis.findings[0].annual.risk_share == pytest.approx(1)
+
+
+def explain_crash_without_db1():
+    """Explain a crash of db2 that stops a cluster, in years in which db1 has mostly left it."""
+    crash = {"fault": "kill", "on": "stores", "every": "3y", "source": "assumed"}
+    profile = sengu.profile({"title": "Crashes", "faults": {"crash": crash}}).spec
+    placements = {("mysql@db1", "mysql@db2", "mysql@db3"): 0.3, ("mysql@db2", "mysql@db3"): 0.7}
+
+    source = IncidentSource("crash", "mysql@db2", per_year=1 / 3)
+    row = IncidentRow(source, 0.2, to_vector({"down_s": 900.0}, ()), lasts_s=None)
+    group = HarmGroup(source, "outage", True, 180.0, rows=[row], targets=("mysql@db2",))
+
+    evaluator = FixEvaluator(GALERA, map, profile=profile)
+    example = find_example(group, YearlyTotal((), placements=placements), evaluator)
+    return build_explanation(AnnualShare(group, {"outage": 180.0}), example, evaluator).finding
+
+
+def test_an_example_starts_from_a_cluster_that_has_lost_a_node():
+    """Most of the downtime would have no cause, since no single crash stops three nodes."""
+    finding = explain_crash_without_db1()
+
+    assert finding.outcome.orders == ("down mysql@db1 at 60s", "kill mysql@db2 at 6min")
+    assert finding.is_lasting
+    assert finding.cause == "1 of 3 Galera nodes is left; a majority is 2."
+
+    screen = " ".join(" ".join(format_brief_findings([finding], GALERA.spec)).split())
+    assert "when mysql on db1 dies, and then mysql on db2 crashes" in screen
