@@ -181,7 +181,8 @@ def test_semi_sync_gets_a_timeout_and_stays_on():
     """A blocked master would be fixed by giving up durability, with no mention of the cost."""
     options = ("master-enabled=master", "slave-enabled=yes", "master-timeout=infinite")
     design = Design.of(MYSQL, [f"mysql.orders.rpl-semi-sync-{option}" for option in options])
-    (change,) = (each for each in candidate_fixes(design.spec, ()) if "semi_sync" in each.text)
+    changes = candidate_fixes(design.spec, ())
+    (change,) = (each for each in changes if "semi-sync" in " ".join(each.settings))
     assert change.settings == ("mysql.orders.rpl-semi-sync-master-timeout=10s",) and change.price
 
 

@@ -225,8 +225,11 @@ def replicas_notice_late(deployment: Deployment) -> Iterator[Breach]:
             continue
 
         timeout = line.value if line else f"{default_s} (default)"
-        heartbeat = command_for_version("MASTER_HEARTBEAT_PERIOD", version)
-        name = RENDERER.name(("slave-net-timeout",), RENDERER.find_version(deployment))
+        real_version = RENDERER.find_version(deployment)
+        name = RENDERER.name(("slave-net-timeout",), real_version)
+        heartbeat = "MASTER_HEARTBEAT_PERIOD"
+        if real_version != "5.7":
+            heartbeat = command_for_version(heartbeat, version)
         yield Breach(
             (line or server).mark,
             values=f"replica_net_timeout {timeout}",

@@ -14,6 +14,7 @@ from sengu.experiments.api.designs import draft_document
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.base.instructions import format_steps
+from sengu.experiments.config_files.programs.orchestrator.rules import replicas_notice_late
 from tests.validation.advice.trial import parse_files
 from tests.validation.fixes import mysql_versions
 from tests.validation.fixes.deployments import DEPLOYMENTS, mysql_pair
@@ -140,6 +141,13 @@ def test_a_newer_option_names_its_release(
     assert unknown[0].endswith(f"{first} or later")
     assert unknown[1:] == new_enough
     assert without_comments(new_enough)
+
+
+def test_check_advises_the_heartbeat_in_the_words_of_the_real_server() -> None:
+    """If this fails, MySQL 8.0.20 would get a keyword that it does not have."""
+    files = parse_files(DEPLOYMENTS["orchestrator"].texts)
+    breach, *_ = replicas_notice_late.look(Deployment(files, {}, {"mysql": "8.0.20"}))
+    assert "slave_net_timeout = 4, and MASTER_HEARTBEAT_PERIOD = 2" in breach.instead
 
 
 def test_patroni_2_says_master() -> None:
