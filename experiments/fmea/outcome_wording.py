@@ -7,7 +7,7 @@ from math import log
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.decisions.materiality import MANY_WRITES
-from sengu.experiments.fmea.clauses import list_stores_by_master
+from sengu.experiments.fmea.clauses import build_clause, build_label, list_stores_by_master
 from sengu.experiments.fmea.consequences import LONG_S
 from sengu.experiments.fmea.finding_wording import name_together
 from sengu.experiments.fmea.trial_summary import Harm, TrialSummary
@@ -29,6 +29,12 @@ IN_ORDER_OF_TIME: Final = (Harm.DOWN, Harm.TWO_MASTERS, Harm.DATA_LOST)
 
 _DENOMINATORS: Final = (2, 3, 4, 6, 10, 30, 100, 300, 1000)
 """Heuristic: those of the fractions that a hundred trials can distinguish, and of rarer ones."""
+
+
+def name_event(fault: Fault, design: DesignSpec) -> str:
+    """Name a fault in a sentence. A loss or a cut has the words of its row."""
+    build = build_label if fault.is_loss or fault.kind == "cut" else build_clause
+    return build(fault, design).text
 
 
 def describe_placement(faults: Sequence[Fault], placement: Placement, design: DesignSpec) -> str:

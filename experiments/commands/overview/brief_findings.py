@@ -9,8 +9,9 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.api.fields import Field, format_fields, format_heading
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fmea.annual_share import combine_shares, describe_main_share
-from sengu.experiments.fmea.clauses import build_label, describe_fault
+from sengu.experiments.fmea.clauses import describe_fault
 from sengu.experiments.fmea.finding_wording import list_store_causes, name_harm
+from sengu.experiments.fmea.outcome_wording import name_event
 from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.spec.fault_names import is_named_by_user
@@ -101,10 +102,10 @@ def _describe_share(finding: Finding) -> str:
 
 
 def _describe_example(finding: Finding, design: DesignSpec) -> str:
-    """Name the costliest fault with this cause; a single one has the words of its row."""
+    """Name the costliest fault with this cause."""
     annual = finding.annual
     is_single = len(finding.outcome.mode.faults) == 1
-    label = build_label(finding.fault, design).text
+    label = name_event(finding.fault, design)
     if annual is None:
         return label if is_single else describe_fault(finding.outcome, design)
 

@@ -16,6 +16,7 @@ from sengu.experiments.fmea.outcome_wording import (
     format_wait,
     hits_moved_master,
     identify_role,
+    name_event,
     name_store,
 )
 from sengu.experiments.fmea.trial_summary import Harm
@@ -106,7 +107,7 @@ def _group_losses(losses: Sequence[FaultEffect], design: DesignSpec) -> list[lis
 
 
 def _describe_event(effects: Sequence[FaultEffect], design: DesignSpec) -> str:
-    """Name some faults of one kind, as the clause after "when"."""
+    """Name a fault, or some losses of one kind, as the clause after "when"."""
     first = effects[0]
     faults = [effect.fault for effect in effects]
     placement = first.placement
@@ -118,8 +119,12 @@ def _describe_event(effects: Sequence[FaultEffect], design: DesignSpec) -> str:
             return f"{event} that hit it as master"
         return f"{event} that began {placement.premise}" if placement.moves else event
 
-    is_site_loss = first.fault.is_loss and first.fault.sort == "site"
-    event = f"{targets} is lost" if is_site_loss else label_faults(faults, design)
+    if not first.fault.is_loss:
+        event = name_event(first.fault, design)
+    elif first.fault.sort == "site":
+        event = f"{targets} is lost"
+    else:
+        event = label_faults(faults, design)
     return event + describe_placement(faults, placement, design)
 
 

@@ -172,15 +172,15 @@ class FirstScreen(Report):
         yield ""
 
         coverage = measure_coverage(findings[:SHOWN], year, self.design.spec, self.profile.spec)
-        statements = [
-            *format_outlook(self._outlook, plan, coverage),
-            *brief_remarks.describe_blocking_errors(plan, verdict),
-        ]
+        statements = list(format_outlook(self._outlook, plan, coverage))
+
+        remarks = list(brief_remarks.describe_blocking_errors(plan, verdict))
         if plan.residual and plan.residual.unlisted.targets:
-            statements.append(plan.residual.unlisted.text)
-        statements += self._remarks
-        if statements:
-            yield from (*statements, "")
+            remarks.append(plan.residual.unlisted.text)
+        remarks += self._remarks
+
+        for paragraph in filter(None, (statements, remarks)):
+            yield from (*paragraph, "")
 
     def _format_interrupted(self, plan: Plan) -> Iterator[str]:
         """Yield what is known of the steps so far, and the only command that gives these steps."""
