@@ -10,7 +10,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
-from http import HTTPStatus
 from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias, cast
 
 from sengu.models.base.fencing.actions import Fencing, HookCall
@@ -151,7 +150,7 @@ def _reaches(tool: MysqlFailover, api: HttpApi) -> bool:
 
 def _run_strictly(call: Step, done: Callable[[int], object]) -> None:
     """Make a call as ``curl --fail`` does, whose exit code is 0 only if the call succeeded."""
-    call(lambda status: done(0 if status == HTTPStatus.OK else 1))
+    call(lambda status: done(0 if status == 200 else 1))
 
 
 @dataclass(frozen=True)
