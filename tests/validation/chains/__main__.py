@@ -33,10 +33,10 @@ from tests.validation.chains.outcomes import (
 from tests.validation.chains.trial import LabTrial
 
 # A trial is invalid if a lab timer was later than this, because its writer then lacked CPU time.
-_MAX_LAG_S: Final = 0.3
+MAX_LAG_S: Final = 0.3
 # Chains of over ten minutes are compared by totals of minutes, so they tolerate a longer delay.
 _LONG_CHAIN_S, _MAX_LAG_IN_LONG_CHAIN_S = 600.0, 1.0
-_UNSHARE: Final = "unshare --net --ipc --pid --mount-proc --kill-child"
+UNSHARE: Final = "unshare --net --ipc --pid --mount-proc --kill-child"
 _COLUMNS: Final = ("chain", *Chain._fields, *Outcome._fields)
 
 
@@ -55,16 +55,16 @@ def write_rows(file: Path, rows: Iterable[Mapping[str, Any]], *extra_columns: st
 
 def measure(name: str, chain: Chain, out: Path) -> dict[str, Any] | None:
     """Return the result of a valid trial, reusing the one in ``out``; None if the trial fails."""
-    max_lag_s = _MAX_LAG_IN_LONG_CHAIN_S if chain.until_s > _LONG_CHAIN_S else _MAX_LAG_S
-    truth = _read_truth(out)
+    max_lag_s = _MAX_LAG_IN_LONG_CHAIN_S if chain.until_s > _LONG_CHAIN_S else MAX_LAG_S
+    truth = read_truth(out)
     if truth is None or truth["late_s"] > max_lag_s:
         shutil.rmtree(out, ignore_errors=True)
         out.mkdir()
         (out / "chain.json").write_text(json.dumps(chain), encoding="utf-8")
-        command = [*_UNSHARE.split(), sys.executable, "-m", f"{__package__}.trial", str(out)]
+        command = [*UNSHARE.split(), sys.executable, "-m", f"{__package__}.trial", str(out)]
         with (out / "lab.log").open("w") as log:
             subprocess.run(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, check=False)
-        truth = _read_truth(out)
+        truth = read_truth(out)
     if truth is None:
         print(f"{out.name}: the lab failed, see {out / 'lab.log'}", file=sys.stderr)
     elif truth["late_s"] > max_lag_s:
@@ -74,7 +74,8 @@ def measure(name: str, chain: Chain, out: Path) -> dict[str, Any] | None:
     return None
 
 
-def _read_truth(out: Path) -> dict[str, Any] | None:
+def read_truth(out: Path) -> dict[str, Any] | None:
+    """Return the result of the trial in a directory; None if it has none."""
     file = out / "truth.json"
     return dict(json.loads(file.read_text(encoding="utf-8"))) if file.exists() else None
 

@@ -169,7 +169,7 @@ class Hosts:
         for host in self.network.addresses:
             send(self.pids(host), signal.SIGSTOP)
         for file in WORK.glob("*/*"):
-            if file.suffix in (".log", ".conf", ".cfg", ".yml", ".json"):
+            if file.suffix in (".log", ".conf", ".cfg", ".cnf", ".yml", ".json", ".sh"):
                 (out / file.parent.name).mkdir(exist_ok=True)
                 shutil.copyfile(file, out / file.parent.name / file.name)
 

@@ -117,10 +117,6 @@ class Patroni:
             waits = self.patroni.synchronous_mode and replica == replicas[0]
             return bool(states) and not (waits and states == ["async"])
 
-        async def members_are_streaming() -> bool:
-            members = json.loads(await self._http(primary, "GET /cluster"))["members"]
-            return [member["state"] for member in members].count("streaming") == len(replicas)
-
         for host in self.hosts.draws.shuffled(self.etcd.members):
             self._start_etcd(host)
         await asyncio.sleep(1.5)
@@ -134,7 +130,17 @@ class Patroni:
             await wait_until(replica, partial(is_streaming, replica))
         for host in self.haproxy.hosts:
             await self._start_haproxy(host, self.haproxy)
-        await wait_until("the members' keys", members_are_streaming)
+        await wait_until("the members' keys", self.members_are_streaming)
+
+    async def members_are_streaming(self) -> bool:
+        """Return whether Patroni lists all members but one as streaming."""
+        members = json.loads(await self._http(self.servers[0], "GET /cluster"))["members"]
+        return [member["state"] for member in members].count("streaming") == len(self.servers) - 1
+
+    async def count_replicas(self, server: str) -> int:
+        """Return the number of replicas that stream from a server."""
+        states = await _query(server, "SELECT state FROM pg_stat_replication")
+        return states.count("streaming")
 
     def _start_etcd(self, host: str) -> None:
         def url(member: str, port: int) -> str:
@@ -242,9 +248,9 @@ class Patroni:
         if listen.check == "httpchk":
             lines += [f"  option httpchk OPTIONS {listen.uri or '/'}"]
             lines += ["  http-check expect status 200"]
-        port = _API_PORT if listen.check == "httpchk" else _PORT
+        check = f"check port {_API_PORT}" if listen.check == "httpchk" else "check"
         return lines + [
-            f"  server {host} {self.addresses[host]}:{_PORT} check port {port}"
+            f"  server {host} {self.addresses[host]}:{_PORT} {check}"
             + " backup" * (host in listen.backup)
             for host in self.servers
         ]

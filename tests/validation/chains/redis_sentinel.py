@@ -64,31 +64,31 @@ class RedisSentinel:
         master, *replicas = self.servers
 
         async def set_sync_delay(delay_s: int) -> bool:
-            reply = await _ask(master, "CONFIG", "SET", "repl-diskless-sync-delay", delay_s)
+            reply = await ask(master, "CONFIG", "SET", "repl-diskless-sync-delay", delay_s)
             return bool(reply == "OK")
-
-        async def replicas_are_online() -> bool:
-            info: str = await _ask(master, "INFO", "replication")
-            return info.count("state=online") == len(replicas)
-
-        async def sentinels_know_all() -> bool:
-            known = f"slaves={len(replicas)},sentinels={len(self.sentinels)}"
-            infos = [
-                await _ask(host, "INFO", program=name) for name, host in self.sentinels.items()
-            ]
-            return all(known in info for info in infos)
 
         self._start_redis(master)
         await wait_until("the master", lambda: set_sync_delay(0))
         for host in replicas:
             await self.hosts.pause(0.7)
             self._start_redis(host)
-        await wait_until("the replicas", replicas_are_online)
+        await wait_until("the replicas", self.replicas_are_online)
         await set_sync_delay(self.redis.repl_diskless_sync_delay // NS_PER_S)
         for name in self.hosts.draws.shuffled([*self.sentinels]):
             self._start_sentinel(name)
             await self.hosts.pause(1.5)
-        await wait_until("the Sentinels", sentinels_know_all)
+        await wait_until("the Sentinels", self.sentinels_know_all)
+
+    async def replicas_are_online(self) -> bool:
+        """Return whether all replicas are in sync with the initial master."""
+        info: str = await ask(self.servers[0], "INFO", "replication")
+        return info.count("state=online") == len(self.servers) - 1
+
+    async def sentinels_know_all(self) -> bool:
+        """Return whether each Sentinel knows all replicas and all other Sentinels."""
+        known = f"slaves={len(self.servers) - 1},sentinels={len(self.sentinels)}"
+        infos = [await ask(host, "INFO", program=name) for name, host in self.sentinels.items()]
+        return all(known in info for info in infos)
 
     def _start_redis(self, host: str) -> None:
         spec = self.redis.server_on(host)
@@ -161,11 +161,11 @@ class RedisSentinel:
 
     async def probe(self, server: str) -> bool:
         """Delete a missing key, which counts as a write but changes nothing."""
-        return bool(await _ask(server, "DEL", "nothing") == "0")
+        return bool(await ask(server, "DEL", "nothing") == "0")
 
     async def numbers(self, server: str) -> set[int]:
         """Return the numbers in the server's keys."""
-        return {int(key[1:]) for key in await _ask(server, "KEYS", "k*")}
+        return {int(key[1:]) for key in await ask(server, "KEYS", "k*")}
 
     async def masters(self) -> list[str]:
         """Return the master according to most running Sentinels."""
@@ -173,14 +173,14 @@ class RedisSentinel:
         for name, host in self.sentinels.items():
             with suppress(*NO_ANSWER):
                 words = "SENTINEL", "get-master-addr-by-name", self.name
-                named[self.hosts.network.hosts_at[(await _ask(host, *words, program=name))[0]]] += 1
+                named[self.hosts.network.hosts_at[(await ask(host, *words, program=name))[0]]] += 1
         return [host for host, _ in named.most_common(1)]
 
     async def switch_over(self) -> None:
         """Send SENTINEL FAILOVER to the first Sentinel that answers."""
         for name, host in self.sentinels.items():
             with suppress(*NO_ANSWER):
-                await _ask(host, "SENTINEL", "FAILOVER", self.name, program=name)
+                await ask(host, "SENTINEL", "FAILOVER", self.name, program=name)
                 return
 
     def versions(self) -> dict[str, str]:
@@ -188,7 +188,8 @@ class RedisSentinel:
         return {"redis": subprocess.check_output(["redis-server", "-v"], text=True).split()[2][2:]}
 
 
-async def _ask(host: str, *words: object, program: str = "redis") -> Any:
+async def ask(host: str, *words: object, program: str = "redis") -> Any:
+    """Send a command to a program of a host over its Unix socket, and return the reply."""
     async with asyncio.timeout(_ANSWER_S):
         streams = await asyncio.open_unix_connection(WORK / host / f"{program}.sock")
         with closing(RedisClient(streams)) as client:

@@ -93,7 +93,11 @@ class LabTrial:
                 await self.names.set_up()
             rest_s = _MIN_REST_S + _RANDOM_REST_S * self.hosts.draws.uniform()
             self.zero_s, self.hosts.late_s = time.time() + rest_s, 0.0
-            clients = [*map(self._write, self.writers), *map(self._observe, self.probes)]
+            clients = [*map(self._write, self.writers)]
+            clients += [
+                observe(self.cluster, server, self.zero_s, times_s)
+                for server, times_s in self.probes.items()
+            ]
             clients += [
                 probe_name(
                     self.hosts.network, host, name, self.names.port, self._now_s, self.events
@@ -173,14 +177,15 @@ class LabTrial:
             due_s = max(due_s + 1 / use.write_rate, time.time())
             await asyncio.sleep(due_s - time.time())
 
-    async def _observe(self, server: str) -> None:
-        """Record when a server accepts a write. All servers are probed at the same times."""
-        while True:
-            await asyncio.sleep(PROBE_S - (time.time() - self.zero_s) % PROBE_S)
-            with suppress(ServerError, *NO_ANSWER):
-                async with asyncio.timeout(_PROBE_ANSWER_S):
-                    if await self.cluster.probe(server):
-                        self.probes[server].append(self._now_s())
+
+async def observe(cluster: Cluster, server: str, zero_s: float, times_s: list[float]) -> None:
+    """Record when a server accepts a write. All servers are probed at the same times."""
+    while True:
+        await asyncio.sleep(PROBE_S - (time.time() - zero_s) % PROBE_S)
+        with suppress(ServerError, *NO_ANSWER):
+            async with asyncio.timeout(_PROBE_ANSWER_S):
+                if await cluster.probe(server):
+                    times_s.append(round(time.time() - zero_s, 2))
 
 
 def _find_writers(design: DesignSpec, store: str) -> Iterator[Writer]:
