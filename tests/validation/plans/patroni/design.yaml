@@ -1,0 +1,12 @@
+hosts: {a: east, b: west, c: third, web1: east, web2: west}
+postgresql: {pg: {primary: a, replicas: [b]}}
+patroni: {pg: {}}
+etcd: {members: [a, b, c]}
+haproxy:
+  local:
+    hosts: [web1, web2]
+    listen: {primary: {of: pg, check: connect, backup: [b], on-marked-down: null}}
+applications:
+  web:
+    instances: [web1, web2]
+    stores: {pg: {haproxy: primary}}

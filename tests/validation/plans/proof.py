@@ -1,0 +1,54 @@
+"""The record of a plan's last run: its lines, what the lab scripted, and the outcomes."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from sengu.experiments.config_files.assembly.instructions import list_steps
+from sengu.experiments.spec.catalogue import load_design
+from tests.validation.plans.catalogue import Plan
+from tests.validation.plans.printed import Instruction
+
+
+def collect_lines(blocks: Iterable[Sequence[str]]) -> list[str]:
+    """Return the distinct lines in no particular order; an indented one follows its section."""
+    lines = set()
+    for block in blocks:
+        section = ""
+        for line in block:
+            if line.startswith(" "):
+                lines.add(f"{section}: {line.strip()}")
+            else:
+                section = line
+                lines.add(line)
+    return sorted(lines)
+
+
+def render_lines(design: Path, improved: Path) -> list[str]:
+    """Return the lines that sengu prints today for a change of a design, without a search."""
+    steps = list_steps(load_design(str(design))[1], load_design(str(improved))[1])
+    return collect_lines(step.lines for step in steps)
+
+
+def read_proof(plan: Plan) -> dict[str, Any]:
+    """Return the record of a plan."""
+    return dict(json.loads((plan.directory / "proof.json").read_bytes()))
+
+
+def write_proof(
+    plan: Plan, improved: Path, instructions: Sequence[Instruction], results: Mapping[str, object]
+) -> None:
+    """Record a run in the plan's directory, with the saved design."""
+    lines = improved.read_text(encoding="utf-8").splitlines(keepends=True)
+    design = "".join(line for line in lines if line.strip() and not line.startswith("#"))
+    (plan.directory / "improved.yaml").write_text(design, encoding="utf-8")
+
+    proof = {
+        "lines": collect_lines(instruction.lines for instruction in instructions),
+        "scripted": [instruction.text for instruction in instructions if instruction.is_target],
+        **results,
+    }
+    (plan.directory / "proof.json").write_text(json.dumps(proof, indent=1) + "\n", encoding="utf-8")
