@@ -120,6 +120,7 @@ def test_a_short_cause_keeps_the_longest_stage():
 def test_a_short_cause_omits_a_shorter_first_stage():
     """A minute of detection would precede the cause of an outage that needs an operator."""
     settings = [
+        "sentinel.kv.version='7.0'",  # An old Sentinel can miss the hang for half an hour.
         "sentinel.kv.down-after-milliseconds=90s",
         "applications.web.stores.kv={resolver: consul-template}",
         "applications.web.instances=[a, d]",
