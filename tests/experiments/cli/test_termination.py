@@ -29,11 +29,10 @@ TIMEOUT_S = 60.0
 Start = Callable[..., subprocess.Popen[str]]
 
 
-def list_children(process: int) -> list[int]:
-    """Return the running children of a process."""
-    return [
-        int(pid) for pid in Path(f"/proc/{process}/task/{process}/children").read_text().split()
-    ]
+def list_descendants(process: int) -> list[int]:
+    """Return the running children of a process, and theirs: one worker may fork the others."""
+    children = Path(f"/proc/{process}/task/{process}/children").read_text().split()
+    return [pid for child in map(int, children) for pid in (child, *list_descendants(child))]
 
 
 def handles_sigterm(process: int) -> bool:
@@ -49,7 +48,7 @@ def start_and_wait(words: list[str], in_terminal: Start) -> subprocess.Popen[str
     # Two workers and multiprocessing's resource tracker; inject runs without workers.
     children = 0 if words[0] == "inject" else 3
     end_s = time.monotonic() + TIMEOUT_S
-    while len(list_children(process.pid)) < children or not handles_sigterm(process.pid):
+    while len(list_descendants(process.pid)) < children or not handles_sigterm(process.pid):
         assert time.monotonic() < end_s and process.poll() is None, "no worker was started"
         time.sleep(0.05)
     time.sleep(1.0)
@@ -62,7 +61,7 @@ def start_and_wait(words: list[str], in_terminal: Start) -> subprocess.Popen[str
 def test_killed_worker_is_reported_in_one_line(words: list[str], in_terminal: Start) -> None:
     """If this fails, an out-of-memory kill would print a long traceback."""
     process = start_and_wait(words, in_terminal)
-    for child in list_children(process.pid):
+    for child in list_descendants(process.pid):
         if "spawn_main" in Path(f"/proc/{child}/cmdline").read_text():
             os.kill(child, signal.SIGKILL)
             break
