@@ -119,7 +119,7 @@ def _format_proposal(
     """
     remedy = proposal.remedy
     first, *others = (action.brief or action.text for action in remedy.change.actions)
-    text = ", and ".join([first, *map(lowercase_first, others)])
+    text = "; ".join([first, *map(lowercase_first, others)])
 
     remarks = [reason] if reason else []
     if needs := list(_list_needs(proposal)):
