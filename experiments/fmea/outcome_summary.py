@@ -69,11 +69,19 @@ def summarise_outcomes(
 
 
 def _list_master_deaths(trials: DesignTrials, tried: Container[Fault]) -> list[_Subject]:
-    """Return the loss of each master's host; of many, the worst."""
+    """Return the loss of each master's host; of many, the worst ones that differ."""
     hosts = [host for host in list_stores_by_master(trials.design) if lose_host(host) in tried]
     deaths = [_follow_master(lose_host(host), INITIAL, trials.design) for host in hosts]
-    deaths.sort(key=lambda death: _rank(trials.read(death.fault).initial), reverse=True)
-    return deaths[:MAX_STORES]
+    initial = {death: trials.read(death.fault).initial for death in deaths}
+    deaths.sort(key=lambda death: _rank(initial[death]), reverse=True)
+    if len(deaths) <= MAX_STORES:
+        return deaths
+
+    distinct: list[_Subject] = []
+    for death in deaths:
+        if not any(initial[death].is_like(initial[other]) for other in distinct):
+            distinct.append(death)
+    return distinct[:MAX_STORES]
 
 
 def _follow_master(fault: Fault, placement: Placement, design: DesignSpec) -> _Subject:

@@ -21,6 +21,7 @@ from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.regressions import list_costs
 from sengu.experiments.phrases import capitalise_first, join_words, lowercase_first
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST
+from sengu.models.base.system import ChangeKind
 
 if TYPE_CHECKING:
     from sengu.experiments.fixes.plan import Plan
@@ -85,9 +86,12 @@ def _give_reason(step: Proposal, plan: Plan) -> str:
     if step.harm:
         return _REASONS[step.harm]
 
+    # The gain of each step is not measured before the search ends.
     served = [index for index, other in enumerate(plan.steps, 1) if other.completed_by == number]
     if served:
         return f"for step {served[0]}"
+    if change.kind is ChangeKind.WRITE_GUARD:
+        return _REASONS[SPLIT_BRAIN.name]
     if change.against == "hosts":
         return "for fewer hosts"
     return _REASONS[METRIC_OF_HARM[change.against].name]

@@ -15,7 +15,7 @@ from sengu.experiments.fixes.residual import Residual, find_residual
 from sengu.experiments.fixes.steps import PlanStep
 from sengu.experiments.fixes.unlisted import UnlistedTargets
 from sengu.experiments.fmea.harm_coverage import HarmCoverage, UnexplainedSource
-from sengu.experiments.fmea.outcome_summary import MAX_CELL, MAX_LINES
+from sengu.experiments.fmea.outcome_summary import MAX_CELL
 from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.remedy import Remedy
 from sengu.experiments.fmea.verdict import design_verdict
@@ -119,7 +119,7 @@ def test_of_many_stores_the_worst_have_a_row():
     verdict = judge(trials | {"down w": [DOWN]}, design=design)
 
     labels = list(read_rows(verdict, examples=[("down w", INITIAL)], design=design))
-    assert (len(labels), labels[0], labels[-1]) == (MAX_LINES, "s4's master dies", "w dies")
+    assert labels == ["s4's master dies", "s0's master dies", "w dies"]
 
 
 @pytest.mark.parametrize(

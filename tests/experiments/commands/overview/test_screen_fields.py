@@ -32,7 +32,7 @@ from sengu.experiments.spec.blocking_errors import BlockingError
 from sengu.experiments.spec.fault_names import is_named_by_user
 from sengu.experiments.spec.shipped import shipped
 from sengu.models.assembly.design.provenance import DECISIVE
-from sengu.models.base.system import ProposedChange
+from sengu.models.base.system import ChangeKind, ProposedChange
 from tests.support.single_faults import make_trial, modes_of, outcome_rows, year_with
 
 DESIGN = sengu.parse_design("{hosts: [a, w], redis: {db: [a]}, applications: {web: [w]}}")
@@ -97,6 +97,7 @@ def test_a_precaution_is_omitted_if_a_step_automates_it(last_setting, is_printed
         ({"fixed_rules": ("a-rule",)}, {}, "1  Do it (for the error a-rule)."),
         ({"shortens_failover": True}, {}, "1  Do it (for a faster failover)."),
         ({"cures_losses": True}, {}, "1  Do it (to survive the loss of a host or site)."),
+        ({}, {"kind": ChangeKind.WRITE_GUARD}, "1  Do it (against split brains)."),
         ({}, {"against": "lost writes"}, "1  Do it (for fewer lost writes)."),
         (
             {"fixed_rules": ("sentinel-forgets-to-ping",)},
