@@ -24,7 +24,12 @@ _DISTRIBUTIONS: Final[dict[str, Any]] = {
 }
 _MAX_VALUE_LENGTH: Final = 60
 
-_LATER_OPTIONS: Final = {"forgets_role": "none", "register_retry": None, "scale": 1.0}
+_LATER_OPTIONS: Final = {
+    "forgets_role": "none",
+    "asks_sentinel": False,
+    "register_retry": None,
+    "scale": 1.0,
+}
 """The options that are newer than the storage format, with their defaults.
 
 They are stored only if they have another value, so that every release of this format reads the

@@ -7,6 +7,7 @@ card: ``docs/models/redis.md``.
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import ClassVar, Final, Literal
 
 from sengu.models.base.hosts.process import Process
@@ -43,6 +44,7 @@ class RedisServer(ReplicatedData):
 
     ``saved_role`` and ``saved_master`` are what its next start reads. CONFIG REWRITE updates them
     unless ``forgets_role`` is set. ``assigned_role`` is the role of its last REPLICAOF command.
+    ``find_master``, if set, is the start script's query for the master, which overrides that role.
     """
 
     drops_clients: ClassVar[bool] = True
@@ -61,6 +63,7 @@ class RedisServer(ReplicatedData):
     stopping: bool = state(False)
     resets: int = state(0)
     forgets_role: bool = hidden(False)
+    find_master: Callable[[str], RedisServer | None] | None = hidden(None)
     assigned_role: Role = hidden("master")
     saved_role: Role = hidden("master")
     saved_master: RedisServer | None = hidden(None)
@@ -201,12 +204,14 @@ class RedisServer(ReplicatedData):
             self.has_offset = False
         self._on_role_changed()
 
-    def _on_role_changed(self) -> None:
+    def _save_role(self) -> None:
         self.assigned_role = self.role
         if not self.forgets_role:
             self.saved_role = self.role
             self.saved_master = self.master
 
+    def _on_role_changed(self) -> None:
+        self._save_role()
         if self.drops_clients:
             self.disconnections += 1
         self.resets += 1
@@ -379,9 +384,8 @@ class RedisServer(ReplicatedData):
     # Lifecycle -------------------------------------------------------------------------------
 
     def on_start(self) -> None:
-        """Start with the role in the configuration file and the data on disk."""
-        self.role = self.saved_role
-        self.master = self.saved_master
+        """Start with the data on disk."""
+        self._take_initial_role()
         self.resumable = self.saved_id
         self.fenced = False
 
@@ -403,6 +407,18 @@ class RedisServer(ReplicatedData):
             self.load_timer.set(self.kernel.now + load_ns, self._on_loaded)
 
         self.notify_role_listeners()
+
+    def _take_initial_role(self) -> None:
+        """Take the role that the start script finds, or else that of the configuration file."""
+        master = self.find_master(self.process.host.name) if self.find_master else None
+        if master is None:
+            self.role = self.saved_role
+            self.master = self.saved_master
+            return
+
+        self.role = "master" if master is self else "slave"
+        self.master = None if master is self else master
+        self._save_role()
 
     def _on_loaded(self) -> None:
         self.loading = False

@@ -171,6 +171,10 @@ class RedisGroupSpec(RedisSpec):
     That happens if `--replicaof` is in the start command, or if redis.conf is missing, read-only or
     written anew at each start.
     """
+    asks_sentinel: YesNo = False
+    """Whether each start asks the Sentinels for the master, as the start scripts of Helm charts do.
+    An old master then returns as a replica. If no Sentinel answers, `forgets-role` decides.
+    """
     restart: SupervisorDelay = None
 
     @property
@@ -207,6 +211,10 @@ class RedisGroupSpec(RedisSpec):
                 f"{len(self.replicas)}: no write could ever be accepted",
             )
         require_distinct_hosts(self.replicas, (*place, "replicas"))
+
+        if self.asks_sentinel and place[-1] not in design.sentinel:
+            message = "asks-sentinel needs a sentinel block of the same name"
+            raise FieldError((*place, "asks-sentinel"), message)
 
         known = design.consul.external_nodes if design.consul is not None else {}
         if self.published is not None and self.published not in known:

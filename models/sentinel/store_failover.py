@@ -19,6 +19,7 @@ from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters
 from sengu.models.base.system import Lane
 from sengu.models.redis.instance import create_instances
+from sengu.models.redis.server import RedisServer
 from sengu.models.redis.store import RedisStore
 from sengu.models.sentinel.commands import SENTINEL_COMMANDS
 from sengu.models.sentinel.group import SentinelGroup
@@ -74,6 +75,8 @@ class Sentinels(ManagerOf[RedisStore]):
 
         for server in store.servers.values():
             server.hellos_per_s = len(self.group.members) * NS_PER_S / HELLO_NS
+            if store.spec.asks_sentinel:
+                server.find_master = self._answer_start_script
 
     def _iter_running(self) -> Iterator[Sentinel]:
         """Iterate lazily, so that a watch depends only on the Sentinels that it has examined."""
@@ -222,6 +225,21 @@ class Sentinels(ManagerOf[RedisStore]):
 
         master = self.store.servers[sentinel.reported_master]
         return Resolution((master,), checks_role=True)
+
+    def _answer_start_script(self, host: str) -> RedisServer | None:
+        """Return the master that a server's start script on ``host`` is told; None without a reply.
+
+        Source: ``start-node.sh`` in Bitnami's ``redis`` chart 23.1.1. There, a restarted Sentinel
+        asks the others too, and so is never stale. Here it is, so the newest configuration counts.
+        """
+        members = self.group.members
+        answering = [sentinel for sentinel in members if self.answers(sentinel, host)]
+        if not answering:
+            return None
+
+        local = [sentinel for sentinel in members if sentinel.process.host.name == host]
+        newest = max((*answering, *local), key=lambda sentinel: sentinel.config_epoch)
+        return self.store.servers[newest.current_master]
 
     def find_answering(self, host: str, preferred: Sentinel | None) -> Sentinel | None:
         """Return the first Sentinel that answers a client on ``host``, trying one of them first."""

@@ -139,6 +139,11 @@ def etcd(*hosts: str) -> str:
 
 
 SITES = {"east*": "east", "west*": "west", "north*": "north"}
+NAMED_REPLICA = "replicaof 192.0.2.11 6379\nreplica-announce-ip db2"
+EXPECT = "http-check expect status 200"
+INHERITS_REQUEST = haproxy(EXPECT).replace(
+    "mode tcp", "mode tcp\n    option httpchk\n    http-check send meth GET uri /primary"
+)
 MONITOR = "mysqlfailover --master=root@db1 --slaves=root@db2"
 GTIDS = """gtid-mode = ON
 enforce-gtid-consistency
@@ -237,6 +242,11 @@ CASES = {
         files(sentinel=SENTINEL_MONITOR, redis=f"replicaof {A} 6379\nreplica-announce-ip {A}"),
         f"Redis with redis announces {A} with port 6379, the address of its master",
         files(sentinel=SENTINEL_MONITOR, redis=f"replicaof {A} 6379\nreplica-announce-ip {B}"),
+    ),
+    "announced-name-not-resolved": Case(
+        files(sentinel=f"{SENTINEL_MONITOR}\nsentinel resolve-hostnames no", redis=NAMED_REPLICA),
+        "Redis with redis announces db2, and no resolve-hostnames yes",
+        files(sentinel=f"{SENTINEL_MONITOR}\nsentinel resolve-hostnames yes", redis=NAMED_REPLICA),
     ),
     "hostname-not-resolved": Case(
         files(sentinel="sentinel monitor shop db1 6379 2\nsentinel resolve-hostnames no"),
@@ -341,6 +351,16 @@ CASES = {
         files(patroni=patroni(REST), haproxy=haproxy(server="")),
         "check port 5432, restapi.listen port 8008",
         files(patroni=patroni(REST), haproxy=haproxy()),
+    ),
+    "check-sends-no-request": Case(
+        files(patroni=patroni(REST), haproxy=INHERITS_REQUEST),
+        "listen shop has http-check expect, but no request of its own",
+        files(patroni=patroni(REST), haproxy=INHERITS_REQUEST.replace(EXPECT, "")),
+    ),
+    "candidates-stop-monitor": Case(
+        files(monitor=f"{MONITOR} --candidates=root@db2"),
+        "--candidates=db2",
+        files(monitor=MONITOR),
     ),
     "monitor-needs-gtids": Case(
         files(server="[mysqld]\nserver-id = 1", monitor=MONITOR),

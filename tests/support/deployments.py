@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from pathlib import Path
 
 import sengu
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.spec.configs.drafts.build import summarise
 from sengu.models.assembly.design.design import DesignSpec
+
+LOOKUP_GUESS = "that looking up a dead server's name takes well under 1 s"
 
 
 def programs(deployment: Deployment) -> dict[str, str]:
@@ -29,3 +32,8 @@ def write(folder: Path, files: dict[str, str]) -> Path:
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_text(text)
     return folder
+
+
+def without_lookup_guess(guesses: Iterable[str]) -> tuple[str, ...]:
+    """Drop the guess that every Sentinel gets whose master is a container's name."""
+    return tuple(guess for guess in guesses if not guess.startswith(LOOKUP_GUESS))

@@ -90,6 +90,7 @@ class Config:
             not assigned to a host.
         scripts: the given files that have the name of a script that it runs.
         role_reset: for a Redis server or its unit, why each start restores its initial role.
+        sentinel_query: for a Redis server, where its start asks the Sentinels for its role.
         hides_announced: whether its announced address is no alias of its host, because another
             host has or announces it too.
     """
@@ -104,6 +105,7 @@ class Config:
     instance: Instance | None = None
     scripts: tuple[str, ...] = ()
     role_reset: RoleReset | None = None
+    sentinel_query: Mark | None = None
     hides_announced: bool = False
 
     @cached_property

@@ -25,7 +25,11 @@ from sengu.experiments.config_files.base.programs import ConfiguredProgram
 from sengu.experiments.config_files.base.shell.files import Span, first_gap
 from sengu.experiments.config_files.base.shell.utilities import Command
 from sengu.experiments.config_files.programs.redis.reader import REDIS_FILES
-from sengu.experiments.config_files.programs.redis.role_reset import RoleReset, find_container_reset
+from sengu.experiments.config_files.programs.redis.role_reset import (
+    RoleReset,
+    find_container_reset,
+    find_sentinel_query,
+)
 from sengu.experiments.config_files.programs.sentinel.reader import SENTINEL_FILES
 
 TOOLS: Final = re.compile(
@@ -62,13 +66,15 @@ _HARMLESS: Final = re.compile(
 )
 """Variables for credentials, addresses, paths and the locale."""
 
-_FROM_2: Final = r"(?![01]\b)[\d.]+"
+_PATCH: Final = r"(?:\.\d{1,3})?"
+_REDIS: Final = rf"[2-9]|(?:2\.[68]|[36]\.[02]|[45]\.0|7\.[024]|[89]\.\d+){_PATCH}"
+_MYSQL: Final = rf"[589]|1\d|(?:5\.[5-7]|(?:[89]|1\d)\.\d+){_PATCH}"
 
 _VERSIONED: Final = {
-    "mariadb": (r"mariadb(?:-galera)?", f"{_FROM_2}|"),
-    "mysql": (r"mysql(?:-server)?|community-server|percona(?:-server|-xtradb-cluster)?", _FROM_2),
-    "redis": (r"redis(?:-sentinel|-cluster)?", _FROM_2),
-    "valkey": (r"valkey(?:-sentinel|-cluster)?", _FROM_2),
+    "mariadb": (r"mariadb(?:-galera)?", f"{_MYSQL}|"),
+    "mysql": (r"mysql(?:-server)?|community-server|percona(?:-server|-xtradb-cluster)?", _MYSQL),
+    "redis": (r"redis(?:-sentinel|-cluster)?", _REDIS),
+    "valkey": (r"valkey(?:-sentinel|-cluster)?", rf"[7-9]|(?:7\.2|[89]\.\d+){_PATCH}"),
     "consul": (r"consul(?:-enterprise)?", r"(?:0\.[5-9]|1\.\d+)(?:\.\d+)?"),
     "consul-template": (r"consul-template", r"0\.[1-9]\d(?:\.\d+)?"),
     "patroni": (r"patroni", r"(?:2\.1|[34]\.\d)\.\d+"),
@@ -78,6 +84,14 @@ _VERSIONED: Final = {
 
 Other tags number a team's own builds or, for Patroni, name the version of PostgreSQL.
 """
+
+_TAGGED_WITH_V: Final = re.compile(
+    r"(?:.*(?:patroni|vip-manager)|opstree/.*):.*|(?:.*/)?consul:v0\..*"
+)
+"""Heuristic: the images in whose tags a release may begin with ``v``, as in ``v3.1.0``."""
+
+_VERSION_IN_TAG: Final = re.compile(r"\d+(?:\.\d+)*(?=$|[-_+])|\d+(?:\.\d+)+(?=\.?[a-z])")
+"""A tag's leading version. A single number before a letter begins a commit's hash."""
 
 _FIRST_BUILD: Final = re.compile(r"1\.[01](?:\.0)?|1\.0\.\d+")
 """Heuristic: tags that are releases of Consul only in the images of `_CONSUL_PUBLISHERS`."""
@@ -97,9 +111,12 @@ def split_image(reference: str) -> tuple[str, str]:
 def parse_image_release(reference: str, line: Directive) -> Release | None:
     """Parse the program version from an image tag."""
     image, tag = split_image(reference)
-    tag = re.sub(r"^v(?=\d+\.\d+\.\d)", "", tag)
-    version = re.split(r"[^\d.]", tag)[0].strip(".")
     owner, _, name = image.rpartition("/")
+    if _TAGGED_WITH_V.fullmatch(f"{image}:{tag}"):
+        tag = re.sub(r"^v(?=\d+\.\d+\.\d)", "", tag)
+
+    leading = _VERSION_IN_TAG.match(tag)
+    version = leading[0] if leading else ""
     is_own_build = _FIRST_BUILD.fullmatch(version) and not _CONSUL_PUBLISHERS.fullmatch(owner)
     if is_own_build or "$" in owner:
         return None
@@ -376,12 +393,23 @@ class ContainerPrograms:
         unread = []
         for name, line in self.container.variables.items():
             is_used = line.mark in used_marks or line.value in used_words
-            if line.value and not is_used and not _HARMLESS.search(name):
+            is_candidate = line.value and not is_used and not _HARMLESS.search(name)
+            if is_candidate and not self._affects_settings(name):
                 unread.append(line)
 
         if unread:
             names = ", ".join(sorted(line.words[0] for line in unread))
             yield f"{unread[0].mark.source}: ignored variables: {names}"
+
+    def _affects_settings(self, variable: str) -> bool:
+        """Return whether the image's settings differ without a variable, as without a switch."""
+        others = {name: line for name, line in self.container.variables.items() if name != variable}
+        without = replace(self.container, variables=others)
+        return any(
+            list(program.in_container(self.container)) != list(program.in_container(without))
+            for program in self.programs
+            if program.in_parts or not self._find_config_files(program)
+        )
 
     def _merge_settings(self, program: ConfiguredProgram, instance: Instance) -> Config:
         files = self._find_config_files(program)
@@ -416,6 +444,7 @@ class ContainerPrograms:
             hosts=self.names,
             instance=instance,
             role_reset=self._find_role_reset(program, root),
+            sentinel_query=find_sentinel_query(self.container) if program is REDIS_FILES else None,
         )
 
     def _has_password_variables(self) -> bool:

@@ -14,6 +14,10 @@ from sengu.experiments.config_files.assembly.compose import read_compose
 from sengu.experiments.config_files.assembly.compose_file import is_compose
 from sengu.experiments.config_files.assembly.config import TEMPLATE_NOTE, Config, attach_notes
 from sengu.experiments.config_files.assembly.embedded import find_embedded, is_manifest
+from sengu.experiments.config_files.assembly.kubernetes.chart_versions import (
+    find_declared_release,
+    mark_old_release,
+)
 from sengu.experiments.config_files.assembly.kubernetes.charts import CHART_KEYS, Chart, find_charts
 from sengu.experiments.config_files.assembly.kubernetes.kustomize import Patch, apply_patches
 from sengu.experiments.config_files.assembly.kubernetes.manifests import (
@@ -324,7 +328,8 @@ def _parse_values(text: str, name: str) -> list[Config]:
 
 
 def _chart_configs(chart: Chart, values: Directive) -> Iterator[Config]:
-    return map(pod_config, chart(values, ""))
+    files = mark_old_release(chart(values, ""), find_declared_release(values))
+    return map(pod_config, files)
 
 
 def _resource_configs(resource: Directive) -> Iterator[Config]:

@@ -204,6 +204,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
         "needs consul-template, which is null in names",
         ("names.consul-template=null", f"{STORES}.shop-db={USE}consul-template}}"),
     ),
+    ("asks-sentinel needs a sentinel block", ("redis.x={master: db01, asks-sentinel: yes}",)),
     ("resolver 'sentinel' needs a sentinel block", (f"{STORES}.shop-db={USE}sentinel}}",)),
     ("unknown HAProxy listen section 'x'", (f"{STORES}.shop-db={USE}fixed, haproxy: x}}",)),
     (

@@ -337,3 +337,13 @@ def test_a_study_stores_the_option_only_if_it_is_set(forgets_role: str) -> None:
     document = to_json(design)
     assert ("forgets-role" in document["redis"]["shop"]) == (forgets_role != "none")
     assert from_json(document, type(design)).redis["shop"].forgets_role == forgets_role
+
+
+def test_a_start_script_that_asks_is_drafted_so(tmp_path: Path) -> None:
+    """The old master would return as a second master, although its script prevents that."""
+    script = f"M=$$({ASK}); redis-server --appendonly yes --replicaof $$M 6379"
+    asking = {"command": ["sh", "-c", script]}
+
+    for name, master in (("all", asking), ("replicas", None)):
+        (group,) = design_of(write(tmp_path / name, compose(asking, master))).redis.values()
+        assert group.asks_sentinel == (name == "all")

@@ -91,6 +91,16 @@ TRIALS: Final[Mapping[str, Trial]] = {
             ),
         ),
     ),
+    "check-sends-no-request": Trial(
+        {
+            "patroni.yml": patroni_file(),
+            "haproxy.cfg": proxy_file(f"http-check expect status 200\n  {_CLOSE_SESSIONS}").replace(
+                "mode tcp", f"mode tcp\n  {_PRIMARY_CHECK}"
+            ),
+        },
+        (Change("haproxy.cfg", "http-check expect", f"{_PRIMARY_CHECK}\n  http-check expect"),),
+        versions={"haproxy": "2.6"},
+    ),
     "check-misses-patroni": Trial(
         {
             "patroni.yml": patroni_file(),

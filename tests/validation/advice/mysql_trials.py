@@ -203,6 +203,11 @@ TRIALS: Final[Mapping[str, Trial]] = {
         (Change("monitor.sh", "localhost", "db1", in_words=True),),
         tried=NO_PROGRAM,
     ),
+    "candidates-stop-monitor": Trial(
+        {"monitor.sh": MONITOR.replace("\n", " --candidates=root@db2\n")},
+        (Change("monitor.sh", " --candidates=root@db2", ""),),
+        tried=NO_PROGRAM,
+    ),
     "fail-check-with-retry": Trial(
         {"monitor.sh": MONITOR.replace("\n", " --exec-fail-check=check --master-fail-retry=9\n")},
         (Change("monitor.sh", " --master-fail-retry=9", ""),),

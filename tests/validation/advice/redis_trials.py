@@ -222,6 +222,12 @@ TRIALS: Final[Mapping[str, Trial]] = {
         (Change("sentinel.conf", "198.51.100.1", B, in_words=True),),
         tried=NO_PROGRAM,
     ),
+    "announced-name-not-resolved": Trial(
+        {"sentinel.conf": sentinel_file(), "redis.conf": f"{REPLICA}replica-announce-ip db2\n"},
+        (Change("sentinel.conf", "port", "sentinel resolve-hostnames yes\nport"),),
+        versions={"redis": "7.0.15"},
+        tried=NO_PROGRAM,
+    ),
     "masters-share-sentinels": Trial(
         {"sentinel.conf": f"{sentinel_file()}sentinel monitor cart {B} 6379 2\n"},
         (Change("sentinel.conf", f"sentinel monitor cart {B} 6379 2\n", "", in_words=True),),

@@ -84,7 +84,7 @@ def read_project(files: Sequence[str], parse: Parser) -> Project:
     sources = Sources(files)
     playbooks = _find_playbooks(sources)
     inventories = _find_inventories(sources, playbooks)
-    ansible_files = {file for file in sources.files if _ANSIBLE_PATH.search(file)}
+    ansible_files = {file for file in sources.files if _ANSIBLE_PATH.search(sources.shorten(file))}
 
     skipped: dict[str, str] = {}
     for inventory, plays in _iter_candidates(sources, inventories, playbooks):
@@ -187,7 +187,9 @@ def _list_configured_files(sources: Sources, settings_file: str) -> list[str]:
     for name in setting[1].split(","):
         root = os.path.normpath(Path(settings_file).parent / name.strip())
         for file in sorted(sources.files):
-            is_ignored = _ANSIBLE_PATH.search(file) or file.endswith((".cfg", ".retry", ".txt"))
+            is_ignored = _ANSIBLE_PATH.search(sources.shorten(file)) or file.endswith(
+                (".cfg", ".retry", ".txt")
+            )
             if not is_ignored and Path(file).is_relative_to(root):
                 files.append(file)
     return files
@@ -276,7 +278,7 @@ def _find_inventory_files(
         is_json = file.endswith(".json") or is_stream(file)
         is_plain = playbooks and Path(file).suffix in ("", ".ini", ".txt", ".yml", ".yaml", ".inv")
         text = sources.text(file) if is_plain or is_json or is_named else ""
-        if _ANSIBLE_PATH.search(file):
+        if _ANSIBLE_PATH.search(sources.shorten(file)):
             continue
 
         is_likely = is_named or file in vagrantfiles or is_resolved(text)

@@ -6,7 +6,7 @@ import os
 import re
 from collections.abc import Sequence
 from fnmatch import fnmatchcase
-from functools import cache
+from functools import cache, cached_property
 from pathlib import Path
 from typing import Any, Final
 
@@ -76,6 +76,16 @@ class Sources:
         directories = map(Path, self._files_by_directory)
         roles = (directory.parent for directory in directories if directory.name in _ROLE)
         self.roles = list(dict.fromkeys(roles))
+
+    @cached_property
+    def _outside(self) -> str:
+        """The directory above the one that has all files."""
+        directories = [os.path.dirname(os.path.abspath(file)) for file in self.files]
+        return os.path.dirname(os.path.commonpath(directories))
+
+    def shorten(self, file: str) -> str:
+        """Return a path without the directories above the repository, whose names mean nothing."""
+        return os.path.relpath(file, self._outside)
 
     def is_test(self, file: str) -> bool:
         """Return whether a file is in a test directory below the directory that the user passed."""

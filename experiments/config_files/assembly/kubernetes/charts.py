@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Final
 
 from sengu.experiments.config_files.assembly.kubernetes import mysql_operators, pod_files
+from sengu.experiments.config_files.assembly.kubernetes.chart_versions import ChartRelease
 from sengu.experiments.config_files.assembly.kubernetes.operators import (
     cloudnative_pg_files,
     pooler_file,
@@ -167,6 +168,7 @@ def _bitnami_redis_files(values: Directive, release: str) -> Iterator[PodFile]:
     pods = replace(
         pods,
         hands_over="safely",
+        asks_sentinel=True,  # start-node.sh
         unsimulated=(*pods.unsimulated, *unknown),
         sentinel_version=pod_files.parse_tag_version(sentinel.text("image", "tag")),
     )
@@ -239,6 +241,7 @@ def _redis_ha_pods(values: Directive, release: str) -> PodSet:
         spread=spread,
         remedy="hardAntiAffinity: true",
         hands_over="plain",
+        asks_sentinel=True,  # config-init.sh
         budget=values.last("podDisruptionBudget"),
         guesses=(_NO_HAPROXY,) if is_enabled(values.at("haproxy", "enabled")) else (),
         unsimulated=tuple(unsimulated),
@@ -403,7 +406,7 @@ def find_charts(values: Directive, name: str = "") -> Iterator[tuple[Chart, Dire
         yield from find_charts(line)
 
 
-def read_release_charts(resource: Directive) -> Iterator[tuple[str, Directive]]:
+def read_release_charts(resource: Directive) -> Iterator[tuple[ChartRelease, Directive]]:
     """Yield the charts and values of a Flux HelmRelease, a HelmChart or an Argo CD Application."""
     spec = resource.section("spec")
     for source in (spec, *spec.each("source"), *spec.each("sources")):
@@ -423,7 +426,10 @@ def read_release_charts(resource: Directive) -> Iterator[tuple[str, Directive]]:
             values = reduce(overlay_settings, layers)
 
         if chart or values is not None:
-            yield chart.rpartition("/")[2], values or directive(source.mark)
+            version = source.text("chart", "spec", "version") or source.text("version")
+            name = chart.rpartition("/")[2]
+            release = ChartRelease(name, version or source.text("targetRevision"))
+            yield release, values or directive(source.mark)
 
 
 def _read_values_file(name: str, section: Directive) -> list[Directive]:

@@ -14,6 +14,10 @@ from typing import Final
 
 from sengu.experiments.config_files.assembly.config import Config
 from sengu.experiments.config_files.assembly.interpolation import interpolate_directive
+from sengu.experiments.config_files.assembly.kubernetes.chart_versions import (
+    ChartRelease,
+    mark_old_release,
+)
 from sengu.experiments.config_files.assembly.kubernetes.charts import (
     Chart,
     find_charts,
@@ -178,8 +182,8 @@ def build_pod_files(resource: Directive) -> Iterator[PodFile]:
     yield from translate_resource(resource)
 
     release = resource.text("spec", "releaseName") or resource_name(resource)
-    for chart, values in _find_release_charts(resource):
-        yield from chart(values, release)
+    for chart, values, pinned in _find_release_charts(resource):
+        yield from mark_old_release(chart(values, release), pinned)
 
     if _affects_other_pods(resource):
         yield PodFile(MANIFESTS, resource)
@@ -197,11 +201,12 @@ def _affects_other_pods(resource: Directive) -> bool:
     return any(_OPERATOR_KEYS.fullmatch(words[0]) for words in settings)
 
 
-def _find_release_charts(resource: Directive) -> Iterator[tuple[Chart, Directive]]:
+def _find_release_charts(resource: Directive) -> Iterator[tuple[Chart, Directive, ChartRelease]]:
     if resource.text("kind") not in _RELEASES:
         return
-    for name, values in read_release_charts(resource):
-        yield from find_charts(values, name)
+    for pinned, release_values in read_release_charts(resource):
+        for chart, values in find_charts(release_values, pinned.name):
+            yield chart, values, pinned
 
 
 def find_unknown_kinds(documents: Iterable[Directive]) -> list[str]:

@@ -52,6 +52,7 @@ def pod_config(file: PodFile) -> Config:
         hosts=(file.pod,) if file.pod else (),
         pod_set=file.pod_set,
         instance=Instance(mark, is_container=True) if is_declared else None,
+        sentinel_query=mark if file.pod_set and file.pod_set.asks_sentinel else None,
     )
 
 

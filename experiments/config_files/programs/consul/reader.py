@@ -10,7 +10,7 @@ from itertools import pairwise
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.config_files.base.containers import Container
-from sengu.experiments.config_files.base.differences import ServerSettings
+from sengu.experiments.config_files.base.differences import Consequence, ServerSettings
 from sengu.experiments.config_files.base.directives import Directive, with_mark
 from sengu.experiments.config_files.base.edits import Edit, format_like, manual_edit, replace_value
 from sengu.experiments.config_files.base.errors import Mark, SpecError
@@ -65,6 +65,14 @@ SOA: Final = Options("consul.SoaSpec", separator="_")
 
 _ASSUMED_SERVERS: Final = 3
 
+_MIXED_DATACENTERS: Final = Consequence(
+    harm="Consul refuses a LAN join across datacenters. An agent with another name stays outside "
+    "the cluster: its services are missing, and a server does not vote",
+    instead="one datacenter on all agents that join each other; retry_join_wan connects two",
+    source="https://github.com/hashicorp/consul/blob/v1.19.2/agent/consul/merge.go",
+    level="warning",
+)
+
 
 def _add(draft: Draft) -> None:
     """Add the cluster and its services."""
@@ -115,7 +123,8 @@ def _draft_agent_options(
     """Return the agents' top-level and gossip options, and the servers' ``performance``."""
     defaults = partial(_list_defaults, version)
     options: dict[str, Any] = {}
-    options |= draft.merge_options(AGENT, _list_settings(draft, agents))
+    consequences = {"datacenter": _MIXED_DATACENTERS}
+    options |= draft.merge_options(AGENT, _list_settings(draft, agents), consequences=consequences)
 
     servers = [files for files in agents if is_enabled(last_option(files, "server"))]
     performance = _list_settings(draft, servers or agents, "performance")

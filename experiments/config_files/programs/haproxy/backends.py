@@ -273,6 +273,18 @@ class Backend:
 
         return Check(self.section, "connect", request="", passes="anyone")
 
+    @property
+    def discards_request(self) -> Directive | None:
+        """The section's ``http-check`` rule that leaves an inherited check without its request.
+
+        Since 2.2, any rule starts a new rule set (``proxy_parse_httpcheck`` in ``src/tcpcheck.c``).
+        """
+        own = self.section
+        is_inherited = self.setting("option", "httpchk") and not own.last("option", "httpchk")
+        if not is_inherited or own.last("http-check", "send"):
+            return None
+        return own.last("http-check", "expect") or own.last("http-check", "connect")
+
     def _parse_check(self, option: Directive, kind: str) -> Check:
         if kind == "httpchk":
             return self._parse_http_check(option)
@@ -284,6 +296,9 @@ class Backend:
 
     def _parse_http_check(self, option: Directive) -> Check:
         """Parse ``option httpchk``, or the URI of ``http-check send``."""
+        if self.discards_request and self.discards_request.words[1] == "connect":
+            return Check(self.discards_request, "connect", request="", passes="anyone")
+
         merged = merge_sections(self.defaults, self.section)
         line, path = _find_http_path(merged, option)
         if is_placeholder(path):

@@ -559,6 +559,7 @@ HAPROXY_FILES: Final = ConfiguredProgram(
     directory_suffixes=(".cfg",),
     started_as=("haproxy",),
     log=r"haproxy\[|Server \S+/\S+ is (?:UP|DOWN)",
+    versions=("haproxy",),
     known_options=KnownOptions("programs/haproxy"),
     lists=_server_aliases,
     block="haproxy",

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.findings import Breach, Effect, rule
 from sengu.experiments.config_files.base.placeholders import is_filled_in
 from sengu.experiments.config_files.base.values import (
@@ -286,6 +287,43 @@ def check_misses_patroni(deployment: Deployment) -> Iterator[Breach]:
                     effect=_choose_effect(deployment, backend),
                     unless=_find_port_doubt(deployment, backend, server),
                 )
+
+
+@rule(
+    "error",
+    "HAProxy's check sends no request",
+    happens="From HAProxy 2.2 on, a section's own http-check rule discards the request that it "
+    "inherits from defaults. No server replies, so HAProxy marks all of them down.",
+    source="https://github.com/haproxy/haproxy/blob/v2.6.0/src/tcpcheck.c",
+    effect="blocks failover",
+)
+def check_sends_no_request(deployment: Deployment) -> Iterator[Breach]:
+    """Find ``http-check expect`` in a section whose ``option httpchk`` is only in its defaults."""
+    for backend in backends(deployment):
+        line = backend.discards_request
+        option = backend.setting("option", "httpchk")
+        if not (line and option and backend.checked_servers) or backend.check.kind != "httpchk":
+            continue
+
+        is_older = deployment.older("haproxy", "2.2")
+        if is_older:
+            continue
+
+        has_new_rules = any(backend.setting("http-check", word) for word in ("send", "connect"))
+        is_proven = is_older is False or has_new_rules
+        doubt = "HAProxy is older than 2.2 (set its version with --version)"
+        yield Breach(
+            line.mark,
+            values=f"{backend.name} has http-check expect, but no request of its own",
+            instead=f"{_repeat_request(backend, option)} in this section too",
+            warnings=_warn_of_check(backend),
+            unless="" if is_proven else doubt,
+        )
+
+
+def _repeat_request(backend: Backend, option: Directive) -> str:
+    """Return the inherited line that defines the request."""
+    return " ".join((backend.setting("http-check", "send") or option).words)
 
 
 def _find_port_doubt(deployment: Deployment, backend: Backend, server: ServerLine) -> str:

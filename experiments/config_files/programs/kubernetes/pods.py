@@ -60,6 +60,7 @@ class PodSet:
         scale_up_setting: the setting that scales the set to three pods.
         hands_over: the kind of switchover that precedes the eviction of a master's pod, as a value
             of the design key ``hands-over``.
+        asks_sentinel: whether a Redis pod asks the Sentinels for its role when it starts.
         labels: the labels by which a disruption budget selects the pods.
         budget: a disruption budget that is defined in the same file as the pods.
         is_guess: whether a template leaves the number of pods unspecified.
@@ -81,6 +82,7 @@ class PodSet:
     remedy: str = f"required podAntiAffinity with topologyKey: {NODE}"
     scale_up_setting: str = ""
     hands_over: str = ""
+    asks_sentinel: bool = False
     labels: Mapping[str, str] = field(default_factory=dict)
     budget: Directive | None = None
     is_guess: bool = False

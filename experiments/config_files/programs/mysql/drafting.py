@@ -11,7 +11,7 @@ from sengu.experiments.config_files.base.chains import describe_chain
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.edits import Edit
 from sengu.experiments.config_files.base.groups import Group, Member
-from sengu.experiments.config_files.base.hosts import host_aliases
+from sengu.experiments.config_files.base.hosts import host_aliases, is_local
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
 from sengu.experiments.config_files.base.servers import ROLE, Roster, Server
@@ -47,6 +47,8 @@ _SINCE_8_4: Final = "mysql-native-password"
 _REPLICATION_OPTION: Final = re.compile(
     r"read-only|semi-sync|master-host|replication-mode|^relay-log$|^replicate-|auto-increment-inc"
 )
+_DISABLES_LOG: Final = ("skip-log-bin", "disable-log-bin")
+_READS_LOG: Final = re.compile(r"master-host|replication-mode|^relay-log$|^replicate-")
 _REPLICA: Final = re.compile(r"slave|replica(?!t)")
 
 
@@ -76,6 +78,7 @@ def _locate(inventory: Inventory) -> None:
         roster.add(listed)
 
     _report_chain(roster)
+    _drop_local_servers(roster)
     _drop_unrelated_servers(roster)
     _drop_servers_with_only_an_id(roster)
     inventory.unconfirmed += _list_unconfirmed(roster)
@@ -147,6 +150,29 @@ def _report_sources(roster: Roster, source: str) -> None:
         inventory.has_co_primaries = not is_managed(inventory.deployment)
     elif not sources and unknown != 1:
         inventory.guesses.append(f"that {source} is the source")
+
+
+def _drop_local_servers(roster: Roster) -> None:
+    """Drop servers that no other host reaches and that have no binary log, whatever their ID."""
+    strays = [
+        server
+        for server in roster.servers
+        if server.settings and _is_local_only(server.settings) and not roster.is_listed(server)
+    ]
+    if 0 < len(strays) < len(roster.servers):
+        _leave_out(roster, strays)
+
+
+def _is_local_only(server: Directive) -> bool:
+    """Return whether a server listens only on loopback, and neither writes nor reads a log."""
+    addresses = server.text("bind-address").split(",")
+    is_closed = all(addresses) and all(map(is_local, addresses))
+    switch = server.last("skip-networking")
+    skips_networking = switch is not None and is_on(switch)
+
+    has_log = server.last("log-bin") and not any(map(server.last, _DISABLES_LOG))
+    has_source = any(_READS_LOG.search(line.words[0]) for line in server.inside)
+    return (is_closed or skips_networking) and not has_log and not has_source
 
 
 def _drop_unrelated_servers(roster: Roster) -> None:

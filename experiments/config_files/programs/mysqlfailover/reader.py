@@ -344,6 +344,9 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
 
         if monitor.host in servers.hosts:
             lines.append(writer.line([*path, "host"], _ON_SERVER, monitor.host))
+        if monitor.candidates:
+            lines.append(writer.line([*path, "candidates"], "candidates", *monitor.candidates))
+            lines.append(writer.line(path, "failover-mode", monitor.failover_mode))
         if MAKE_WRITABLE in monitor.actions:
             lines.append(writer.line(path, "exec-after", MAKE_WRITABLE))
         if monitor.exec_fail_check is not None and monitor.master_fail_retry is not None:

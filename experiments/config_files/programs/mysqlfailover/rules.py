@@ -143,6 +143,31 @@ def promoted_slave_stays_read_only(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "warning",
+    "mysqlfailover exits if a candidate is down",
+    happens="The tool connects to each candidate in turn, without error handling, and never "
+    "updates the list. A promoted candidate stays in it, so the tool exits when that master fails, "
+    "and no replica is promoted.",
+    source=f"{_TOOL}/common/topology.py",
+)
+def candidates_stop_monitor(deployment: Deployment) -> Iterator[Breach]:
+    """Find ``--candidates`` (``find_best_slave`` and ``connect_candidate`` in 1.6.5).
+
+    No list is safe: the tool does not start if its first master is a candidate.
+    """
+    for monitor in deployment.of(MYSQLFAILOVER_FILES):
+        line = monitor.root.last("candidates")
+        mode = monitor.root.text("failover-mode")
+        if line is None or not line.words[1:] or mode == "fail":
+            continue
+
+        instead = "no --candidates, and the preferred replica first in --slaves"
+        if mode == "elect":
+            instead = "a restart of the tool after each failover, with a list that lacks the master"
+        yield Breach(line.mark, f"--candidates={','.join(line.words[1:])}", instead)
+
+
+@rule(
+    "warning",
     "mysqlfailover runs on a server that it watches",
     happens="If that host fails while it is the master, the monitor is lost with it, so no replica "
     "is promoted. A replica's host is only a notice: it is safe until that replica is promoted.",

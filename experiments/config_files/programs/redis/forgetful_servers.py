@@ -84,11 +84,21 @@ def find_main_cause(servers: Sequence[ForgetfulServer]) -> Mark:
     return min(servers, key=lambda server: server.is_master).reset.mark
 
 
-def draft_forgets_role(draft: Draft, group: Group) -> dict[str, Sourced]:
-    """Return the option ``forgets-role`` of a group, unless it has its default."""
+def _find_sentinel_query(inventory: Inventory, group: Group) -> Mark | None:
+    """Return where a start asks the Sentinels for the master, if that of every server does."""
+    queries = {file.root: file.sentinel_query for file in inventory.deployment.of(REDIS_FILES)}
+    marks = [queries.get(member.settings) if member.settings else None for member in group.members]
+    return marks[0] if all(marks) else None
+
+
+def draft_start_role(draft: Draft, group: Group) -> dict[str, Sourced]:
+    """Return the option ``asks-sentinel`` or ``forgets-role`` of a group, if either applies."""
     servers = find_forgetful_servers(draft, group)
     if not servers:
-        return {}
+        query = _find_sentinel_query(draft, group)
+        if query is None:
+            return {}
+        return {"asks-sentinel": Sourced("yes", draft.origin(Directive((), query)))}
 
     replicas = [server.host for server in servers if not server.is_master]
     if not replicas:

@@ -74,7 +74,9 @@ class RedisRenderer(Renderer):
     advice: ClassVar = {
         "forgets-role": "{value} of the servers forget their role at a restart. To keep it, a "
         "server needs its own redis.conf, in a persistent directory that Redis can write, with "
-        "its current role in that file and no replicaof in its start command"
+        "its current role in that file and no replicaof in its start command",
+        "asks-sentinel": "whether each server's start script asks the Sentinels for the master "
+        "(SENTINEL get-master-addr-by-name), and takes its role from the reply: {value}",
     }
     warnings: ClassVar = {
         # "How I can switch to AOF" in persistence.md.

@@ -45,8 +45,6 @@ if TYPE_CHECKING:
 
 SERVER: Final = Options("redis.RedisSpec", synonyms={"replica": "slave"})
 
-_PORT: Final = ("replica-announce-port", "slave-announce-port", "port")
-
 _MULTI_MASTER: Final = ("cluster-enabled", "active-replica", "multi-master")
 
 _PRIORITY: Final = "replica-priority"
@@ -243,10 +241,21 @@ def is_promotable(server: Config) -> bool:
 
 def announced_port(root: Directive) -> str:
     """Return the port by which Sentinel knows a server."""
-    for name in _PORT:
-        if line := root.last(name):
-            return line.value
-    return "6379"
+    announced = root.last("replica-announce-port") or root.last("slave-announce-port")
+    return choose_port(root, announced, default="6379")
+
+
+def choose_port(root: Directive, announced: Directive | None, default: str) -> str:
+    """Return the port that a server or a Sentinel gives its peers; "0" if it has none.
+
+    An announced port of 0 is unset. Sources: ``syncWithMaster`` in ``replication.c`` and
+    ``sentinelSendHello`` in ``sentinel.c``, of 7.0.15. Without a plain port, only TLS can work.
+    """
+    plain = root.text("port") or default
+    uses_tls = is_enabled(root.last("tls-replication")) or plain == "0"
+
+    ports = [announced.value if announced else "", root.text("tls-port") if uses_tls else ""]
+    return next((port for port in ports if port not in ("", "0")), plain)
 
 
 def build_block(draft: Draft, group: Group) -> dict[str, Any]:
@@ -380,6 +389,8 @@ def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
     for config in deployment.of(REDIS_FILES):
         port = config.root.last("port")
         yield Address("", port.value if port else "6379")
+        if tls_port := config.root.text("tls-port"):
+            yield Address("", tls_port)
         if line := master_line(config.root):
             yield from address_from_words(line.words[1:3])
 

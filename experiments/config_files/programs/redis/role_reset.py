@@ -109,6 +109,18 @@ def find_role_reset(container: Container) -> RoleReset | None:
     return None
 
 
+def find_sentinel_query(container: Container) -> Mark | None:
+    """Return the command that asks a Sentinel for the master before the server starts."""
+    if _has_literal_role(container):
+        return None
+
+    for step in (*container.before, container):
+        for command in step.commands:
+            if _SENTINEL_QUERY.search(" ".join(span.text for span in command.spans)):
+                return command.mark
+    return None
+
+
 def _asks_for_role(container: Container) -> bool:
     """Return whether the start, or a hook after it, asks a Sentinel or a server for the master."""
     texts = list(_list_start_texts(container))

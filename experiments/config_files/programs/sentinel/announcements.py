@@ -33,7 +33,7 @@ if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
     from sengu.experiments.config_files.assembly.deployment import Deployment
 
-_PORT_OPTION: Final = re.compile(r"(?:tls-|\w+[ -]announce-)?port")
+_PORT_OPTION: Final = re.compile(r"(?:tls-|\w+[ -]announce-)?port|tls-replication")
 
 _SAME_PROCESS: Final = "both files belong to one process"
 _OTHER_HOST: Final = "it runs on another host than the Redis in its directory"
@@ -75,6 +75,11 @@ class Process:
         """The port by which Sentinels know it."""
         root = self.config.root
         return read_sentinel_port(root) if self.is_sentinel else announced_port(root)
+
+    @property
+    def bound_ports(self) -> tuple[str, str]:
+        """Its plain port and its TLS port, as written."""
+        return self.config.root.text("port"), self.config.root.text("tls-port")
 
     @property
     def port_lines(self) -> list[Directive]:
@@ -146,7 +151,7 @@ class Announcements:
         if first.is_sentinel != second.is_sentinel:
             return first.location == second.location or not self._are_apart(first, second)
 
-        have_own_ports = first.config.root.text("port") != second.config.root.text("port")
+        have_own_ports = first.bound_ports != second.bound_ports
         is_near = first.location == second.location and not self._are_apart(first, second)
         return is_near and have_own_ports
 
@@ -226,7 +231,7 @@ class Announcements:
 
     def _list_twins(self, process: Process) -> list[Process]:
         """Return the processes of the same program that announce the same address and port."""
-        if not process.port.isdecimal():
+        if not process.port.isdecimal() or process.port == "0":
             return []
         return [
             other
@@ -238,7 +243,7 @@ class Announcements:
         """Return whether two files belong to two processes, and not to one and its old copy."""
         if self._are_apart(first, second):
             return True
-        if first.config.root.text("port") != second.config.root.text("port"):
+        if first.bound_ports != second.bound_ports:
             return True
 
         names = {first.config.name, second.config.name}

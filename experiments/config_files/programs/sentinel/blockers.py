@@ -130,14 +130,34 @@ def shared_ids(deployment: Deployment, sentinels: Sequence[Config]) -> Iterator[
             yield Blocker(config, line, f"the same sentinel myid on {hosts}")
 
 
+def may_resolve_names(sentinel: Config) -> bool:
+    """Return whether a Sentinel has ``resolve-hostnames yes``, or may have it."""
+    option = sentinel.root.last("sentinel", "resolve-hostnames")
+    return bool(sentinel.pod_set) or (option is not None and option.value.lower() != "no")
+
+
+def accepts_only_addresses(deployment: Deployment, sentinel: Config) -> bool | None:
+    """Return whether a Sentinel refuses host names by default; None if its version is unknown.
+
+    Since 6.2.0, ``createSentinelAddr`` accepts only addresses by default; older releases resolve
+    a name once. A file that has the option is from 6.2 or later.
+    """
+    if sentinel.root.last("sentinel", "resolve-hostnames"):
+        return True
+    if deployment.older("redis", "6.2", sentinel):  # its own image may be older
+        return False
+
+    is_older = deployment.older("redis", "6.2")
+    return None if is_older is None else not is_older
+
+
 def unresolved_masters(sentinels: Sequence[Config]) -> Iterator[Blocker]:
     """Yield the Sentinels that monitor a host name without ``resolve-hostnames yes``."""
     for config in sentinels:
-        option = config.root.last("sentinel", "resolve-hostnames")
-        may_resolve = option is not None and option.value.lower() != "no"
-        if config.pod_set or may_resolve:
+        if may_resolve_names(config):
             continue
 
+        option = config.root.last("sentinel", "resolve-hostnames")
         for line in config.root.each("sentinel", "monitor"):
             host = "".join(line.words[3:4])
             is_variable = is_placeholder(host) or host.isupper()
@@ -152,16 +172,9 @@ def find_host_doubt(sentinel: Config, monitor: Directive) -> str:
 
 
 def refused_hostnames(deployment: Deployment, sentinels: Sequence[Config]) -> Iterator[Blocker]:
-    """Yield the Sentinels that do not start because their master is given as a host name.
-
-    Since 6.2.0, ``createSentinelAddr`` accepts only addresses by default; older releases resolve
-    the name once. A file that has the option is from 6.2 or later.
-    """
+    """Yield the Sentinels that do not start because their master is given as a host name."""
     for blocker in unresolved_masters(sentinels):
-        is_new = deployment.older("redis", "6.2") is False
-        if deployment.older("redis", "6.2", blocker.config):  # its own image may be older
-            is_new = False
-        if is_new or blocker.config.root.last("sentinel", "resolve-hostnames"):
+        if accepts_only_addresses(deployment, blocker.config):
             yield blocker
 
 

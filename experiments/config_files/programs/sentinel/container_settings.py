@@ -9,6 +9,7 @@ from typing import Final
 from sengu.experiments.config_files.base.containers import Container
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.shell.utilities import Command
+from sengu.experiments.config_files.base.values import is_enabled
 
 _VARIABLES: Final = {
     "name": ("MASTER_(?:SET|NAME)", "mymaster"),
@@ -50,7 +51,25 @@ def read_container_settings(container: Container) -> Iterator[Directive]:
         arguments = (line.value,) if is_global else (name.value, line.value)
         lines.append(Directive(("sentinel", key, *arguments), line.mark))
 
-    yield Directive((), container.mark, tuple(lines))
+    yield Directive((), container.mark, (*lines, *_read_ports(container)))
+
+
+def _read_ports(container: Container) -> list[Directive]:
+    """Return the ports to listen on (``redis_initialize`` in Bitnami's ``libredissentinel.sh``)."""
+    lines = container.setting(_find_variable(container, "SENTINEL_PORT(?:_NUMBER)?"), "port")
+
+    switch = container.variables.get(_find_variable(container, "SENTINEL_TLS_ENABLED"))
+    if switch and is_enabled(switch):
+        tls_port = _find_variable(container, "SENTINEL_TLS_PORT(?:_NUMBER)?")
+        lines += container.setting(tls_port, "tls-port", default="26379")
+        lines.append(Directive(("tls-replication", "yes"), switch.mark))
+    return lines
+
+
+def _find_variable(container: Container, suffix: str) -> str:
+    """Return the name of the first variable with this suffix; empty if there is none."""
+    pattern = rf"(?:\w+_)?{suffix}"
+    return next((name for name in container.variables if re.fullmatch(pattern, name)), "")
 
 
 def _read_variables(container: Container) -> dict[str, Directive]:
@@ -59,8 +78,7 @@ def _read_variables(container: Container) -> dict[str, Directive]:
 
     settings: dict[str, Directive] = {}
     for key, (suffix, bitnami_default) in _VARIABLES.items():
-        pattern = rf"(?:\w+_)?{suffix}"
-        variable = next((name for name in container.variables if re.fullmatch(pattern, name)), "")
+        variable = _find_variable(container, suffix)
         has_default = is_bitnami or key in ("name", "port")
         default = bitnami_default if has_default else ""
         for line in container.setting(variable, key, default=default):

@@ -15,7 +15,7 @@ from sengu.experiments.config_files.base.hosts import (
     is_generic_host,
     own_aliases,
 )
-from sengu.experiments.config_files.base.values import is_enabled
+from sengu.experiments.config_files.programs.redis.reader import choose_port
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
@@ -116,14 +116,4 @@ class SentinelRoster:
 
 def read_sentinel_port(root: Directive) -> str:
     """Return the port under which a Sentinel's peers know it (``sentinelSendHello``)."""
-    lines = [root.last("sentinel", "announce-port")]
-    if is_enabled(root.last("tls-replication")):
-        lines.append(root.last("tls-port"))
-    lines.append(root.last("port"))
-    if root.text("port") == "0":
-        lines.append(root.last("tls-port"))
-
-    for line in lines:
-        if line and line.value != "0":
-            return line.value
-    return "26379"
+    return choose_port(root, root.last("sentinel", "announce-port"), default="26379")

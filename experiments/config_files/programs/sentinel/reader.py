@@ -22,7 +22,7 @@ from sengu.experiments.config_files.base.options import Options
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.programs import ConfiguredProgram, VersionMarkers
 from sengu.experiments.config_files.base.servers import Server
-from sengu.experiments.config_files.programs.redis.forgetful_servers import draft_forgets_role
+from sengu.experiments.config_files.programs.redis.forgetful_servers import draft_start_role
 from sengu.experiments.config_files.programs.redis.reader import (
     REDIS_FILES,
     address_from_words,
@@ -339,7 +339,7 @@ def _add(draft: Draft) -> None:
         used_hosts.update(group.hosts)
         draft.blocks.setdefault("redis", {})[group.name] = build_block(draft, group)
         if monitored and _add_sentinels(draft, monitored):
-            draft.blocks["redis"][group.name] |= draft_forgets_role(draft, group)
+            draft.blocks["redis"][group.name] |= draft_start_role(draft, group)
             draft.stores[group.name] = {"resolver": "sentinel"}
         else:
             draft.stores[group.name] = {"resolver": "hosts"}
@@ -404,7 +404,11 @@ def _report_monitored_address(draft: Draft, monitored: MonitoredMaster) -> None:
     names = [name for name in lookups if name]
     is_error = any(name.failing_release for name in names)
     if names and not is_error:
-        draft.omitted.append(f"{draft.place(names[0].line)}: Sentinel's lookups of host names")
+        place = draft.place(names[0].line)
+        draft.omitted.append(f"{place}: Sentinel's lookups of host names")
+        draft.decisive.append(
+            f"that looking up a dead server's name takes well under 1 s ({place})"
+        )
 
 
 def _list_settings(draft: Draft, monitored: MonitoredMaster) -> Iterator[ServerSettings]:

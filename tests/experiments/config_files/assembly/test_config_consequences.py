@@ -232,6 +232,7 @@ ELSEWHERE = {
     *("role-check-only-warns", "replica-deregistered"),
     "promoted-slave-stays-read-only",  # test_design_findings.py
     "monitor-on-watched-server",  # test_monitor_placement.py
+    "candidates-stop-monitor",  # test_candidates.py
     "relay-log-discarded",  # test_orchestrator.py
     "down-after-too-short",  # test_sentinel_second_failover.py
 }
@@ -249,9 +250,11 @@ NOT_SIMULATED = {
     "a way that never works, or only to some servers": {
         *("check-misses-patroni", "servers-not-checked", "database-behind-http"),
         *("leader-out-of-reach", "timeout-as-text", "forwarder-misses-consul"),
+        "check-sends-no-request",
     },
     "Sentinels know the master, and need no names": {
-        *("hostname-may-vanish", "hostname-blocks-failover", "sentinel-monitors-replica")
+        *("hostname-may-vanish", "hostname-blocks-failover", "sentinel-monitors-replica"),
+        "announced-name-not-resolved",
     },
     "each client asks its own agent, which lists healthy instances": {
         *("single-name-server", "consul-among-other-resolvers"),

@@ -19,7 +19,7 @@ from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.results.assumed_parts import assumed_targets
 from sengu.experiments.spec.configs.drafts.build import draft_yaml, list_not_simulated, summarise
 from sengu.models.application.system import APPLICATION
-from tests.support.deployments import design_of, programs, rules, write
+from tests.support.deployments import design_of, programs, rules, without_lookup_guess, write
 
 DATA = Path(__file__).parent / "data" / "deployments"
 GALERA = {"Galera": "ga gb gc"}
@@ -241,7 +241,8 @@ def test_containers_are_counted_by_what_they_run(kind: str, tmp_path: Path) -> N
     """Every real server is counted, but a set-up job or an unrelated cache is not."""
     files, hosts = COMPOSED[kind]
     deployment = read_deployment([write(tmp_path, files)])
-    assert (programs(deployment), summarise(deployment).uncertain) == (hosts, ())
+    uncertain = without_lookup_guess(summarise(deployment).uncertain)
+    assert (programs(deployment), uncertain) == (hosts, ())
     assert not sengu.check(tmp_path).at_least("error")
     sengu.parse_design(draft_yaml(deployment)).require_service()
 
@@ -594,3 +595,9 @@ def test_different_image_tags_are_a_guess(tmp_path: Path) -> None:
     folder = write(tmp_path, COMPOSED["Dockerfile and replicas"][0])
     guesses = summarise(read_deployment([folder])).guesses
     assert "that all servers run Redis 7.2.4 (compose.yaml:2)" in guesses
+
+
+def test_a_directory_above_the_repository_hides_no_inventory(tmp_path: Path) -> None:
+    """A checkout below a directory named like one of a role's would lose its servers."""
+    copy = shutil.copytree(DATA / "ansible-inventory", tmp_path / "tasks" / "shop")
+    assert programs(read_deployment([copy])) == {"Galera": "ga gb gc gd ge"}

@@ -13,7 +13,7 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
-from tests.support.deployments import write
+from tests.support.deployments import without_lookup_guess, write
 from tests.support.rendered_pairs import DOWN, PAIRS, compose_file, playbook, sentinel_file
 
 WRITE = f"cat > /s.conf <<EOF\n{sentinel_file('$D')}sentinel resolve-hostnames yes\nEOF\n"
@@ -25,7 +25,8 @@ def read(directory: Path) -> tuple[float, str, str]:
     """Return down-after-milliseconds, the guesses that are inconclusive, and all guesses."""
     spec = sengu.parse_design(sengu.draft(directory)).spec
     down_ms = next(iter(spec.sentinel.values())).down_after_milliseconds / 1e6
-    return down_ms, "; ".join(spec.provenance.uncertain), spec.provenance.summary_line
+    uncertain = without_lookup_guess(spec.provenance.uncertain)
+    return down_ms, "; ".join(uncertain), spec.provenance.summary_line
 
 
 def with_script(directory: Path, script: str) -> Path:

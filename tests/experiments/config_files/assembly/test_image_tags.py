@@ -34,6 +34,11 @@ LINE = Directive(("image",), Mark("compose.yaml", 1, 1))
         ("mariadb", "mariadb "),
         *((image, None) for image in ("shop/consul:1.0", "shop/consul:0.1", "consul:latest")),
         *((image, None) for image in ("shop/redis:1.2.3", "shop/redis:v2", "mariadb:1")),
+        ("quay.io/opstree/redis:v7.0.15", "redis 7.0.15"),
+        ("mysql/mysql-server:8.0.32-1.2.11-server", "mysql 8.0.32"),
+        *((image, None) for image in ("platform/redis:v3.1.0", "redis:v7.0.15", "mysql:v5.7.1")),
+        *((image, None) for image in ("shop/redis:3.1.0", "shop/redis:2024.1.15", "redis:412")),
+        *((image, None) for image in ("shop/redis:7a3f9c1", "shop/mysql:3.2.1", "consul:v1.9.5")),
         *((image, None) for image in ("patroni:15.4", "patroni:1.0.0", "${ORG}/consul:1.9.5")),
     ],
 )

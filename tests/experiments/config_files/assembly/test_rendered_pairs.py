@@ -12,7 +12,7 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
-from tests.support.deployments import write
+from tests.support.deployments import without_lookup_guess, write
 from tests.support.rendered_pairs import PAIRS, RENDERED, ROOT_MARKER, manifests
 
 
@@ -22,7 +22,8 @@ def pipe(monkeypatch: pytest.MonkeyPatch, text: str) -> None:
 
 def read(*arguments: str) -> tuple[dict[str, object], tuple[str, ...]]:
     spec = sengu.parse_design(sengu.draft(*arguments)).spec
-    return spec.model_dump(exclude={"title", "provenance"}), spec.provenance.uncertain
+    uncertain = without_lookup_guess(spec.provenance.uncertain)
+    return spec.model_dump(exclude={"title", "provenance"}), uncertain
 
 
 @pytest.mark.parametrize("name", PAIRS)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
@@ -33,6 +34,24 @@ def forget_name(files: dict[str, str]) -> dict[str, str]:
     return files | {path: files[path].partition("\n")[2]}
 
 
+def rename(files: dict[str, str], address: str, datacenter: str) -> dict[str, str]:
+    path = f"{address}/consul.hcl"
+    return files | {path: files[path].replace('"east"', f'"{datacenter}"')}
+
+
+def client(datacenter: str, *servers: str) -> dict[str, str]:
+    lines = f'datacenter = "{datacenter}"\nbind_addr = "10.2.0.9"\ndata_dir = "/data"\n'
+    return {"web/consul.hcl": f"{lines}retry_join = {json.dumps(servers)}\n"}
+
+
+def below(directory: str, files: dict[str, str]) -> dict[str, str]:
+    return {f"{directory}/{path}": text for path, text in files.items()}
+
+
+API = '{"service": {"name": "api", "port": 80, "check": {"tcp": ":80", "interval": "5s"}}}'
+STRAY = client("west", *STRETCHED) | {"web/api.json": API}
+
+
 @pytest.mark.parametrize(
     ("files", "expected"),
     [
@@ -41,7 +60,19 @@ def forget_name(files: dict[str, str]) -> dict[str, str]:
         (cluster("east", *EAST) | cluster("west", *WEST[:2]), ["even-number-of-members"]),
         (cluster("east", *EAST) | cluster("west", *STRETCHED), ["majority-at-one-site"]),
         (cluster("east", *STRETCHED), ["majority-at-one-site"]),
-        (forget_name(cluster("east", *STRETCHED)), ["majority-at-one-site"]),
+        (forget_name(cluster("east", *STRETCHED)), ["majority-at-one-site", "servers-differ"]),
+        (cluster("east", *EAST), ["majority-at-one-site"]),
+        (
+            rename(cluster("east", *EAST), EAST[2], "east1"),
+            ["majority-at-one-site", "servers-differ"],
+        ),
+        (cluster("east", *STRETCHED) | STRAY, ["majority-at-one-site", "servers-differ"]),
+        (cluster("east", *EAST) | cluster("west", *WEST) | client("west", *WEST), []),
+        (
+            cluster("east", *EAST) | cluster("west", *WEST) | client("west", *EAST),
+            ["servers-differ"],
+        ),
+        (below("test", cluster("test", *EAST)) | below("live", cluster("live", *EAST)), []),
     ],
 )
 def test_each_datacenter_is_judged_alone(

@@ -11,6 +11,7 @@ from tests.support.deployments import design_of, write
 
 SOURCE = "server_id = 1\nlog_bin = mysql-bin\ngtid_mode = ON"
 SECOND = SOURCE.replace("= 1", "= 2")
+LOCAL = "server_id = 2\nbind_address = 127.0.0.1"
 ONLY_ID = "server_id = 1\nmax_connections = 50"
 
 
@@ -24,6 +25,12 @@ ONLY_ID = "server_id = 1\nmax_connections = 50"
         ({"blog": ONLY_ID, "wiki": ONLY_ID}, ["warning"], 2),
         ({"db1": SOURCE, "db2": SECOND, "wiki": SOURCE}, ["error"], 3),
         ({"main": ONLY_ID, "copy": f"{ONLY_ID}\nread_only = ON"}, ["error"], 2),
+        ({"db1": SOURCE, "db2": SECOND, "db3": f"{LOCAL}\nskip_log_bin"}, [], 2),
+        ({"db1": SOURCE, "db2": SECOND, "db3": "server_id = 2\nskip-networking"}, [], 2),
+        ({"db1": SOURCE, "db2": SECOND, "db3": f"{LOCAL},::1\ngtid_mode = ON"}, [], 2),
+        ({"db1": SOURCE, "db2": SECOND, "db3": f"{LOCAL}\nlog_bin = bin"}, ["error"], 3),
+        ({"db1": SOURCE, "db2": SECOND, "db3": f"{LOCAL}\nrelay_log = relay"}, ["warning"], 3),
+        ({"db1": SOURCE, "db2": SECOND, "db3": f"{LOCAL},10.0.0.3"}, ["warning"], 3),
     ],
 )
 def test_the_same_id_is_an_error_only_between_members(

@@ -72,7 +72,7 @@ def containers(redis: str, sentinel: str, master: str = "192.0.2.1 6381") -> Fil
     }
 
 
-def bitnami(address: str, port: str) -> Files:
+def bitnami(address: str, port: str, **variables: str) -> Files:
     services = {}
     for number in "123":
         master = {"REDIS_MASTER_HOST": "192.0.2.1", "REDIS_MASTER_PORT_NUMBER": "6381"}
@@ -82,6 +82,8 @@ def bitnami(address: str, port: str) -> Files:
             "REDIS_SENTINEL_ANNOUNCE_IP": address,
             "REDIS_SENTINEL_ANNOUNCE_PORT": port.replace("@", number),
         }
+        for name, value in variables.items():
+            sentinel[f"REDIS_SENTINEL_{name}"] = value.replace("@", number)
         services[f"cache{number}"] = {"image": "bitnami/redis", "environment": master | server}
         services[f"watch{number}"] = {
             "image": "bitnami/redis-sentinel",
@@ -110,6 +112,8 @@ DOCKER_REDIS = "--replica-announce-ip 192.0.2.1 --replica-announce-port 638@"
 DOCKER_SENTINEL = "--sentinel announce-ip 192.0.2.1 --sentinel announce-port 2638@"
 GATEWAY = "192.0.2.1 6381"
 ALIASES = {"hosts": "".join(f"192.0.2.1{number} db{number}.example\n" for number in "123")}
+BEHIND_HOST = "--replica-announce-ip 192.0.2.1"
+TLS = "--tls-replication yes --tls-port"
 WORDS = ("ash", "elm", "oak")
 
 CASES: dict[str, tuple[Files, list[str]]] = {
@@ -184,6 +188,22 @@ CASES: dict[str, tuple[Files, list[str]]] = {
         ["error"] * 3,
     ),
     "Docker host, one port, Bitnami": (bitnami("192.0.2.1", "26379"), ["error"] * 3),
+    "Docker host, own ports, Bitnami": (bitnami("192.0.2.1", "", PORT_NUMBER="2638@"), []),
+    "Docker host, no ports, Bitnami": (bitnami("192.0.2.1", ""), ["error"] * 3),
+    "Docker host, TLS, Bitnami": (
+        bitnami("192.0.2.1", "", TLS_ENABLED="yes", TLS_PORT_NUMBER="2638@"),
+        [],
+    ),
+    "Docker host, TLS": (containers(f"{BEHIND_HOST} --port 0 {TLS} 638@", ""), []),
+    "Docker host, TLS beside a plain port": (containers(f"{BEHIND_HOST} {TLS} 638@", ""), []),
+    "Docker host, one TLS port": (
+        containers(f"{BEHIND_HOST} --port 0 {TLS} 6381", ""),
+        ["error"] * 3,
+    ),
+    "Docker host, announced port unset": (
+        containers(f"{BEHIND_HOST} --port 638@ --replica-announce-port 0", ""),
+        [],
+    ),
     "Docker host, overridable port": (bitnami("192.0.2.1", "${PORT@:-26379}"), ["warning"] * 3),
     "the master's container": (
         containers(
@@ -258,3 +278,45 @@ def test_other_options_with_an_effect_are_reported(
     """An option that changes an address or a dump would pass for harmless."""
     design = design_of(write(tmp_path, hosts(BIND + line)))
     assert (line.split(maxsplit=1)[0] in str(design.provenance.not_simulated)) == is_reported
+
+
+def test_tls_servers_of_two_groups_keep_their_replicas(tmp_path: Path) -> None:
+    """With ``port 0`` in each file, the draft would replace the real replicas by invented hosts."""
+    files = {}
+    for number in "123":
+        monitors = ""
+        for name, port in (("cache", 6380), ("queue", 6381)):
+            lines = f"bind 192.0.2.1{number}\nport 0\ntls-port {port}\ntls-replication yes\n"
+            role = f"replicaof 192.0.2.11 {port}" if number != "1" else ""
+            files[f"r{number}/redis-{name}.conf"] = f"{lines}appendonly yes\n{role}"
+            monitors += f"sentinel monitor {name} 192.0.2.11 {port} 2\n"
+        files[f"r{number}/sentinel.conf"] = f"bind 192.0.2.1{number}\n{monitors}"
+
+    design = design_of(write(tmp_path, files))
+    assert design.redis["cache"].replicas == ("192.0.2.12", "192.0.2.13")
+
+
+NAMED_REDIS = f"{BIND}replica-announce-ip r@.example"
+NAMED_SENTINEL = f"{BIND}sentinel announce-ip r@.example\n"
+
+
+@pytest.mark.parametrize(
+    ("files", "version", "level"),
+    [
+        (hosts(NAMED_REDIS), "7.0.15", "error"),
+        (hosts(BIND, NAMED_SENTINEL), "6.2.0", "error"),
+        (hosts(BIND, f"{NAMED_SENTINEL}sentinel resolve-hostnames no"), "", "error"),
+        (hosts(NAMED_REDIS, NAMED_SENTINEL), "", "warning"),
+        (hosts(NAMED_REDIS, NAMED_SENTINEL), "6.0.20", ""),
+        (hosts(NAMED_REDIS, f"{NAMED_SENTINEL}sentinel resolve-hostnames yes"), "7.0.15", ""),
+        (hosts(BIND + OWN_REDIS, BIND + OWN_SENTINEL), "7.0.15", ""),
+        (hosts(BIND, BIND + "sentinel announce-ip ${POD_IP}"), "7.0.15", ""),
+    ],
+)
+def test_an_announced_name_needs_resolve_hostnames(
+    files: Files, version: str, level: str, tmp_path: Path
+) -> None:
+    """Sentinels of 7.0.15 saw no replica and no peer without it, and did not fail over."""
+    findings = sengu.check(write(tmp_path, files), versions={"redis": version} if version else {})
+    rules = [each.rule for each in findings if each.rule.name == "announced-name-not-resolved"]
+    assert {rule.level for rule in rules} == ({level} if level else set())
