@@ -31,7 +31,9 @@ def record_work():
         open(f"worker-{os.getpid()}", "w").close()
 """
 
-PROGRESS = re.compile(r"(?m)^sengu: ((.*, )?about [\d.]+ (s|min|h)( left)?|searching for .*)$")
+PROGRESS = re.compile(
+    r"(?m)^sengu: ((.*, )?about [\d.]+ (s|min|h)( left)?|searching for .*|stage \d+ of \d+: .*)$"
+)
 """A pipe has these lines in place of a progress bar and the provisional results."""
 
 
