@@ -48,7 +48,7 @@ def summarise_outcomes(
     """Return the death of each store's master and then the ``examples``, out of all ``rows``."""
     designs = list(columns.values())
     first = designs[0]
-    by_fault = {row.faults[0]: row for row in rows}
+    by_fault = {own: row for row in rows if (own := row.faults[0])}
 
     subjects = _list_master_deaths(first, by_fault)
     for fault, placement in examples:
