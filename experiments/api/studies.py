@@ -165,6 +165,20 @@ def complete_context(
     return replace(context, needs_outages=False, outages=outages)
 
 
+def add_outages(result: StudyResult) -> StudyResult:
+    """Return the annual estimates of several designs with the failover trials that a run omits.
+
+    Without them, a design that never fails over could lead a comparison, with no warning.
+    """
+    designs = {point.design_name for point in result.points}
+    is_complete = result.context.outages is not None or result.context.paths
+    if is_complete or len(designs) < 2 or result.study is None or not result.estimates.totals:
+        return result
+
+    outages = measure_failover_outages(result.study, workers=1, prefer_recovering=True)
+    return replace(result, context=replace(result.context, outages=outages))
+
+
 def load_estimates(
     years: StoredYears | PlannedYears, context: StudyContext, execution: Execution
 ) -> StudyResult:

@@ -10,12 +10,13 @@ from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.arguments import ArgumentError, report_write_errors
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.api.progress import print_status_once
+from sengu.experiments.api.studies import add_outages
 from sengu.experiments.commands.run.figure_options import (
     OPTION_KINDS,
     explain_waterfall_metric,
     list_foreign_options,
 )
-from sengu.experiments.commands.run.figures import KINDS, OF_WHOLE_YEARS, draw_figure
+from sengu.experiments.commands.run.figures import KINDS, OF_CHOICES, OF_WHOLE_YEARS, draw_figure
 from sengu.experiments.figures.picture import NotDrawable, make_target, save
 from sengu.experiments.figures.plot_options import PlotOptions
 from sengu.experiments.phrases import join_words
@@ -77,4 +78,5 @@ def _open_result(kind: str, directory: Path, options: PlotOptions) -> StudyResul
     context = read_context(directory).with_threshold(options.long_split_brain_s)
     if kind in OF_WHOLE_YEARS:
         return StudyResult.from_years(years, context)
-    return estimate_study(years, context)
+    result = estimate_study(years, context)
+    return add_outages(result) if kind in OF_CHOICES else result

@@ -22,6 +22,7 @@ from sengu.experiments.api.arguments import (
 from sengu.experiments.api.display import Verbatim, format_notes, format_paragraph
 from sengu.experiments.api.planning import StudyRequest
 from sengu.experiments.api.studies import (
+    add_outages,
     derive_exit_status,
     simulate_designs,
 )
@@ -366,7 +367,11 @@ class Results(AnnualResults):
 
         Raises ValueError if there is only one design.
         """
-        return Comparison.of(self._stored, self.notes, results=self)
+        return Comparison.of(self._with_outages, self.notes, results=self)
+
+    @cached_property
+    def _with_outages(self) -> StudyResult:
+        return add_outages(self._stored)
 
     @cached_property
     def decisions(self) -> tuple[str, ...]:
@@ -525,6 +530,7 @@ class Results(AnnualResults):
     def _draw_figure(self, kind: str | None, options: PlotOptions, target: PlotTarget) -> Picture:
         from sengu.experiments.commands.run.figures import (
             KINDS,
+            OF_CHOICES,
             OF_WHOLE_YEARS,
             choose_default_figure,
             draw_figure,
@@ -534,7 +540,9 @@ class Results(AnnualResults):
             kind, options = choose_default_figure(self._stored, options, target)
         kind = read_choice("kind", kind, list(KINDS))
 
-        result = self._estimate_from_years() if kind in OF_WHOLE_YEARS else self._stored
+        result = self._with_outages if kind in OF_CHOICES else self._stored
+        if kind in OF_WHOLE_YEARS:
+            result = self._estimate_from_years()
         return Picture(draw_figure(kind, result, options, target), KINDS[kind].description)
 
     def _list_figure_kinds(self) -> list[str]:

@@ -88,6 +88,9 @@ METRICS: Final[Mapping[str, Mapping[str, str]]] = {
 """The accepted values of ``metric`` for each figure, and the column or metric behind each."""
 
 
+OF_CHOICES: Final = ("nines", "pareto", "ccdf")
+"""The figures whose titles favour one of several designs, and so need `add_outages`."""
+
 OF_WHOLE_YEARS: Final = ("timeline", "paired", "convergence", "names", "load")
 """The figures that the annual model cannot supply."""
 

@@ -30,11 +30,12 @@ def test_three_designs_count_from_today() -> None:
         "third site": today.set("hosts.ops", "lille"),
         "quorum 3": today.set(QUORUM, 3),
     }
-    comparison = sengu.run(designs, PROFILE, workers=1).compare()
+    results = sengu.run(designs, PROFILE, workers=1)
+    comparison = results.compare()
     assert comparison.best is None
     assert "Better with third site instead of today: lost writes from" in comparison.conclusion
 
-    for picture in (comparison.figure(), comparison.figure("pareto")):
+    for picture in (comparison.figure(), comparison.figure("pareto"), results.figure()):
         assert read_title(picture.figure).startswith("“third site” cuts")
         assert any(text.startswith("Cost: downtime rises") for text in read_texts(picture.figure))
 
