@@ -78,9 +78,9 @@ def test_comparisons_slos_and_sensitivities_need_no_whole_years() -> None:
     """The default would take as long as the model and a hundred years together."""
     base = sengu.Design.of(SHOP)
     designs = [base.set(QUORUM, quorum, name=f"q{quorum}") for quorum in (2, 3)]
-    assert "with q3, q2 is Better downtime from" in words(
-        sengu.compare(designs, CRASHES, workers=1)
-    )
+    text = words(sengu.compare(designs, CRASHES, workers=1))
+    assert "q2 is best. Compared with q2, q3 is" in text
+    assert "Worse downtime from" in text
     met, missed = sengu.run(designs, CRASHES, slo=0.9999, at_most=0.005, workers=1).promised
     assert (met.answer, missed.answer) == ("yes", "no")
     assert missed.rate.startswith("1 month in")
@@ -299,4 +299,4 @@ def test_a_small_difference_is_significant_everywhere_or_nowhere() -> None:
     rates = {"faults": {"blip": {"fault": "down", "on": ["db"], "mtbf": "30y", "lasts": "1s"}}}
     text = words(sengu.run(designs, rates, workers=1).compare())
     assert "A tie between 120s and 270s." in text
-    assert "Too small to matter: 120s has 5 s less downtime a year than 270s" in text
+    assert "Too small to matter: 270s has 5 s more downtime a year than 120s" in text
