@@ -37,6 +37,7 @@ from sengu.experiments.cli.options import (
     refuse_repeated_paths,
 )
 from sengu.experiments.cli.output import show, show_json
+from sengu.experiments.cli.output_files import report_cancelled_files, reserve_stdout
 from sengu.experiments.cli.reporting import print_note, stream_output
 from sengu.experiments.cli.scripts import add_script_option
 from sengu.experiments.cli.shared_options import REQUIRED_COMPANIONS, SHARED
@@ -123,8 +124,12 @@ def _build_command(question: Question) -> Callable[..., None]:
         # For an omitted optional argument, the question chooses the value.
         values = {option.name: None for option in options if option.type.is_optional}
         values |= {option.name: _parse_value(option, raw[option.name]) for option in passed}
+        named = (values[name] for name in question.outputs if values.get(name))
+        paths = [*outputs.values(), *map(Path, named)]
         with (
             _guard_files(outputs),
+            reserve_stdout(paths, as_json=as_json),
+            report_cancelled_files(paths),
             _reword_argument_errors(options),
             collect_provenance() as provenance,
         ):

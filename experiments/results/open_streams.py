@@ -56,6 +56,18 @@ def _find_named_descriptor(path: Path) -> int | None:
     return None
 
 
+def is_standard_output(path: Path) -> bool:
+    """Return whether writing to a path adds to this process's standard output."""
+    if find_descriptor(path) == _STDOUT:
+        return True
+
+    # Another descriptor, such as the shell's, may lead to the same pipe or file.
+    with suppress(OSError, ValueError):
+        opened = os.fstat(_STDOUT)
+        return not stat.S_ISCHR(opened.st_mode) and os.path.samestat(opened, path.stat())
+    return False
+
+
 def require_open(path: Path) -> None:
     """Raise OSError if a path names a descriptor that is not open for writing."""
     descriptor = find_descriptor(path)

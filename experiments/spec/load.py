@@ -71,7 +71,8 @@ def parse_spec(
     to, such as traces of distributions.
 
     Raises `SpecError` if the text is not a single YAML mapping within the limits of
-    `yaml_document`, or does not match the model. Of several errors, the first by line is reported.
+    `yaml_document`, or does not match the model. Of several errors, the first by line is raised,
+    with the rest in its `others`.
     """
     document = parse_document(text, name)
     spec, _ = read_spec(document, model, overrides, folder=folder)
@@ -254,7 +255,9 @@ def _attribute_error(
             if number == 0 or not error.line:
                 return error
             mark = override_mark(overrides[number - 1])
-            return mark.error(f"{error.message} ({error.file}:{error.line}:{error.column})")
+            blamed = mark.error(f"{error.message} ({error.file}:{error.line}:{error.column})")
+            blamed.others = error.others
+            return blamed
     return error
 
 
@@ -268,7 +271,7 @@ class _Problem(NamedTuple):
 
 
 def _first_error(error: ValidationError, root: Place) -> SpecError:
-    """Return the problem that comes first in the file, with a count of the others."""
+    """Return the problem that comes first in the file, with the others attached."""
     problems = _list_problems(error, root)
     first = problems[0]
 
@@ -280,10 +283,14 @@ def _first_error(error: ValidationError, root: Place) -> SpecError:
         problems = [problem for problem in problems if not problem.is_missing_key]
 
     # Several errors at one position (the members of a union) count as one.
-    other_positions = {problem.mark for problem in problems} - {first.mark}
-    if other_positions:
-        message += f" (and {len(other_positions)} more)"
-    return first.mark.error(message)
+    others: dict[Mark, SpecError] = {}
+    for problem in problems:
+        if problem.mark != first.mark:
+            others.setdefault(problem.mark, problem.mark.error(problem.message))
+
+    result = first.mark.error(message)
+    result.others = tuple(others.values())
+    return result
 
 
 def _list_problems(error: ValidationError, root: Place) -> list[_Problem]:

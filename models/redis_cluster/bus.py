@@ -249,6 +249,12 @@ class Bus(Entity):
         next_ns = (self.kernel.now // TICK_NS + 1) * TICK_NS
         self.kernel.call_at(next_ns, self.cron_rank, self._tick)
 
+    def _has_only_stale_replicas(self, shard_index: int) -> bool:
+        """Return whether a shard's failed master stays, because its replicas' data is too old."""
+        nodes = (node for node in self.nodes if node.shard_index == shard_index)
+        running = [node for node in nodes if node.is_responsive]
+        return bool(running) and all(node.is_too_stale for node in running)
+
     def _tick(self) -> None:
         """Run ``clusterCron`` on each node, and repeat until all have converged."""
         now = self.kernel.now
@@ -258,6 +264,11 @@ class Bus(Entity):
         for node in responsive:
             node.update_state(now)
             node.handle_failover(now)
+
+        stale_shards = tuple(filter(self._has_only_stale_replicas, range(len(self.shards))))
+        for node in responsive:
+            node.server.stale_shards = stale_shards
+
         moving = [node for node in responsive if self.has_spares and self._migrate(node, now)]
         if not moving and all(node.is_settled for node in responsive):
             self.is_active, self.idle_since_ns = False, now

@@ -132,6 +132,7 @@ class Node(Entity):
     draws: Final[Stream]
     failure_summary: Literal["ok", "a node may fail", "a node fails"] = state("ok")
     is_candidate: bool = state(False)
+    is_too_stale: bool = hidden(False)
     shard_index: int = hidden(0)
     orphan_seen_ns: int = hidden(-1)
     views: Mapping[Node, View] = hidden({})
@@ -521,10 +522,14 @@ class Node(Entity):
     @property
     def may_campaign(self) -> bool:
         """Whether the node is the replica of a failed master, and its data is fresh enough."""
+        return self._should_replace_master and self._has_fresh_data
+
+    @property
+    def _should_replace_master(self) -> bool:
         owner = self.owners[self.shard_index].node
         if self.server.is_master or self.spec.cluster_replica_no_failover:
             return False
-        return self.get_flag(owner) == "fail" and self._has_fresh_data
+        return self.get_flag(owner) == "fail"
 
     @property
     def _has_fresh_data(self) -> bool:
@@ -546,8 +551,16 @@ class Node(Entity):
             age_ns -= timeout_ns
         return age_ns <= _REPL_PING_NS + factor * timeout_ns
 
+    def _report_stale_data(self) -> None:
+        """Log once that the data's age prevents an election (``clusterLogCantFailover``)."""
+        is_too_stale = self._should_replace_master and not self._has_fresh_data
+        if is_too_stale and not self.is_too_stale:
+            self.server.record("unable-to-failover", reason="cluster-replica-validity-factor")
+        self.is_too_stale = is_too_stale
+
     def handle_failover(self, now: int) -> None:
         """Schedule an election, start it, or keep waiting (``clusterHandleSlaveFailover``)."""
+        self._report_stale_data()
         if not self.may_campaign:
             self.is_candidate = False
             return

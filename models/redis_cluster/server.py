@@ -18,18 +18,25 @@ from sengu.models.redis.versions import leaves_writers_paused
 from sengu.sim.clock import from_seconds
 from sengu.sim.state import hidden, state
 
+STALE_DATA = (
+    "a failed master's replica is too stale for cluster-replica-validity-factor "
+    "(0 would promote it, with its older data)"
+)
+
 
 class ClusterServer(RedisServer):
     """A Redis server in cluster mode.
 
     ``is_cluster_ok`` is true while INFO shows ``cluster_state:ok``. Otherwise the server rejects
     all commands, except for reads if ``reads_when_down`` is set. On a role change the server keeps
-    its clients, and redirects them with MOVED.
+    its clients, and redirects them with MOVED. ``stale_shards`` are the shards whose master has
+    failed, and whose replicas all have data that is too old for an election.
     """
 
     drops_clients: ClassVar[bool] = False
     is_cluster_ok: bool = state(True)
     reads_when_down: bool = state(False)
+    stale_shards: tuple[int, ...] = state(())
 
     @property
     def accepts_writes(self) -> bool:
@@ -46,6 +53,8 @@ class ClusterServer(RedisServer):
         """The reason why a running master acknowledges no writes, and the option responsible."""
         if self.is_cluster_ok:
             return super().refusal
+        if self.stale_shards:
+            return Refusal(f"replies with CLUSTERDOWN while {STALE_DATA}", key="stale-replica")
         return Refusal(
             "replies with CLUSTERDOWN while it lacks a shard or a majority of the masters",
             key="cluster-down",

@@ -15,7 +15,7 @@ from sengu.models.base.stores.store import Clusters
 from sengu.models.base.system import Lane
 from sengu.models.redis_cluster.bus import Bus
 from sengu.models.redis_cluster.node import Node, Owner
-from sengu.models.redis_cluster.server import Shard
+from sengu.models.redis_cluster.server import STALE_DATA, Shard
 from sengu.sim.state import computed
 
 
@@ -69,7 +69,8 @@ class ShardManager(ManagerOf[Shard]):
         if any(node.is_candidate for node in nodes):
             return "elect"
         masters = sum(node.server.is_master for node in nodes)
-        if masters <= len(self.bus.spec.shards) // 2:
+        lacks_majority = masters <= len(self.bus.spec.shards) // 2
+        if lacks_majority or self._has_only_stale_replicas:
             return "repair"
         summaries = {node.failure_summary for node in nodes}
         if "a node fails" in summaries:
@@ -82,8 +83,16 @@ class ShardManager(ManagerOf[Shard]):
         return "promote" if has_master else "detect"
 
     @property
+    def _has_only_stale_replicas(self) -> bool:
+        servers = (node.server for node in self.bus.nodes if node.is_responsive)
+        return any(self.shard_index in server.stale_shards for server in servers)
+
+    @property
     def obstacle(self) -> Cause:
-        """The reason why no replica is elected: too few masters are left."""
+        """The reason why no replica is elected: its data is too old, or too few masters remain."""
+        if self._has_only_stale_replicas:
+            return Cause(STALE_DATA, key="stale-replica")
+
         masters = sum(node.is_responsive and node.server.is_master for node in self.bus.nodes)
         return describe_shortfall(masters, len(self.bus.spec.shards), "masters")
 

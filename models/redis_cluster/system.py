@@ -39,6 +39,7 @@ REDIS_CLUSTER: Final = System(
     observer_lanes={"cluster-bus": "Cluster node"},
     marks={
         "failing": label_by_name,
+        "unable-to-failover": label_by_name,
         "election-started": label_by_name,
         "election-won": label_by_name,
     },

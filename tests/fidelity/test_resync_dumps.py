@@ -33,7 +33,16 @@ def simulate_kept_share(scenario: str) -> float:
     return (CRASH_S - trial.world.stores["shop"].lost_writes / 10) / RESYNC_S
 
 
-@pytest.mark.parametrize("scenario", ["promoted", "first-master"])
+OWN_DUMP = pytest.mark.xfail(
+    reason="the master's own dump for a resync from disk is left out; see the Redis card",
+    raises=AssertionError,
+    strict=True,
+)
+
+
+@pytest.mark.parametrize(
+    "scenario", ["promoted", "first-master", pytest.param("first-master-disk", marks=OWN_DUMP)]
+)
 def test_only_a_promoted_replica_restarts_with_its_resync_dump(scenario):
     """The size of a total loss would rest on a dump that the real Redis does not load."""
     with TRIALS.open() as file:

@@ -25,6 +25,8 @@ _SECRETS = re.compile(
     re.IGNORECASE,
 )
 
+_MAX_LISTED = 10
+
 
 def redact_secrets(text: str) -> str:
     """Replace passwords and tokens with ``***``, in case a message quotes a configuration file."""
@@ -39,9 +41,11 @@ class SpecError(SenguError):
         line: counted from 1; 0 if the error has no position.
         column: counted from 1; 0 if the error has no position.
         message: one sentence on one line.
+        others: further errors in the same file. The first few are printed, one on each line.
     """
 
     has_location = True
+    others: tuple[SpecError, ...] = ()
 
     def __init__(self, file: str, line: int, column: int, message: str) -> None:
         # Messages quote text from the file, which may contain line breaks or terminal codes.
@@ -56,7 +60,11 @@ class SpecError(SenguError):
         # The "file" may be a URL with a password.
         file = redact_secrets(self.file)
         position = f"{file}:{self.line}:{self.column}" if self.line else file
-        return f"{position}: {self.message}"
+
+        lines = [f"{position}: {self.message}", *map(str, self.others[: _MAX_LISTED - 1])]
+        if omitted := len(self.others[_MAX_LISTED - 1 :]):
+            lines[-1] += f" (and {omitted} more)"
+        return "\n".join(lines)
 
 
 @dataclass(frozen=True, slots=True)

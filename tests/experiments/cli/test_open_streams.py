@@ -36,13 +36,40 @@ def test_redirected_stdout_keeps_its_lines(log, output):
     """If this fails, ``--csv /dev/stdout >> job.log`` would replace the log."""
     path, descriptor = log
     command = [sys.executable, "-c", RUN_MAIN, *INJECT, "--csv", output]
-    subprocess.run(command, stdout=descriptor, cwd=path.parent, check=True)
+    result = subprocess.run(
+        command, stdout=descriptor, stderr=subprocess.PIPE, cwd=path.parent, check=True
+    )
     os.write(descriptor, b"later\n")
 
     lines = path.read_text().splitlines()
     assert (lines[0], lines[-1]) == ("earlier", "later")
-    assert lines[1].startswith("Users are down")
-    assert sum(line.startswith("trial,") for line in lines) == 1
+    assert lines[1].startswith("trial,") and len(lines) == 4
+    assert result.stderr.startswith(b"Users are down")
+
+
+@pytest.mark.parametrize("as_json", [False, True])
+def test_a_pipe_gets_the_output_alone_unless_json_is_asked_for(as_json):
+    """If this fails, the next program would read the report as a part of the table."""
+    command = [sys.executable, "-c", RUN_MAIN, *INJECT, "--csv", "/dev/stdout"]
+    result = subprocess.run(command + ["--json"] * as_json, capture_output=True, check=True)
+
+    assert result.stdout.startswith(b"{" if as_json else b"trial,")
+    assert (b"mixed with the JSON" in result.stderr) == as_json
+
+
+def test_a_closed_pipe_names_the_file_that_it_cancels(tmp_path):
+    """If this fails, an older file would pass for the new one."""
+    table = tmp_path / "kept.csv"
+    table.write_text("older")
+    reader, writer = os.pipe()
+    os.close(reader)
+
+    command = [sys.executable, "-c", RUN_MAIN, *INJECT, "--csv", str(table)]
+    result = subprocess.run(command, stdout=writer, stderr=subprocess.PIPE, check=False)
+    os.close(writer)
+
+    assert (result.returncode, table.read_text()) == (141, "older")
+    assert b"kept.csv was not written" in result.stderr
 
 
 @pytest.mark.parametrize("directory", ["/dev/fd", "/proc/self/fd", "/proc/thread-self/fd"])

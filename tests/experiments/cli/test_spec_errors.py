@@ -51,7 +51,7 @@ def test_a_malformed_document_gives_a_clear_error(text: str, expected: str) -> N
     message = str(caught.value)
     separator = "" if expected[0].isdigit() else " "
     assert message == f"d.yaml:{separator}{expected}"
-    assert "\n" not in message
+    assert "\n" not in caught.value.message
     assert "pydantic" not in message.lower()
     assert caught.value.__cause__ is None
 

@@ -259,6 +259,9 @@ WRONG_SPECS = [
         "several faults",
         HEAD
         + "    site: north\nsentinels:\n  foo: {quorum: x}\n  bar: {quorum: 0, appendonly: 3}\n",
-        "4:11: 'site' in host 'a01': expected one of east, west; got 'north' (and 3 more)",
+        "4:11: 'site' in host 'a01': expected one of east, west; got 'north'\n"
+        "d.yaml:6:17: 'quorum' in sentinel 'foo': expected a whole number, got 'x'\n"
+        "d.yaml:7:17: 'quorum' in sentinel 'bar': must be more than 0, got 0\n"
+        "d.yaml:7:32: 'appendonly' in sentinel 'bar': expected yes or no, got 3",
     ),
 ]

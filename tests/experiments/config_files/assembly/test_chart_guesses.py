@@ -80,7 +80,8 @@ def test_the_lookup_of_a_vanished_name_is_decisive(tmp_path: Path, capsys) -> No
     compose = f"""services:
   a: {{image: bitnami/redis:7.2, environment: [REDIS_REPLICATION_MODE=master, REDIS_ODD=odd]}}
   b: {{image: bitnami/redis:7.2, environment: {replica}}}
-  s: {{image: bitnami/redis-sentinel:7.2, environment: [REDIS_MASTER_HOST=a], deploy: {{replicas: 3}}}}
+  s: {{image: bitnami/redis-sentinel:7.2, environment: [REDIS_MASTER_HOST=a],
+    deploy: {{replicas: 3}}}}
 """
     provenance = design_of(write(tmp_path, {"compose.yaml": compose})).provenance
 
