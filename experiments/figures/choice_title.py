@@ -319,7 +319,7 @@ def _list_tie_endings(
 
 def _list_scopes(record: SweepRecord, words: Mapping[str, str]) -> list[str]:
     rates = join_words([name_rate(words[name]) for name in record.rates])
-    return [f"at every {rates}", "at every rate"]
+    return [f"at every swept {rates}", "at every swept rate"]
 
 
 def _title_step(

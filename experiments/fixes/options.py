@@ -15,7 +15,7 @@ from sengu.models.base.override import parse_override
 from sengu.models.base.spec.blocks import iter_blocks
 from sengu.models.base.spec.cache import cache_per_design
 from sengu.models.base.spec.quantities import file_key
-from sengu.models.base.system import ChangeKind, Harm, ProposedChange
+from sengu.models.base.system import ChangeKind, ProposedChange
 from sengu.models.consul.spec import DEREGISTER_SCRIPT, REGISTER_SCRIPT
 from sengu.sim.clock import NS_PER_S, format_duration, parse_duration
 
@@ -55,9 +55,7 @@ class OptionBlock(NamedTuple):
                 price = "it turns off a safeguard" if self._weakens(options) else ""
                 kind = max(self._choose_kind(key, value) for key, value in options.items())
                 text = self._describe_change(options)
-                is_guard = kind == ChangeKind.WRITE_GUARD and not price
-                against: Harm = "lost writes" if is_guard else "outage"
-                yield ProposedChange(text, settings, against=against, price=price, kind=kind)
+                yield ProposedChange(text, settings, price=price, kind=kind)
 
     def list_defaults(self) -> Iterator[Options]:
         """Yield the default of each boolean, integer or enum option that the design overrides."""

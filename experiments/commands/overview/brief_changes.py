@@ -19,12 +19,14 @@ from sengu.experiments.fixes.proposals import (
 )
 from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.regressions import list_costs
+from sengu.experiments.fmea.survival import select_lasting_trials
 from sengu.experiments.phrases import capitalise_first, join_words, lowercase_first
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST
 from sengu.models.base.system import ChangeKind
 
 if TYPE_CHECKING:
     from sengu.experiments.fixes.plan import Plan
+    from sengu.experiments.fmea.findings import Finding
     from sengu.experiments.fmea.verdict import DesignVerdict
 
 _REASONS: Final = {
@@ -70,7 +72,7 @@ def list_steps_so_far(plan: Plan) -> Iterator[str]:
 def _give_reason(step: Proposal, plan: Plan) -> str:
     """Return what a step is for: its findings, or else the aim for which the search took it."""
     if step.findings:
-        return _name_letters(step.findings)
+        return _name_findings_reduced(step.findings, plan)
 
     number = int(step.label)
     aims = plan.steps[number - 1]
@@ -95,6 +97,29 @@ def _give_reason(step: Proposal, plan: Plan) -> str:
     if change.against == "hosts":
         return "for fewer hosts"
     return _REASONS[METRIC_OF_HARM[change.against].name]
+
+
+def _name_findings_reduced(numbers: Sequence[int], plan: Plan) -> str:
+    """Return a reason such as ``for A, and partly for C``."""
+    fatal = [number for number, each in enumerate(plan.findings, 1) if _stays_fatal(each, plan)]
+    partial = [number for number in numbers if number in fatal]
+    whole = [number for number in numbers if number not in partial]
+
+    reasons = [_name_letters(whole)] if whole else []
+    if partial:
+        reasons.append(f"partly {_name_letters(partial)}")
+    return ", and ".join(reasons)
+
+
+def _stays_fatal(finding: Finding, plan: Plan) -> bool:
+    """Return whether a finding's example is a loss that usually does the same lasting harm."""
+    losses = plan.residual.survival.losses if plan.residual else ()
+    for loss in losses:
+        is_example = (loss.fault, loss.placement) == (finding.fault, finding.placement)
+        lasting = select_lasting_trials(loss.outcome).get(finding.harm)
+        if is_example and lasting and 2 * len(lasting.trials) > len(loss.outcome.trials):
+            return True
+    return False
 
 
 def _name_letters(findings: Sequence[int]) -> str:

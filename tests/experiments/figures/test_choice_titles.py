@@ -132,7 +132,9 @@ def test_a_number_with_a_rate_says_that_the_choice_holds():
     }
     sweep = build(rows, settings=["quorum"], current={"quorum": "2", "scale": "1"})
     title = title_of_sweep(sweep, words=WORDS)
-    assert title.text == "Keep Sentinel quorum 2 at every failure rate: 3 can leave users down"
+    assert (
+        title.text == "Keep Sentinel quorum 2 at every swept failure rate: 3 can leave users down"
+    )
     assert title.subtitle.startswith(
         "With 3, lost writes fall from 26,000 to 2,100 a year. But downtime rises from 14 to 22"
     )

@@ -241,7 +241,7 @@ def test_a_setting_is_ranked_at_the_current_rate() -> None:
         (
             [60, 45, 5, 3],
             ["The choice holds: x=2 leads with every y of the table."],
-            "Increasing the x to 2 cuts downtime at every y",
+            "Increasing the x to 2 cuts downtime at every swept y",
         ),
         (
             [60, 45, 5, 5],
@@ -250,7 +250,7 @@ def test_a_setting_is_ranked_at_the_current_rate() -> None:
                 "  With y=1, x=2 leads.",
                 "  With y=2, x=1 (first) and 2 are tied.",
             ],
-            "The choice holds at every y: x 2",
+            "The choice holds at every swept y: x 2",
         ),
         (
             [60, 45, 5, 9],

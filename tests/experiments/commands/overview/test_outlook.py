@@ -6,14 +6,17 @@ from types import SimpleNamespace
 import pytest
 
 import sengu
+from sengu.experiments.commands.overview.brief_changes import format_advice
 from sengu.experiments.commands.overview.brief_outlook import format_outlook
 from sengu.experiments.fixes.before_after import BeforeAfter
 from sengu.experiments.fixes.costs import assign_final_costs
+from sengu.experiments.fixes.credit import Credit
 from sengu.experiments.fixes.final_survival import find_final_survival
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.residual import Residual, find_residual
 from sengu.experiments.fixes.steps import PlanStep
 from sengu.experiments.fixes.unlisted import UnlistedTargets
+from sengu.experiments.fmea.finding_builder import describe_harm
 from sengu.experiments.fmea.harm_coverage import HarmCoverage, UnexplainedSource
 from sengu.experiments.fmea.outcome_summary import MAX_CELL
 from sengu.experiments.fmea.placements import INITIAL, Placement
@@ -213,3 +216,14 @@ def test_a_harm_in_a_new_placement_begins_with_the_step_that_adds_the_replica():
     outlook = BeforeAfter(build_evaluator(), judge({"down c": [NONE]}), []).summarise(plan)
     (text,) = format_outlook(outlook, plan, ())
     assert text == "Worse  After step 2, users wait over 5 min when c dies as master."
+
+
+@pytest.mark.parametrize(("after", "reason"), [(QUICK, "(for A)"), (DOWN, "(partly for A)")])
+def test_a_step_is_only_partly_for_a_loss_that_stays_fatal(after, reason):
+    """A step would seem to cure the loss that the same screen lists as remaining."""
+    (outcome,) = outcomes_of(TWO, {"down west": [DOWN]})
+    finding = describe_harm(outcome, "outage", TWO.spec, INITIAL)
+    verdict = judge({"down west": [after]})
+    credits = {1: Credit(is_reduced=True, steps=(1,))}
+    plan = replace(make_plan(verdict.survival), findings=[finding], credits=credits)
+    assert f"Do it {reason}." in " ".join(" ".join(format_advice(plan, verdict)).split())

@@ -58,6 +58,6 @@ def test_three_designs_count_from_today() -> None:
 def test_a_quorum_with_a_rate_has_bars_and_says_that_the_choice_holds(rates, scope, group) -> None:
     """The other rate would have no values, or a quorum without failover would be best."""
     figure = sengu.sweep(BASKET, PROFILE, {QUORUM: [2, 3]} | rates, workers=1).figure().figure
-    assert read_title(figure) == f"Keep Sentinel quorum 2 at every {scope}: 3 {WARNING}"
+    assert read_title(figure) == f"Keep Sentinel quorum 2 at every swept {scope}: 3 {WARNING}"
     assert f"{group} (current)" in read_texts(figure)
     assert [len(ax.patches) for ax in figure.axes] == [4, 4, 4, 4]
