@@ -122,7 +122,9 @@ def _build_command(question: Question) -> Callable[..., None]:
         for file in outputs:
             _check_file_option(file, files, [option.name for option in passed])
         # For an omitted optional argument, the question chooses the value.
-        values = {option.name: None for option in options if option.type.is_optional}
+        values: dict[str, Any] = {
+            option.name: None for option in options if option.type.is_optional
+        }
         values |= {option.name: _parse_value(option, raw[option.name]) for option in passed}
         named = (values[name] for name in question.outputs if values.get(name))
         paths = [*outputs.values(), *map(Path, named)]
