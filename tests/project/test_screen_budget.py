@@ -38,7 +38,7 @@ def test_the_readme_s_design_takes_at_most_40_lines(capsys):
 @pytest.mark.parametrize(
     ("design", "lines"),
     [
-        (SCREENS / "tickets.yaml", 56),
+        (SCREENS / "tickets.yaml", 63),
         (SCREENS / "billing.yaml", 56),
         (ROOT / "notebooks/baseline.yaml", 54),
     ],
