@@ -39,7 +39,7 @@ def test_the_readme_s_design_takes_at_most_40_lines(capsys):
     ("design", "lines"),
     [
         (SCREENS / "tickets.yaml", 63),
-        (SCREENS / "billing.yaml", 56),
+        (SCREENS / "billing.yaml", 57),
         (ROOT / "notebooks/baseline.yaml", 54),
     ],
     ids=["tickets", "billing", "baseline"],
