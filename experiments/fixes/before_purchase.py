@@ -11,7 +11,7 @@ from sengu.experiments.fixes.confirmation import estimate_effect
 from sengu.experiments.fixes.steps import PlanSteps, get_settings
 from sengu.experiments.fmea.annual_rows import write_downtime
 from sengu.experiments.phrases import join_words
-from sengu.experiments.results.estimate_text import write_probability
+from sengu.experiments.results.estimate_text import is_unseen, write_probability
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST, Metric
 
 if TYPE_CHECKING:
@@ -90,5 +90,9 @@ def _format_harm(year: YearlyTotal, harm: Metric) -> str:
     if harm == DOWNTIME:
         return write_downtime(year).estimate
     if harm == SPLIT_BRAIN_RISK:
-        return write_probability(year.risk()).estimate
+        risk = year.risk()
+        text = write_probability(risk)
+        return text.remark if is_unseen(risk) and text.remark else text.estimate
+    if not year.mean_of(harm):
+        return "none in the sample"
     return format_mean(year, harm)

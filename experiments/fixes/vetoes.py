@@ -36,12 +36,13 @@ def find_veto(evaluator: FixEvaluator, step: PlanStep, gain_s: float) -> Veto | 
     """Return why the costs of a step are unacceptable for its gain, if they are.
 
     No step may add a serious split brain or loss of writes. A step with a small gain may add
-    no serious cost at all. The costs of rare faults do not count.
+    no serious cost at all. The costs of rare faults and of planned restarts do not count.
     """
     remedy = step.remedy
     has_small_gain = gain_s < HOST_GAIN_S
     costs = remedy.regressions if has_small_gain else list_new_losses(remedy)
-    worst = next((cost for cost in costs if cost.is_serious and not cost.is_rare), None)
+    relevant = (cost for cost in costs if not cost.is_rare and not cost.is_planned)
+    worst = next((cost for cost in relevant if cost.is_serious), None)
     if remedy.objection or worst:
         return Veto(remedy.change, cost=worst, objection=remedy.objection)
 

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.fmea.changes import is_serious, worsened_harm
 from sengu.experiments.fmea.clauses import describe_effect, describe_fault
-from sengu.experiments.fmea.failure_modes import OPERATIONS, FailureMode
+from sengu.experiments.fmea.failure_modes import CLEAN_RESTART, OPERATIONS, FailureMode
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import short_number
 from sengu.sim.clock import NS_PER_S
@@ -51,6 +51,11 @@ class Regression(NamedTuple):
     def fault(self) -> str:
         """The name of the fault."""
         return self.mode.name
+
+    @property
+    def is_planned(self) -> bool:
+        """Whether the fault is a clean restart. An operator can switch over first, once warned."""
+        return self.mode.fault.kind == CLEAN_RESTART
 
     @property
     def priority(self) -> tuple[bool, ...]:

@@ -45,7 +45,7 @@ RUNS = {
     "plot": ("plot ccdf study --out ccdf.svg", "ccdf.svg"),
     "review": (f"review near.yaml {STUDY} --out page.html", "page.html"),
     FILES: (f"near.yaml {STUDY}", " A Users are down"),
-    "demo": ("demo --workers 1", " A Two masters: "),
+    "demo": ("demo --workers 1", r" A Two masters \(\d+ % of the split-brain risk\)"),
     "list": ("list", "deck-redis"),
     "show": ("show lone.yaml", "master: a"),
     "design": ("design --template patroni", "patroni:"),

@@ -80,7 +80,7 @@ def test_a_fault_that_a_step_makes_fatal_is_new():
     residual = residual_after(evaluator, "mysql.db.read-only=yes", hooks)
 
     text = " ".join(residual.describe())
-    assert re.search(r"If mysql on a crashes: [^.]*(down in \d+ %|\d+ % down) \(new\)", text)
+    assert re.search(r"If mysql on a crashes: [^.]*down in \d+ of \d+ trials \(new\)", text)
     assert "If all servers of db restart: down (new)" in text
 
     hang = {"fault": "hang mysql@a", "masters": {}}

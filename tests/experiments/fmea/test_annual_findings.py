@@ -127,7 +127,7 @@ def test_the_verdict_has_the_outage_of_each_store():
     rows = outcome_rows(design, design_verdict(design.spec, outcomes, []))
     assert [*rows] == ["d dies", "a dies", "any other host dies"]
     assert rows["d dies"].startswith("down, ")
-    assert re.fullmatch(r"3\d s", rows["a dies"])
+    assert re.fullmatch(r"3\d s, two masters for 1\d s", rows["a dies"])
 
 
 def test_a_harm_that_needs_a_long_fault_does_not_get_the_rate_of_short_ones():

@@ -37,7 +37,7 @@ def test_a_loss_whose_trials_differ_gets_a_hundred():
     assert count_trials(verdict) == {"down k1": 100, "down w1": 8}
     assert "survives" not in verdict.text and not verdict.is_sound
     first, *_ = BeforeAfter(evaluator, verdict, []).tabulate().lines
-    assert first.label == "k1 dies" and " % over 5 min" in first.texts[0]
+    assert first.label == "k1 dies" and "over 5 min in 1 of 10 trials" in first.texts[0]
 
 
 @pytest.mark.parametrize(

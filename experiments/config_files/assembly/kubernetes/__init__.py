@@ -4,7 +4,7 @@ manifests.py      the documents of a file; kustomize.py: overlays and patches
 kustomize_gaps.py the keys and patches of Kustomize that are evaluated or harmless
 helm_chart.py     the values and dependencies of a chart
 helm.py           rendering the templates of a chart; helm_functions.py: the functions they call
-charts.py         values of well-known charts
+charts.py         values of well-known charts; chart_versions.py: a much older release of one
 operators.py      resources of operators; mysql_operators.py: those for MySQL
 opstree.py        resources of OpsTree's operator; config_maps.py: the ConfigMaps that they name
 pod_containers.py the containers of a StatefulSet or Deployment
