@@ -126,8 +126,7 @@ def _build_command(question: Question) -> Callable[..., None]:
             option.name: None for option in options if option.type.is_optional
         }
         values |= {option.name: _parse_value(option, raw[option.name]) for option in passed}
-        named = (values[name] for name in question.outputs if values.get(name))
-        paths = [*outputs.values(), *map(Path, named)]
+        paths = [*outputs.values(), *_list_own_outputs(question, values)]
         with (
             _guard_files(outputs),
             reserve_stdout(paths, as_json=as_json),
@@ -295,6 +294,14 @@ def _check_file_option(file: FileOption, inputs: Any, passed: Sequence[str]) -> 
         sources = as_list(inputs)
         if not Path(sources[0]).is_dir() and is_design(sources):
             raise UsageError(f"{file.flag} applies to configuration files, not to a design")
+
+
+def _list_own_outputs(question: Question, values: Mapping[str, Any]) -> list[Path]:
+    """Return the files that the question's function writes itself; an option may name several."""
+    from sengu.experiments.api.arguments import as_list
+
+    named = (path for name in question.outputs for path in as_list(values.get(name)))
+    return [Path(path) for path in named if path]
 
 
 def _guard_files(outputs: Mapping[FileOption, Path]) -> AbstractContextManager[None]:

@@ -342,8 +342,9 @@ class Improvements(Rows):
 
     def _count_steps(self, variant: Variant) -> int:
         """Return how many of the recommended steps a change consists of; 0 for an alternative."""
-        counts = {step.settings: count for count, step in enumerate(self._plan.steps, 1)}
-        return counts.get(variant.settings, 0)
+        steps = enumerate(self._plan.steps, 1)
+        counts = {frozenset(step.settings): count for count, step in steps}
+        return counts.get(frozenset(variant.settings), 0)
 
     def _step_parts(self) -> Iterator[Table | str]:
         if self._plan.steps:
