@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from sengu.models.base.changes import make_name, require_consul, reroute_clients
 from sengu.models.base.fencing.changes import HookSetting
@@ -13,11 +13,10 @@ from sengu.models.base.fencing.names import (
 )
 from sengu.models.base.override import format_names, quote_name
 from sengu.models.base.system import ChangeKind, ProposedChange
+from sengu.models.mysqlfailover.registration_advice import REGISTER
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
-
-_REGISTER: Final = "register-master-db.sh"
 
 
 def propose_master_name(
@@ -45,8 +44,8 @@ def propose_master_name(
         f"mysql.{store}.published={{master-name: {name}, slave-name: {store}-slave}}",
         *reroute_clients(design, store, "consul", f"{name}.node.{datacenter}.consul"),
     ]
-    if _REGISTER not in list_actions(hook.value):
-        settings.append(hook.prepend(_REGISTER))
+    if REGISTER not in list_actions(hook.value):
+        settings.append(hook.prepend(REGISTER))
 
     change = ProposedChange(
         text=f"Connect the clients of {store} to a Consul name that {hook.key} updates",

@@ -11,10 +11,12 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.fencing.names import FENCING_ACTIONS
 from sengu.models.base.system import ChangeKind, ProposedChange, System
-from sengu.models.consul.spec import REGISTER_SCRIPT
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
+
+REGISTER: Final = "register-master-db.sh"
+"""Consul's `REGISTER_SCRIPT`; importing its spec would slow down the start of `sengu check`."""
 
 _RETRY: Final = "5s"
 """Heuristic: far more than the script's three commits need, and little beside a failover."""
@@ -23,7 +25,7 @@ _RETRY: Final = "5s"
 def list_retry_settings(design: DesignSpec, name: str) -> tuple[str, ...]:
     """Return the setting that a monitor needs once it fences; none unless it registers once."""
     monitor = design.mysqlfailover[name]
-    if REGISTER_SCRIPT not in monitor.actions or monitor.register_retry is not None:
+    if REGISTER not in monitor.actions or monitor.register_retry is not None:
         return ()
     return (f"mysqlfailover.{name}.register-retry={_RETRY}",)
 

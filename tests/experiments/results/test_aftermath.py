@@ -157,7 +157,8 @@ def test_the_findings_include_a_late_split_brain(
 
     findings = " ".join(capsys.readouterr().out.split()).partition(" A ")[2]
 
-    assert findings.startswith("Two masters: ") and "100 % of the lost writes" in findings
+    assert findings.startswith("Two masters (100 % of the split-brain risk)")
+    assert "No finding above explains" not in findings
     assert "nothing fences the old master" in findings
 
 
