@@ -21,7 +21,7 @@ MAX_GROWTH = 1.1
     [
         pytest.param(README, {"simulations": 2970, "worlds": 470}, id="readme"),
         pytest.param(
-            BASELINE, {"simulations": 0, "worlds": 0}, id="baseline", marks=pytest.mark.slow
+            BASELINE, {"simulations": 8542, "worlds": 2403}, id="baseline", marks=pytest.mark.slow
         ),
     ],
 )
