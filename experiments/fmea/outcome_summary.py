@@ -23,6 +23,7 @@ from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.trial_summary import FATAL, Harm, TrialSummary
 from sengu.experiments.phrases import join_first, join_words
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
+from sengu.models.base.changes import format_possessive
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.outcome_rows import Case, DesignTrials, Row
@@ -153,8 +154,7 @@ def _label(subject: _Subject, design: DesignSpec) -> str:
         return clause.template.format(f"the {part} of {join_first(subject.stores, 2)}")
 
     (store,) = subject.stores
-    owner = f"{store}'" if store.endswith("s") else f"{store}'s"
-    return clause.template.format(f"{owner} {part}")
+    return clause.template.format(f"{format_possessive(store)} {part}")
 
 
 # The cells

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
+from sengu.models.base.changes import format_possessive
 from sengu.models.base.fencing.names import (
     MOVE_ADDRESS,
     POWER_OFF,
@@ -51,7 +52,7 @@ def propose_power_off(
             precaution="after a power-off, start the old master read-only",
             automated_by=f"mysql.{store}.read-only=yes",
             labels=("fencing",),
-            brief=f"Let {manager} power off {store}'s old master",
+            brief=f"Let {manager} power off {format_possessive(store)} old master",
             needs_power_control=True,
             kind=ChangeKind.PROTECTION,
         )

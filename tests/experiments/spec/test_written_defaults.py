@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pathlib
+import shutil
 from collections.abc import Iterator
 from copy import deepcopy
 from typing import Any
@@ -280,3 +281,17 @@ def test_an_unquoted_version_keeps_its_last_zero() -> None:
 
     assert design.names is not None and design.consul is not None
     assert (design.names.dnsmasq.version, design.consul.version) == ("2.90", "1.10")
+
+
+def test_an_older_study_resumes_with_the_design_that_it_began_with(tmp_path) -> None:
+    """Its later years would lack consul-template, and get another version of Sentinel.
+
+    sengu 0.16.0 wrote this specification, for a `names` block with only dnsmasq's version and for
+    Redis 3.2. Its two years had 269 s of downtime; today, the same files give 26 min.
+    """
+    study = tmp_path / "study"
+    shutil.copytree(pathlib.Path(__file__).parent / "studies/unused-template", study)
+    (study / "chunks").mkdir()
+
+    years = sengu.resume(study, workers=1).years
+    assert years["total_downtime_s"].sum() == pytest.approx(268.56, rel=1e-4)
