@@ -23,8 +23,18 @@ FENCING = (
 )
 SYSCTLS = "mysqlfailover.monitor.tcp-retries2=5", "mysqlfailover.monitor.tcp-syn-retries=2"
 READINESS = "applications.web.readiness-check={fail-open: yes}"
+THIRD_SITE = "hosts.admin.site=third-site"
 KNOWN_GOOD = {
-    "mysql": (*FENCING, *SYSCTLS, READINESS),
+    "mysql": (
+        *FENCING,
+        *SYSCTLS,
+        READINESS,
+        THIRD_SITE,
+        "mysqlfailover.monitor.register-retry=5s",
+        "mysql.db.read-only=yes",
+        "mysql.db.restart=60s",
+        "mysqlfailover.monitor.exec-after=[make-new-master-writable, register-master-db.sh]",
+    ),
     "baseline": (
         *FENCING,
         READINESS,
@@ -45,7 +55,7 @@ KNOWN_GOOD = {
         "applications.tracker.readiness-check={fail-open: yes}",
     ),
 }
-"""The advice of 0.11.0."""
+"""The advice of 0.11.0. That for mysql has a third site too, which pays with `register-retry`."""
 
 
 def advise(path, profile, seed=0):
@@ -197,9 +207,15 @@ def test_stale_arp_gets_its_setting():
 
 @pytest.mark.slow
 def test_a_site_gets_no_credit_for_the_settings_after_it():
-    """With this seed a site wins its race, but the sysctls alone leave less harm."""
-    plan = advise(DESIGNS / "mysql.yaml", sengu.profile("two-regions").spec, seed=2)
+    """A site would be bought although the other steps alone leave nearly as little harm."""
+    path = DESIGNS / "mysql.yaml"
+    profile = sengu.profile("two-regions").spec
+    plan = advise(path, profile, seed=2)
     assert set(plan.settings) == set(KNOWN_GOOD["mysql"])
+
+    others = [setting for setting in plan.settings if setting != THIRD_SITE]
+    without_site = estimate_year(Design.of(path, others).spec, profile)
+    assert AnnualEffect(before=without_site, after=plan.effect.after).net_gain_s > 120
 
 
 @pytest.mark.slow
