@@ -69,14 +69,16 @@ def _find_objection(search: StepSearch, step: PlanStep, without: Settings) -> Ob
     """Judge a step by the years without and with it. A rough estimate can show a large gain."""
     year = search.sample.year
     required_s = max(MIN_GAIN_S, step.purchases * search.history.host_price_s)
+    large_gain_s = required_s + HOST_GAIN_S
 
     (rough_year,) = search.evaluator.estimate_years(without, rough=True)
     effect = AnnualEffect(before=rough_year, after=year)
-    if effect.better and effect.net_gain_s >= required_s + HOST_GAIN_S:
+    if effect.better and effect.net_gain_s >= large_gain_s:
         return ""
 
+    # An estimate from whole years may be too imprecise to make even a large gain significant.
     effect = AnnualEffect(before=estimate_effect(search.evaluator, without).after, after=year)
-    if effect.better and effect.net_gain_s >= required_s:
+    if effect.net_gain_s >= (required_s if effect.better else large_gain_s):
         return ""
     if effect.net_gain_s <= -MIN_GAIN_S:
         return "harmful"

@@ -64,6 +64,14 @@ def test_a_step_that_gives_up_a_site_must_pay(without_s, is_kept):
         assert [veto.objection for veto in search.history.vetoes] == ["negligible"]
 
 
+@pytest.mark.parametrize(("without_s", "is_kept"), [(340, True), (130, False)])
+def test_only_a_large_gain_needs_no_significance(without_s, is_kept, monkeypatch):
+    """A design whose estimates need whole years would lose its second application host."""
+    monkeypatch.setattr(AnnualEffect, "better", [])
+    search, steps = make_pass([PERSIST, GUARD], without_s=without_s)
+    assert (drop_doubtful_step(search, steps) is None) == is_kept
+
+
 def test_a_step_that_makes_no_loss_fatal_needs_no_estimate():
     """Each safeguard would cost another annual estimate."""
     search, steps = make_pass([SITE, GUARD], without_s=100)
