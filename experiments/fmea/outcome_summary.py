@@ -23,7 +23,7 @@ from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.trial_summary import FATAL, Harm, TrialSummary
 from sengu.experiments.phrases import join_first, join_words
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
-from sengu.models.base.changes import format_possessive
+from sengu.models.base.system import format_possessive
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.outcome_rows import Case, DesignTrials, Row

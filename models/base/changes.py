@@ -68,11 +68,6 @@ def _append_action(first: ProposedChange, second: ProposedChange) -> ProposedCha
     )
 
 
-def format_possessive(name: str) -> str:
-    """Return a name as an owner, such as ``shop's`` or ``orders'``."""
-    return f"{name}'" if name.endswith("s") else f"{name}'s"
-
-
 def unused_site_name(design: DesignSpec) -> str:
     """Return a site name that the design does not use."""
     return _NEW_SITES.get(len(design.sites), _ANOTHER_SITE)

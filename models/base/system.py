@@ -285,3 +285,8 @@ class PlacedProgram(NamedTuple):
     copies: str = ""
     watches: str = ""
     group: str = ""
+
+
+def format_possessive(name: str) -> str:
+    """Return a name as an owner, such as ``shop's`` or ``orders'``."""
+    return f"{name}'" if name.endswith("s") else f"{name}'s"

@@ -5,14 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.models.base.changes import format_possessive
 from sengu.models.base.fencing.names import (
     MOVE_ADDRESS,
     POWER_OFF,
     find_store_addresses,
     list_actions,
 )
-from sengu.models.base.system import ChangeKind, ProposedChange
+from sengu.models.base.system import ChangeKind, ProposedChange, format_possessive
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
