@@ -30,6 +30,7 @@ from sengu.experiments.api.provenance import report_provenance
 from sengu.experiments.config_files.base.contents import is_stream
 from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.phrases import pluralise
+from sengu.experiments.spec.assumed_safeguards import assumed_safeguards
 from sengu.experiments.spec.catalogue import Document, find, is_path
 from sengu.experiments.spec.completion import Assumption, assumption_comments, format_assumptions
 from sengu.experiments.spec.draft_location import suggest_directory
@@ -37,7 +38,6 @@ from sengu.experiments.spec.load import read_spec
 from sengu.experiments.spec.overrides import is_replaced, read_override
 from sengu.experiments.spec.positions import Place, locate, root_place
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.spec.safeguards import assumed_safeguards
 from sengu.experiments.spec.shipped import Kind, shipped
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base import local_shell

@@ -209,7 +209,7 @@ def _print_findings(design: Design, year: YearlyTotal | None, workers: int) -> N
     from sengu.experiments.commands.faults.answer import analyse_design
     from sengu.experiments.commands.overview.brief_findings import format_brief_findings
     from sengu.experiments.fmea.analysis import analyse, find_weaknesses
-    from sengu.experiments.fmea.evaluator import FixEvaluator
+    from sengu.experiments.fmea.differences.evaluator import FixEvaluator
     from sengu.experiments.spec.catalogue import load_profile
     from sengu.experiments.study.worker_map import worker_map
 
@@ -232,8 +232,8 @@ def _print_changes() -> None:
 
 
 def _print_comparison(result: StudyResult) -> None:
-    from sengu.experiments.fmea.annual_rows import ANNUAL_HEADING, list_annual_rows
-    from sengu.experiments.fmea.outcome_table import CHANGED, NOW
+    from sengu.experiments.fmea.tables.annual_rows import ANNUAL_HEADING, list_annual_rows
+    from sengu.experiments.fmea.tables.outcome_table import CHANGED, NOW
     from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
     from sengu.experiments.results.number_table import compact_table
 

@@ -9,18 +9,18 @@ from itertools import islice
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.progress import show_phase
 from sengu.experiments.fixes.cached_plan import recall_details, recall_plan
-from sengu.experiments.fixes.candidates import undoes
-from sengu.experiments.fixes.changed_design import ChangedEvaluator
-from sengu.experiments.fixes.confirmation import estimate_effect
-from sengu.experiments.fixes.credit import credit_steps
+from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.candidates.changes import undoes
+from sengu.experiments.fixes.effects.credit import credit_steps
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.remedies import add_fixes, evaluate
-from sengu.experiments.fixes.screening import reduces, replay_worst
-from sengu.experiments.fixes.steps import check_step
-from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.findings import SHOWN, Finding
-from sengu.experiments.fmea.remedy import Remedy
-from sengu.experiments.fmea.weaknesses import measure_severity
+from sengu.experiments.fixes.search.confirmation import estimate_effect
+from sengu.experiments.fixes.separate.remedies import add_fixes, evaluate
+from sengu.experiments.fixes.separate.screening import reduces, replay_worst
+from sengu.experiments.fixes.steps.step import check_step
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.remedy import Remedy
+from sengu.experiments.fmea.findings.finding import SHOWN, Finding
+from sengu.experiments.fmea.findings.weaknesses import measure_severity
 from sengu.models.base.system import ProposedChange
 
 

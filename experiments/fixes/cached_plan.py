@@ -12,35 +12,35 @@ from sengu.experiments.api.cache_keys import describe_arguments
 from sengu.experiments.api.stages import expect_stages, show_stage
 from sengu.experiments.cache.memoize import cached
 from sengu.experiments.config_files.base.instructions import Step
-from sengu.experiments.fixes.alternative import Alternative, find_alternative
-from sengu.experiments.fixes.before_purchase import estimate_before_purchase
-from sengu.experiments.fixes.changed_design import ChangedEvaluator
-from sengu.experiments.fixes.confirmation import estimate_effect
-from sengu.experiments.fixes.costs import assign_final_costs
-from sengu.experiments.fixes.credit import Credit, credit_steps
-from sengu.experiments.fixes.details import examine_steps
-from sengu.experiments.fixes.errors import (
+from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.candidates.errors import (
     CheckError,
     ErrorFix,
     RemainingError,
     list_remaining_errors,
 )
-from sengu.experiments.fixes.incident_sample import IncidentSample
+from sengu.experiments.fixes.effects.before_purchase import estimate_before_purchase
+from sengu.experiments.fixes.effects.credit import Credit, credit_steps
+from sengu.experiments.fixes.effects.residual import RemainingCost, Residual, find_residual
+from sengu.experiments.fixes.effects.rises import AnnualRise
+from sengu.experiments.fixes.effects.unlisted import UnlistedTargets
 from sengu.experiments.fixes.plan import CLOSING, SEARCH_STAGES, TRYING, Plan, search_plan
-from sengu.experiments.fixes.residual import RemainingCost, Residual, find_residual
-from sengu.experiments.fixes.rises import AnnualRise
-from sengu.experiments.fixes.steps import PlanStep, PlanSteps, get_settings, list_placements
-from sengu.experiments.fixes.unlisted import UnlistedTargets
-from sengu.experiments.fixes.vetoes import Veto
-from sengu.experiments.fmea.consequences import Consequences
-from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
-from sengu.experiments.fmea.failovers import Failover
-from sengu.experiments.fmea.failure_modes import FailureMode
-from sengu.experiments.fmea.fault import Fault
-from sengu.experiments.fmea.findings import SHOWN, Finding
-from sengu.experiments.fmea.placements import Placement
-from sengu.experiments.fmea.regressions import Regression
-from sengu.experiments.fmea.survival import FatalFault, FaultCase, Survival
+from sengu.experiments.fixes.search.confirmation import estimate_effect
+from sengu.experiments.fixes.search.incident_sample import IncidentSample
+from sengu.experiments.fixes.steps.alternative import Alternative, find_alternative
+from sengu.experiments.fixes.steps.costs import assign_final_costs
+from sengu.experiments.fixes.steps.details import examine_steps
+from sengu.experiments.fixes.steps.step import PlanStep, PlanSteps, get_settings, list_placements
+from sengu.experiments.fixes.steps.vetoes import Veto
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.regressions import Regression
+from sengu.experiments.fmea.findings.finding import SHOWN, Finding
+from sengu.experiments.fmea.trials.consequences import Consequences
+from sengu.experiments.fmea.trials.failure_modes import FailureMode
+from sengu.experiments.fmea.trials.fault import Fault
+from sengu.experiments.fmea.trials.placements import Placement
+from sengu.experiments.fmea.verdict.failovers import Failover
+from sengu.experiments.fmea.verdict.survival import FatalFault, FaultCase, Survival
 from sengu.models.assembly.design.design import DesignSpec
 
 _RECORDS: Final = (

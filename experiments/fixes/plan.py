@@ -13,34 +13,40 @@ from functools import reduce
 from typing import Final
 
 from sengu.experiments.api.stages import show_stage
-from sengu.experiments.fixes.alternative import Alternative, AlternativeParts
-from sengu.experiments.fixes.before_purchase import BeforePurchase
-from sengu.experiments.fixes.confirmation import confirm_first, estimate_effect
-from sengu.experiments.fixes.credit import Credit
-from sengu.experiments.fixes.dependencies import mark_dependencies
-from sengu.experiments.fixes.doubtful_steps import drop_doubtful_step
-from sengu.experiments.fixes.errors import RemainingError
-from sengu.experiments.fixes.incident_sample import IncidentSample
-from sengu.experiments.fixes.joined_fixes import lacks_failover, list_joined_fixes
-from sengu.experiments.fixes.ordering import sort_steps
-from sengu.experiments.fixes.pruning import drop_step, find_reduced_harm
-from sengu.experiments.fixes.ranking import MIN_GAIN_S
-from sengu.experiments.fixes.recipe import NEW_SITE, Recipe, build_recipe, name_change, omit_parts
-from sengu.experiments.fixes.recipe_pruning import (
+from sengu.experiments.fixes.candidates.errors import RemainingError
+from sengu.experiments.fixes.effects.before_purchase import BeforePurchase
+from sengu.experiments.fixes.effects.credit import Credit
+from sengu.experiments.fixes.effects.residual import Residual
+from sengu.experiments.fixes.search.confirmation import confirm_first, estimate_effect
+from sengu.experiments.fixes.search.doubtful_steps import drop_doubtful_step
+from sengu.experiments.fixes.search.dropping import drop_step, find_reduced_harm
+from sengu.experiments.fixes.search.forward_pass import SearchHistory, StepSearch
+from sengu.experiments.fixes.search.incident_sample import IncidentSample
+from sengu.experiments.fixes.search.joined_fixes import lacks_failover, list_joined_fixes
+from sengu.experiments.fixes.search.race import MIN_GAIN_S
+from sengu.experiments.fixes.search.recipe import (
+    NEW_SITE,
+    Recipe,
+    build_recipe,
+    name_change,
+    omit_parts,
+)
+from sengu.experiments.fixes.search.recipe_pruning import (
     check_recipe,
     count_added,
     prune_options,
     prune_recipe,
 )
-from sengu.experiments.fixes.required_steps import add_required_steps
-from sengu.experiments.fixes.residual import Residual
-from sengu.experiments.fixes.search import SearchHistory, StepSearch
-from sengu.experiments.fixes.steps import PlanSteps, get_settings, list_new_steps
-from sengu.experiments.fixes.vetoes import Veto, select_vetoes
+from sengu.experiments.fixes.search.required_steps import add_required_steps
+from sengu.experiments.fixes.steps.alternative import Alternative, AlternativeParts
+from sengu.experiments.fixes.steps.dependencies import mark_dependencies
+from sengu.experiments.fixes.steps.ordering import sort_steps
+from sengu.experiments.fixes.steps.step import PlanSteps, get_settings, list_new_steps
+from sengu.experiments.fixes.steps.vetoes import Veto, select_vetoes
 from sengu.experiments.fmea.analysis import explain_year
-from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
-from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario, Settings
-from sengu.experiments.fmea.findings import Finding
+from sengu.experiments.fmea.differences.annual_effect import AnnualEffect, weigh_year
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.findings.finding import Finding
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.base.changes import combine

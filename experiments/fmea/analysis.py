@@ -14,28 +14,28 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
-from sengu.experiments.fmea.annual_share import AnnualShare
-from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.evidence import collect_evidence
-from sengu.experiments.fmea.examples import SIMILAR, find_example
-from sengu.experiments.fmea.explanation import Explanation, build_explanation
-from sengu.experiments.fmea.extents import split_by_extent
-from sengu.experiments.fmea.findings import Finding
-from sengu.experiments.fmea.harm_groups import (
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.findings.explanation import Explanation, build_explanation
+from sengu.experiments.fmea.findings.finding import Finding
+from sengu.experiments.fmea.findings.merging import is_notable, merge_causes
+from sengu.experiments.fmea.findings.ranking import rank_findings
+from sengu.experiments.fmea.findings.weaknesses import list_weaknesses, survey_placements
+from sengu.experiments.fmea.findings.worst_loss import FatalLoss, find_worst_loss
+from sengu.experiments.fmea.incidents.annual_share import AnnualShare
+from sengu.experiments.fmea.incidents.examples import SIMILAR, find_example
+from sengu.experiments.fmea.incidents.extents import split_by_extent
+from sengu.experiments.fmea.incidents.harm_groups import (
     METRIC_OF_HARM,
     HarmGroup,
     group_incidents,
     is_negligible,
     is_notable_risk,
 )
-from sengu.experiments.fmea.incident_causes import IncidentCauses
-from sengu.experiments.fmea.merging import is_notable, merge_causes
-from sengu.experiments.fmea.pair_examples import find_pair_example
-from sengu.experiments.fmea.ranking import rank_findings
-from sengu.experiments.fmea.rates import FaultRates
-from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
-from sengu.experiments.fmea.weaknesses import list_weaknesses, survey_placements
-from sengu.experiments.fmea.worst_loss import FatalLoss, find_worst_loss
+from sengu.experiments.fmea.incidents.incident_causes import IncidentCauses
+from sengu.experiments.fmea.incidents.pair_examples import find_pair_example
+from sengu.experiments.fmea.trials.rates import FaultRates
+from sengu.experiments.fmea.verdict.evidence import collect_evidence
+from sengu.experiments.fmea.verdict.verdict import DesignVerdict, design_verdict
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S, SPLIT_BRAIN_RISK
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.study.annual_study import estimate_year
@@ -43,7 +43,7 @@ from sengu.experiments.study.annual_study import estimate_year
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.annual.estimator import OnProgress
-    from sengu.experiments.fmea.survey import FaultOutcome
+    from sengu.experiments.fmea.trials.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
 
 

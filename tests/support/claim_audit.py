@@ -20,11 +20,11 @@ from typing import Any, Final, NamedTuple, get_args
 import sengu
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.cli import main
-from sengu.experiments.fmea.clauses import describe_fault
-from sengu.experiments.fmea.evaluator import TRIALS as FULL_TRIALS
-from sengu.experiments.fmea.findings import SHOWN, Finding
-from sengu.experiments.fmea.survey import FaultOutcome
-from sengu.experiments.fmea.table import finding_command
+from sengu.experiments.fmea.differences.evaluator import TRIALS as FULL_TRIALS
+from sengu.experiments.fmea.findings.finding import SHOWN, Finding
+from sengu.experiments.fmea.tables.fault_table import finding_command
+from sengu.experiments.fmea.trials.clauses import describe_fault
+from sengu.experiments.fmea.trials.survey import FaultOutcome
 from sengu.models.base.spec.blocks import iter_blocks
 from sengu.models.base.spec.quantities import file_key
 from tests.support.random_designs import random_design

@@ -19,7 +19,7 @@ def one_trial_each() -> Iterator[None]:
     from sengu.experiments.commands.faults import answer as faults
     from sengu.experiments.commands.faults.search import preview
     from sengu.experiments.commands.review import review
-    from sengu.experiments.fmea import evaluator
+    from sengu.experiments.fmea.differences import evaluator
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(faults, "TRIALS", 1)

@@ -1,11 +1,11 @@
 """Trials with chosen consequences, for tests of the outcome table and its summary."""
 
 import sengu
-from sengu.experiments.fmea.consequences import UnservedUsers
-from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.placements import INITIAL, Placement
-from sengu.experiments.fmea.survey import FaultOutcome
-from sengu.experiments.fmea.verdict import design_verdict
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.trials.consequences import UnservedUsers
+from sengu.experiments.fmea.trials.placements import INITIAL, Placement
+from sengu.experiments.fmea.trials.survey import FaultOutcome
+from sengu.experiments.fmea.verdict.verdict import design_verdict
 from sengu.models.base.stores.cause import Cause
 from tests.support.single_faults import HOST_CRASHES, make_trial, modes_of
 

@@ -13,16 +13,16 @@ from sengu.experiments.fmea.analysis import (
     estimate_baseline,
     find_weaknesses,
 )
-from sengu.experiments.fmea.consequences import Consequences
-from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
-from sengu.experiments.fmea.failure_modes import REPAIRED_NS, FailureMode, possible_faults
-from sengu.experiments.fmea.fault import Fault
-from sengu.experiments.fmea.outcome_rows import DesignTrials
-from sengu.experiments.fmea.outcome_table import tabulate_outcomes
-from sengu.experiments.fmea.ranking import rank_findings
-from sengu.experiments.fmea.survey import FaultOutcome, sort_worst_first, survey_faults
-from sengu.experiments.fmea.verdict import DesignVerdict
-from sengu.experiments.fmea.weaknesses import list_weaknesses
+from sengu.experiments.fmea.differences.evaluator import BASELINE, FixEvaluator
+from sengu.experiments.fmea.findings.ranking import rank_findings
+from sengu.experiments.fmea.findings.weaknesses import list_weaknesses
+from sengu.experiments.fmea.tables.outcome_rows import DesignTrials
+from sengu.experiments.fmea.tables.outcome_table import tabulate_outcomes
+from sengu.experiments.fmea.trials.consequences import Consequences
+from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, FailureMode, possible_faults
+from sengu.experiments.fmea.trials.fault import Fault
+from sengu.experiments.fmea.trials.survey import FaultOutcome, sort_worst_first, survey_faults
+from sengu.experiments.fmea.verdict.verdict import DesignVerdict
 from sengu.experiments.spec.profile import ProfileSpec
 
 _CRASH = {"fault": "down", "on": "hosts", "every": "5y", "lasts": "5min", "source": "assumed"}

@@ -33,15 +33,15 @@ from sengu.experiments.commands.review.question import review
 from sengu.experiments.config_files.base.instructions import format_steps
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
-from sengu.experiments.fixes.proposals import Proposal
-from sengu.experiments.fixes.remedies import complete_findings
+from sengu.experiments.fixes.separate.remedies import complete_findings
+from sengu.experiments.fixes.text.proposals import Proposal
 from sengu.experiments.fmea.analysis import Analysis, analyse, find_weaknesses
-from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.finding_builder import build_finding
-from sengu.experiments.fmea.findings import SHOWN
-from sengu.experiments.fmea.remedy import Remedy
-from sengu.experiments.fmea.source_table import list_share_rows
-from sengu.experiments.fmea.survey import FaultOutcome, survey_with
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.remedy import Remedy
+from sengu.experiments.fmea.findings.finding import SHOWN
+from sengu.experiments.fmea.findings.finding_builder import build_finding
+from sengu.experiments.fmea.tables.source_table import list_share_rows
+from sengu.experiments.fmea.trials.survey import FaultOutcome, survey_with
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.study.analysis.assumed_rates import KINDS

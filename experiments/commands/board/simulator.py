@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.commands.faults.answer import TRIALS
-from sengu.experiments.fmea.survey import TrialBatch
+from sengu.experiments.fmea.trials.survey import TrialBatch
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.workers import (

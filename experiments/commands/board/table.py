@@ -12,23 +12,23 @@ from operator import itemgetter
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.fmea.analysis import find_weaknesses
-from sengu.experiments.fmea.changes import Change
-from sengu.experiments.fmea.clauses import build_clause, hosts_of_masters
-from sengu.experiments.fmea.counterparts import match_faults
-from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.failure_modes import (
+from sengu.experiments.fmea.differences.changes import Change
+from sengu.experiments.fmea.differences.counterparts import match_faults
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.findings.finding import SHOWN, Finding
+from sengu.experiments.fmea.findings.finding_builder import build_finding
+from sengu.experiments.fmea.findings.ranking import rank_findings
+from sengu.experiments.fmea.findings.weaknesses import list_weaknesses
+from sengu.experiments.fmea.trials.clauses import build_clause, hosts_of_masters
+from sengu.experiments.fmea.trials.failure_modes import (
     REPAIRED_NS,
     FailureMode,
     possible_faults,
 )
-from sengu.experiments.fmea.fault import lose_host
-from sengu.experiments.fmea.finding_builder import build_finding
-from sengu.experiments.fmea.findings import SHOWN, Finding
-from sengu.experiments.fmea.ranking import rank_findings
-from sengu.experiments.fmea.survey import FaultOutcome, survey_with
-from sengu.experiments.fmea.verdict import design_verdict
-from sengu.experiments.fmea.weaknesses import list_weaknesses
-from sengu.experiments.fmea.wording import fault_row
+from sengu.experiments.fmea.trials.fault import lose_host
+from sengu.experiments.fmea.trials.fault_row import fault_row
+from sengu.experiments.fmea.trials.survey import FaultOutcome, survey_with
+from sengu.experiments.fmea.verdict.verdict import design_verdict
 from sengu.experiments.results.formatting import short_number
 
 if TYPE_CHECKING:

@@ -11,7 +11,7 @@ from sengu.experiments.commands.board.edits import NEW_STORES, is_movable
 from sengu.experiments.commands.tune.timeouts import TunableOption, list_timeouts
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
-from sengu.experiments.fixes.candidates import proposed_changes
+from sengu.experiments.fixes.candidates.changes import proposed_changes
 from sengu.experiments.spec.positions import locate
 
 if TYPE_CHECKING:

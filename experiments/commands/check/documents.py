@@ -13,10 +13,10 @@ from sengu.experiments.api.client_paths import describe_paths
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.config_files.assembly.reading import ForeignFileError
 from sengu.experiments.phrases import pluralise
+from sengu.experiments.spec.assumed_safeguards import assumed_safeguards
 from sengu.experiments.spec.catalogue import Document, find, is_path
 from sengu.experiments.spec.completion import format_assumptions, list_assumed_values
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.spec.safeguards import assumed_safeguards
 from sengu.experiments.spec.shipped import Kind, shipped
 from sengu.experiments.spec.yaml_document import parse_document
 from sengu.models.assembly.design.design import DesignSpec

@@ -23,7 +23,7 @@ from sengu.experiments.commands.compare.survival import Resilience, describe_sur
 from sengu.experiments.decisions.recommendation import Recommendation
 from sengu.experiments.figures.plot_options import join_metrics
 from sengu.experiments.figures.stored_study import count_hosts
-from sengu.experiments.fmea.source_table import format_study_sources
+from sengu.experiments.fmea.tables.source_table import format_study_sources
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.metrics import DOWNTIME, HARM, SPLIT_BRAIN_RISK
 from sengu.experiments.results.summary_table import replace_infinities

@@ -11,10 +11,10 @@ from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.compare.survival import Resilience
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.fmea.analysis import find_weaknesses, judge_design
-from sengu.experiments.fmea.contrast import contrast_designs, list_remarks
-from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.outcome_rows import DesignTrials
-from sengu.experiments.fmea.outcome_table import tabulate_outcomes
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.tables.contrast import contrast_designs, list_remarks
+from sengu.experiments.fmea.tables.outcome_rows import DesignTrials
+from sengu.experiments.fmea.tables.outcome_table import tabulate_outcomes
 from sengu.experiments.study.worker_map import worker_map
 
 if TYPE_CHECKING:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from sengu.experiments.phrases import join_first, join_words
 
 if TYPE_CHECKING:
-    from sengu.experiments.fmea.survival import Survival
+    from sengu.experiments.fmea.verdict.survival import Survival
 
 
 class Resilience(NamedTuple):

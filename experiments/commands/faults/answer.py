@@ -25,15 +25,14 @@ from sengu.experiments.api.progress import (
     show_progress,
 )
 from sengu.experiments.fixes.advice import attach_fixes, fix_fatal_faults, plan_changes
-from sengu.experiments.fixes.before_after import BeforeAfter
-from sengu.experiments.fixes.causes import find_causes
-from sengu.experiments.fixes.export import export_alternative, export_fixes, export_steps
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.proposals import format_command
-from sengu.experiments.fixes.report import format_changes
+from sengu.experiments.fixes.separate.causes import find_causes
+from sengu.experiments.fixes.text.before_after import BeforeAfter
+from sengu.experiments.fixes.text.export import export_alternative, export_fixes, export_steps
+from sengu.experiments.fixes.text.proposals import format_command
+from sengu.experiments.fixes.text.report import format_changes
 from sengu.experiments.fmea.analysis import Analysis, analyse, estimate_baseline, find_weaknesses
-from sengu.experiments.fmea.annual_rows import list_annual_rows
-from sengu.experiments.fmea.changes import (
+from sengu.experiments.fmea.differences.changes import (
     BETTER,
     OUTAGE,
     WORSE,
@@ -41,28 +40,13 @@ from sengu.experiments.fmea.changes import (
     change_headline,
     find_changes,
 )
-from sengu.experiments.fmea.clauses import affects_only, hosts_of_masters
-from sengu.experiments.fmea.contrast import contrast_designs
-from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.failure_modes import (
-    PROFILE_ONLY,
-    REPAIRED_NS,
-    STOP_ALL,
-    possible_faults,
-    possible_pairs,
-)
-from sengu.experiments.fmea.fault import lose_host
-from sengu.experiments.fmea.findings import SHOWN, Finding
-from sengu.experiments.fmea.harm_rules import harms_of
-from sengu.experiments.fmea.safeguards import describe_safeguards
-from sengu.experiments.fmea.source_table import format_sources
-from sengu.experiments.fmea.survey import (
-    FaultOutcome,
-    select_compounding_pairs,
-    sort_worst_first,
-    survey_faults,
-)
-from sengu.experiments.fmea.table import (
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.findings.finding import SHOWN, Finding
+from sengu.experiments.fmea.findings.harm_rules import harms_of
+from sengu.experiments.fmea.findings.weaknesses import list_weaknesses
+from sengu.experiments.fmea.tables.annual_rows import list_annual_rows
+from sengu.experiments.fmea.tables.contrast import contrast_designs
+from sengu.experiments.fmea.tables.fault_table import (
     change_table,
     command,
     fault_table,
@@ -74,8 +58,24 @@ from sengu.experiments.fmea.table import (
     select_shown,
     short_table,
 )
-from sengu.experiments.fmea.weaknesses import list_weaknesses
-from sengu.experiments.fmea.wording import headline
+from sengu.experiments.fmea.tables.source_table import format_sources
+from sengu.experiments.fmea.trials.clauses import affects_only, hosts_of_masters
+from sengu.experiments.fmea.trials.failure_modes import (
+    PROFILE_ONLY,
+    REPAIRED_NS,
+    STOP_ALL,
+    possible_faults,
+    possible_pairs,
+)
+from sengu.experiments.fmea.trials.fault import lose_host
+from sengu.experiments.fmea.trials.fault_row import headline
+from sengu.experiments.fmea.trials.survey import (
+    FaultOutcome,
+    select_compounding_pairs,
+    sort_worst_first,
+    survey_faults,
+)
+from sengu.experiments.fmea.verdict.assumed_safeguards import describe_safeguards
 from sengu.experiments.phrases import join_first, join_words
 from sengu.experiments.study.analysis.assumed_rates import describe_profile_guess
 from sengu.experiments.study.analysis.sweep.grid import label

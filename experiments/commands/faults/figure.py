@@ -19,10 +19,9 @@ from sengu.experiments.figures.palette import (
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style
-from sengu.experiments.fmea.consequences import LONG_S
-from sengu.experiments.fmea.survey import FaultOutcome
-from sengu.experiments.fmea.table import group_equal_outcomes, group_name
-from sengu.experiments.fmea.wording import (
+from sengu.experiments.fmea.tables.fault_table import group_equal_outcomes, group_name
+from sengu.experiments.fmea.trials.consequences import LONG_S
+from sengu.experiments.fmea.trials.fault_row import (
     NO_TIME,
     PERSON,
     REPAIR,
@@ -31,6 +30,7 @@ from sengu.experiments.fmea.wording import (
     fault_row,
     headline,
 )
+from sengu.experiments.fmea.trials.survey import FaultOutcome
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

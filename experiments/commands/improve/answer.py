@@ -39,19 +39,19 @@ from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.config_files.base.instructions import Step
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.proposals import (
+from sengu.experiments.fixes.separate.remedies import RemedySearch, complete_findings, verify_causes
+from sengu.experiments.fixes.text.proposals import (
     format_command,
 )
-from sengu.experiments.fixes.remedies import RemedySearch, complete_findings, verify_causes
-from sengu.experiments.fixes.report import format_changes, indent_steps
+from sengu.experiments.fixes.text.report import format_changes, indent_steps
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
-from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.evaluator import BASELINE, QUICK, THOROUGH, FixEvaluator
-from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.findings import SHOWN, Finding
-from sengu.experiments.fmea.remedy import Remedy
-from sengu.experiments.fmea.survey import sort_worst_first
-from sengu.experiments.fmea.table import design_arguments
+from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
+from sengu.experiments.fmea.differences.evaluator import BASELINE, QUICK, THOROUGH, FixEvaluator
+from sengu.experiments.fmea.differences.remedy import Remedy
+from sengu.experiments.fmea.findings.finding import SHOWN, Finding
+from sengu.experiments.fmea.tables.fault_table import design_arguments
+from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.fmea.trials.survey import sort_worst_first
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.results.metrics import (
     CLASS_DOWN,

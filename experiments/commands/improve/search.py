@@ -1,7 +1,7 @@
 """Estimate the annual harm of the changes that the search for fixes has found, and rank them.
 
-The changes are the recommended steps, the alternatives of ``fixes/remedies.py``, and the removal of
-a replica.
+The changes are the recommended steps, the alternatives of ``fixes/separate/remedies.py``, and the
+removal of a replica.
 """
 
 from __future__ import annotations
@@ -10,12 +10,12 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import NamedTuple
 
 from sengu.experiments.commands.improve.variant import Variant
-from sengu.experiments.fixes.candidates import proposed_changes
-from sengu.experiments.fixes.confirmation import estimate_effect
+from sengu.experiments.fixes.candidates.changes import proposed_changes
+from sengu.experiments.fixes.candidates.redundancy import preserve_redundancy
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.redundancy import preserve_redundancy
-from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.remedy import Remedy
+from sengu.experiments.fixes.search.confirmation import estimate_effect
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.remedy import Remedy
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
 

@@ -13,8 +13,8 @@ from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.decisions.materiality import judge_harm, may_gain
-from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.regressions import Regression
+from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
+from sengu.experiments.fmea.differences.regressions import Regression
 from sengu.experiments.phrases import lowercase_first
 from sengu.experiments.results.metrics import SPLIT_BRAIN, TROUBLE, Metric
 from sengu.models.assembly.design.design import DesignSpec

@@ -17,10 +17,10 @@ from sengu.experiments.api.prices import Prices
 from sengu.experiments.commands.improve.variant import Variant
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
-from sengu.experiments.fmea.annual_effect import measure_year
-from sengu.experiments.fmea.findings import Finding
-from sengu.experiments.fmea.regressions import summarise_regressions
-from sengu.experiments.fmea.remedy import NO_RATE
+from sengu.experiments.fmea.differences.annual_effect import measure_year
+from sengu.experiments.fmea.differences.regressions import summarise_regressions
+from sengu.experiments.fmea.differences.remedy import NO_RATE
+from sengu.experiments.fmea.findings.finding import Finding
 from sengu.experiments.phrases import capitalise_first, join_words, lowercase_first, pluralise
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.metrics import (

@@ -10,24 +10,24 @@ from sengu.experiments.api.fields import Field, format_fields, format_heading
 from sengu.experiments.commands.overview.brief_findings import name_findings
 from sengu.experiments.config_files.assembly.lint import RULES
 from sengu.experiments.config_files.base.instructions import list_precautions
-from sengu.experiments.fixes.proposals import (
+from sengu.experiments.fixes.text.proposals import (
     Proposal,
     count_purchases,
     describe_separate_fixes,
     describe_steps,
     find_open_findings,
 )
-from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM
-from sengu.experiments.fmea.regressions import list_costs
-from sengu.experiments.fmea.survival import select_lasting_trials
+from sengu.experiments.fmea.differences.regressions import list_costs
+from sengu.experiments.fmea.incidents.harm_groups import METRIC_OF_HARM
+from sengu.experiments.fmea.verdict.survival import select_lasting_trials
 from sengu.experiments.phrases import capitalise_first, join_words, lowercase_first
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST
 from sengu.models.base.system import ChangeKind
 
 if TYPE_CHECKING:
     from sengu.experiments.fixes.plan import Plan
-    from sengu.experiments.fmea.findings import Finding
-    from sengu.experiments.fmea.verdict import DesignVerdict
+    from sengu.experiments.fmea.findings.finding import Finding
+    from sengu.experiments.fmea.verdict.verdict import DesignVerdict
 
 _REASONS: Final = {
     DOWNTIME.name: "for less downtime",

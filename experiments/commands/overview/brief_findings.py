@@ -8,19 +8,19 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.fields import Field, format_fields, format_heading
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
-from sengu.experiments.fmea.annual_share import combine_shares, describe_main_share
-from sengu.experiments.fmea.clauses import describe_fault
-from sengu.experiments.fmea.finding_wording import list_store_causes, name_harm
-from sengu.experiments.fmea.outcome_wording import name_event
-from sengu.experiments.fmea.placements import INITIAL
+from sengu.experiments.fmea.findings.finding_wording import list_store_causes, name_harm
+from sengu.experiments.fmea.incidents.annual_share import combine_shares, describe_main_share
+from sengu.experiments.fmea.trials.clauses import describe_fault
+from sengu.experiments.fmea.trials.placements import INITIAL
+from sengu.experiments.fmea.verdict.outcome_wording import name_event
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.spec.fault_names import is_named_by_user
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.faults.search.preview import Preview
-    from sengu.experiments.fmea.annual_share import AnnualShare
-    from sengu.experiments.fmea.findings import Finding
+    from sengu.experiments.fmea.findings.finding import Finding
+    from sengu.experiments.fmea.incidents.annual_share import AnnualShare
     from sengu.models.assembly.design.design import DesignSpec
 
 _MAX_CAUSES: Final = 3

@@ -7,11 +7,12 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.fields import Field, format_fields
 from sengu.experiments.decisions.materiality import SERIOUS_WRITES, judge_trials
-from sengu.experiments.fixes.before_after import MAX_LOSSES
-from sengu.experiments.fixes.error_line import count_error_needs
-from sengu.experiments.fmea.annual_share import format_share
-from sengu.experiments.fmea.clauses import build_label, label_faults
-from sengu.experiments.fmea.outcome_wording import (
+from sengu.experiments.fixes.effects.error_line import count_error_needs
+from sengu.experiments.fixes.text.before_after import MAX_LOSSES
+from sengu.experiments.fmea.incidents.annual_share import format_share
+from sengu.experiments.fmea.trials.clauses import build_label, label_faults
+from sengu.experiments.fmea.trials.trial_summary import Harm
+from sengu.experiments.fmea.verdict.outcome_wording import (
     describe_placement,
     format_wait,
     hits_moved_master,
@@ -19,7 +20,6 @@ from sengu.experiments.fmea.outcome_wording import (
     name_event,
     name_store,
 )
-from sengu.experiments.fmea.trial_summary import Harm
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import format_rate, format_seconds, short_number
 from sengu.experiments.results.wording import cause_label
@@ -27,9 +27,9 @@ from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 from sengu.models.base.spec.host_ranges import compress_names
 
 if TYPE_CHECKING:
-    from sengu.experiments.fixes.before_after import FaultEffect, Outlook
     from sengu.experiments.fixes.plan import Plan
-    from sengu.experiments.fmea.harm_coverage import HarmCoverage
+    from sengu.experiments.fixes.text.before_after import FaultEffect, Outlook
+    from sengu.experiments.fmea.findings.harm_coverage import HarmCoverage
     from sengu.models.assembly.design.design import DesignSpec
 
 

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from sengu.experiments.commands.overview.guessed_rates import qualify_rates
-from sengu.experiments.fmea.annual_rows import format_rate_range, write_downtime
-from sengu.experiments.fmea.safeguards import try_without_safeguards
-from sengu.experiments.fmea.verdict import is_partly_invented
+from sengu.experiments.fmea.tables.annual_rows import format_rate_range, write_downtime
+from sengu.experiments.fmea.verdict.assumed_safeguards import try_without_safeguards
+from sengu.experiments.fmea.verdict.verdict import is_partly_invented
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import write_probability
 from sengu.experiments.results.metrics import DOWNTIME
@@ -17,8 +17,8 @@ if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.api.designs import Profile
     from sengu.experiments.fixes.plan import Plan
-    from sengu.experiments.fmea.evaluator import FixEvaluator
-    from sengu.experiments.fmea.verdict import DesignVerdict
+    from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+    from sengu.experiments.fmea.verdict.verdict import DesignVerdict
 
 
 def describe_year(year: YearlyTotal, profile: Profile, *, is_default: bool) -> str:

@@ -21,14 +21,14 @@ from sengu.experiments.commands.overview.brief_outlook import format_outlook
 from sengu.experiments.commands.overview.guessed_rates import describe_guessed_rates
 from sengu.experiments.commands.overview.violations import format_headlines
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
-from sengu.experiments.fixes.proposals import format_command
-from sengu.experiments.fixes.report import format_changes
-from sengu.experiments.fmea.annual_rows import list_annual_rows
-from sengu.experiments.fmea.findings import SHOWN
-from sengu.experiments.fmea.harm_coverage import measure_coverage
-from sengu.experiments.fmea.safeguards import describe_safeguards
-from sengu.experiments.fmea.source_table import format_sources
-from sengu.experiments.fmea.table import format_findings
+from sengu.experiments.fixes.text.proposals import format_command
+from sengu.experiments.fixes.text.report import format_changes
+from sengu.experiments.fmea.findings.finding import SHOWN
+from sengu.experiments.fmea.findings.harm_coverage import measure_coverage
+from sengu.experiments.fmea.tables.annual_rows import list_annual_rows
+from sengu.experiments.fmea.tables.fault_table import format_findings
+from sengu.experiments.fmea.tables.source_table import format_sources
+from sengu.experiments.fmea.verdict.assumed_safeguards import describe_safeguards
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.study.analysis.assumed_rates import (
     describe_mistakes,
@@ -43,12 +43,12 @@ if TYPE_CHECKING:
     from sengu.experiments.commands.faults.answer import Faults
     from sengu.experiments.commands.faults.search.preview import Preview
     from sengu.experiments.config_files.base.findings import Finding as Violation
-    from sengu.experiments.fixes.before_after import BeforeAfter, Outlook
     from sengu.experiments.fixes.plan import Plan
-    from sengu.experiments.fmea.evaluator import FixEvaluator
-    from sengu.experiments.fmea.findings import Finding
-    from sengu.experiments.fmea.outcome_table import OutcomeTable
-    from sengu.experiments.fmea.verdict import DesignVerdict
+    from sengu.experiments.fixes.text.before_after import BeforeAfter, Outlook
+    from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+    from sengu.experiments.fmea.findings.finding import Finding
+    from sengu.experiments.fmea.tables.outcome_table import OutcomeTable
+    from sengu.experiments.fmea.verdict.verdict import DesignVerdict
 
 CAPACITY: Final = "Not simulated: whether the remaining hosts can carry the load."
 

@@ -37,12 +37,12 @@ from sengu.experiments.commands.overview.screen import Screen, record
 from sengu.experiments.commands.overview.violations import format_blocking_errors
 from sengu.experiments.config_files.base.findings import Finding as Violation
 from sengu.experiments.fixes.advice import fix_fatal_faults, plan_changes
-from sengu.experiments.fixes.before_after import BeforeAfter
-from sengu.experiments.fixes.causes import find_causes
 from sengu.experiments.fixes.plan import SEARCH_STAGES, Plan
-from sengu.experiments.fixes.proposals import choose_file, list_saved_settings
+from sengu.experiments.fixes.separate.causes import find_causes
+from sengu.experiments.fixes.text.before_after import BeforeAfter
+from sengu.experiments.fixes.text.proposals import choose_file, list_saved_settings
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
-from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.spec.blocking_errors import find_design_errors
 from sengu.experiments.study.annual_study import estimate_year

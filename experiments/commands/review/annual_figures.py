@@ -9,8 +9,8 @@ from sengu.experiments.api.annual_table import (
     formatter_for,
 )
 from sengu.experiments.api.year_table import list_year_rows, read_year
-from sengu.experiments.fmea.annual_effect import measure_year
-from sengu.experiments.fmea.changes import FEW_WRITES
+from sengu.experiments.fmea.differences.annual_effect import measure_year
+from sengu.experiments.fmea.differences.changes import FEW_WRITES
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import write_amount, write_estimate
 from sengu.experiments.results.formatting import format_percent, format_seconds

@@ -9,9 +9,9 @@ from sengu.experiments.api.annual_table import describe_method, format_rate_rang
 from sengu.experiments.api.latent_faults import describe_latent_faults
 from sengu.experiments.commands.review.avoided_findings import list_avoided_findings
 from sengu.experiments.decisions.materiality import MANY_WRITES
-from sengu.experiments.fmea.changes import FEW_WRITES
-from sengu.experiments.fmea.clauses import describe_effect, describe_fault
-from sengu.experiments.fmea.rates import FaultRates
+from sengu.experiments.fmea.differences.changes import FEW_WRITES
+from sengu.experiments.fmea.trials.clauses import describe_effect, describe_fault
+from sengu.experiments.fmea.trials.rates import FaultRates
 from sengu.experiments.phrases import capitalise_first, join_words, pluralise
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.formatting import (
@@ -42,7 +42,7 @@ from sengu.sim.clock import YEAR_S
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.commands.review.review import Review
-    from sengu.experiments.fmea.survey import FaultOutcome
+    from sengu.experiments.fmea.trials.survey import FaultOutcome
     from sengu.experiments.spec.profile import FaultSpec, PeopleSpec, ProfileSpec
     from sengu.sim.distributions import Distribution
 

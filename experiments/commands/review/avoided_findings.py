@@ -6,16 +6,16 @@ from collections.abc import Sequence
 from itertools import product
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.fmea.contrast import (
+from sengu.experiments.fmea.differences.counterparts import match_faults
+from sengu.experiments.fmea.findings.finding import Finding
+from sengu.experiments.fmea.tables.contrast import (
     QUOTED,
 )
-from sengu.experiments.fmea.counterparts import match_faults
-from sengu.experiments.fmea.findings import Finding
-from sengu.experiments.fmea.wording import fault_row
+from sengu.experiments.fmea.trials.fault_row import fault_row
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
-    from sengu.experiments.fmea.survey import FaultOutcome
+    from sengu.experiments.fmea.trials.survey import FaultOutcome
 
 
 class AvoidedFinding(NamedTuple):

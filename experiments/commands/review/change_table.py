@@ -13,12 +13,12 @@ from sengu.experiments.commands.review.annual_figures import (
     list_headline_numbers,
     measure,
 )
-from sengu.experiments.fixes.proposals import (
+from sengu.experiments.fixes.text.proposals import (
     Proposal,
     describe_separate_fixes,
     describe_steps,
 )
-from sengu.experiments.fmea.annual_effect import AnnualEffect
+from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     SPLIT_BRAIN_RISK,

@@ -16,8 +16,8 @@ from sengu.experiments.api.annual_table import formatter_for
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.figures.palette import DESIGNS
 from sengu.experiments.figures.ticks import log_tick_values
-from sengu.experiments.fmea.findings import Finding
-from sengu.experiments.fmea.source_table import OTHERS, format_shares, split_by_source
+from sengu.experiments.fmea.findings.finding import Finding
+from sengu.experiments.fmea.tables.source_table import OTHERS, format_shares, split_by_source
 from sengu.experiments.results.formatting import (
     format_percent,
     format_seconds,

@@ -6,22 +6,22 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.commands.review.outage_cell import format_outage
-from sengu.experiments.fmea.clauses import (
+from sengu.experiments.fmea.tables.fault_table import group_equal_outcomes
+from sengu.experiments.fmea.trials.clauses import (
     SLOW_RECOVERY_S,
     build_clause,
     explain_slow_failover,
 )
-from sengu.experiments.fmea.failovers import Failover, find_failover
-from sengu.experiments.fmea.rates import FaultRates
-from sengu.experiments.fmea.survey import sort_worst_first
-from sengu.experiments.fmea.table import group_equal_outcomes
-from sengu.experiments.fmea.wording import FaultRow, fault_row
+from sengu.experiments.fmea.trials.fault_row import FaultRow, fault_row
+from sengu.experiments.fmea.trials.rates import FaultRates
+from sengu.experiments.fmea.trials.survey import sort_worst_first
+from sengu.experiments.fmea.verdict.failovers import Failover, find_failover
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_rate, short_number
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
-    from sengu.experiments.fmea.survey import FaultOutcome
+    from sengu.experiments.fmea.trials.survey import FaultOutcome
     from sengu.models.assembly.design.design import DesignSpec
 
 MAX_TARGETS: Final = 3

@@ -5,9 +5,8 @@ from __future__ import annotations
 from statistics import median
 from typing import Final
 
-from sengu.experiments.fmea.clauses import SLOW_RECOVERY_S, describe_relapse
-from sengu.experiments.fmea.survey import FaultOutcome
-from sengu.experiments.fmea.wording import (
+from sengu.experiments.fmea.trials.clauses import SLOW_RECOVERY_S, describe_relapse
+from sengu.experiments.fmea.trials.fault_row import (
     NO_TIME,
     REPAIR,
     SOME_TIME,
@@ -15,6 +14,7 @@ from sengu.experiments.fmea.wording import (
     failover_row,
     fault_row,
 )
+from sengu.experiments.fmea.trials.survey import FaultOutcome
 
 _MIN_LATE_S: Final = 2.0
 _MIN_LATE_SHARE: Final = 0.1

@@ -7,13 +7,13 @@ from itertools import zip_longest
 from typing import TYPE_CHECKING
 
 from sengu.experiments.commands.review.fault_table import FaultCell
-from sengu.experiments.fmea import annual_rows
-from sengu.experiments.fmea.contrast import contrast_designs, list_remarks
-from sengu.experiments.fmea.trial_summary import Harm, TrialSummary
+from sengu.experiments.fmea.tables import annual_rows
+from sengu.experiments.fmea.tables.contrast import contrast_designs, list_remarks
+from sengu.experiments.fmea.trials.trial_summary import Harm, TrialSummary
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
-    from sengu.experiments.fmea.outcome_table import OutcomeTable
+    from sengu.experiments.fmea.tables.outcome_table import OutcomeTable
 
 
 def build_outcome_rows(table: OutcomeTable) -> Iterator[list[FaultCell]]:

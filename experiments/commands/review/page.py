@@ -30,7 +30,7 @@ from sengu.experiments.commands.review.fault_table import build_fault_rows
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
-from sengu.experiments.fixes.proposals import (
+from sengu.experiments.fixes.text.proposals import (
     describe_price,
     describe_separate_fixes,
     describe_steps,
@@ -38,9 +38,9 @@ from sengu.experiments.fixes.proposals import (
     describe_unfixed,
     format_command,
 )
-from sengu.experiments.fmea.annual_rows import ANNUAL_HEADING
-from sengu.experiments.fmea.survival_wording import describe_survival
-from sengu.experiments.fmea.table import finding_command
+from sengu.experiments.fmea.tables.annual_rows import ANNUAL_HEADING
+from sengu.experiments.fmea.tables.fault_table import finding_command
+from sengu.experiments.fmea.verdict.survival_wording import describe_survival
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import format_odds, format_seconds
 from sengu.experiments.results.wrapping import keep_units_attached

@@ -20,23 +20,23 @@ from sengu.experiments.decisions.lead import loses_failover
 from sengu.experiments.decisions.recommendation import Recommendation, recommend
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
 from sengu.experiments.fixes.advice import fix_worst_flaw, plan_changes
-from sengu.experiments.fixes.before_after import BeforeAfter
-from sengu.experiments.fixes.causes import find_causes
-from sengu.experiments.fixes.confirmation import estimate_effect
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.proposals import (
+from sengu.experiments.fixes.search.confirmation import estimate_effect
+from sengu.experiments.fixes.separate.causes import find_causes
+from sengu.experiments.fixes.text.before_after import BeforeAfter
+from sengu.experiments.fixes.text.proposals import (
     describe_separate_fixes,
     describe_steps,
 )
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
-from sengu.experiments.fmea.contrast import QUOTED
-from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.findings import SHOWN, Finding
-from sengu.experiments.fmea.outcome_rows import DesignTrials, list_example_cases
-from sengu.experiments.fmea.outcome_table import OutcomeTable, tabulate_outcomes
-from sengu.experiments.fmea.safeguards import describe_safeguards
-from sengu.experiments.fmea.survey import load_operators
-from sengu.experiments.fmea.verdict import DesignVerdict
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.findings.finding import SHOWN, Finding
+from sengu.experiments.fmea.tables.contrast import QUOTED
+from sengu.experiments.fmea.tables.outcome_rows import DesignTrials, list_example_cases
+from sengu.experiments.fmea.tables.outcome_table import OutcomeTable, tabulate_outcomes
+from sengu.experiments.fmea.trials.survey import load_operators
+from sengu.experiments.fmea.verdict.assumed_safeguards import describe_safeguards
+from sengu.experiments.fmea.verdict.verdict import DesignVerdict
 from sengu.experiments.results.metrics import TROUBLE
 from sengu.experiments.simulation.maps import map_nested
 from sengu.experiments.simulation.trials.trial import TrialConfig
@@ -50,7 +50,7 @@ from sengu.sim.clock import parse_duration, to_seconds
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.commands.review.plan import PagePlan
-    from sengu.experiments.fmea.survey import FaultOutcome
+    from sengu.experiments.fmea.trials.survey import FaultOutcome
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.simulation.maps import MapInOrder
     from sengu.experiments.spec.profile import ProfileSpec

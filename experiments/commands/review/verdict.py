@@ -8,7 +8,7 @@ from sengu.experiments.api.annual_table import format_mean
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.review.choice import PageVerdict, choose_design
 from sengu.experiments.decisions.materiality import MANY_WRITES
-from sengu.experiments.fmea.survival_wording import MAX_NAMED
+from sengu.experiments.fmea.verdict.survival_wording import MAX_NAMED
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import (
     format_elapsed,

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from sengu.experiments.api.display import format_paragraph
 from sengu.experiments.api.latent_faults import describe_study_latent_faults
 from sengu.experiments.api.year_table import describe_intervals, read_summary, year_table
-from sengu.experiments.fmea.source_table import format_study_sources
+from sengu.experiments.fmea.tables.source_table import format_study_sources
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.statistics.interval import INCIDENT
 from sengu.experiments.results.summary_table import (

@@ -61,7 +61,7 @@ from sengu.experiments.commands.tune.wording import (
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.config_files.base.instructions import Step
-from sengu.experiments.fixes.report import indent_steps
+from sengu.experiments.fixes.text.report import indent_steps
 from sengu.experiments.results.metrics import (
     CLASS_DOWN,
     DOWNTIME,

@@ -21,11 +21,11 @@ from typing import Any, Final, NamedTuple
 import sengu
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.prices import list_paid_hosts
-from sengu.experiments.fmea.annual_effect import weigh_year
-from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
-from sengu.experiments.fmea.placements import INITIAL, reached_placements
-from sengu.experiments.fmea.survival import judge_losses
-from sengu.experiments.fmea.weaknesses import MAX_PLACEMENTS
+from sengu.experiments.fmea.differences.annual_effect import weigh_year
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.findings.weaknesses import MAX_PLACEMENTS
+from sengu.experiments.fmea.trials.placements import INITIAL, reached_placements
+from sengu.experiments.fmea.verdict.survival import judge_losses
 from sengu.experiments.spec.catalogue import read_path
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.base.changes import merge_settings

@@ -7,7 +7,7 @@ import pytest
 import sengu
 from sengu.experiments.api.display import render_text
 from sengu.experiments.api.year_table import YearColumn, read_year, year_table
-from sengu.experiments.fmea.verdict import design_verdict
+from sengu.experiments.fmea.verdict.verdict import design_verdict
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     HARM,

@@ -10,7 +10,8 @@ from pathlib import Path
 import pytest
 
 from sengu.experiments.cli import main
-from sengu.experiments.fixes import plan, remedies
+from sengu.experiments.fixes import plan
+from sengu.experiments.fixes.separate import remedies
 
 SENTINEL = """\
 port 26379

@@ -13,7 +13,7 @@ from sengu.experiments.decisions.materiality import (
     may_gain,
     weigh,
 )
-from sengu.experiments.fmea.annual_effect import AnnualEffect
+from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WORST_YEAR, WRITES_LOST
 from sengu.experiments.study.annual_study import estimate_year
 from tests.support.single_faults import year_with

@@ -8,12 +8,16 @@ import sengu
 from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.commands.faults.answer import Faults
 from sengu.experiments.config_files.assembly.instructions import list_steps
-from sengu.experiments.fixes.candidates import candidate_fixes, guessed_fixes, select_involved
-from sengu.experiments.fixes.remedies import complete_findings, verify_cause
-from sengu.experiments.fixes.screening import list_candidates, select_helpful
-from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
-from sengu.experiments.fmea.finding_builder import build_finding
+from sengu.experiments.fixes.candidates.changes import (
+    candidate_fixes,
+    guessed_fixes,
+    select_involved,
+)
+from sengu.experiments.fixes.separate.remedies import complete_findings, verify_cause
+from sengu.experiments.fixes.separate.screening import list_candidates, select_helpful
+from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.models.base.changes import combine
 from sengu.models.mysqlfailover import system as mysqlfailover
 from tests.support.single_faults import (
@@ -196,7 +200,8 @@ def test_a_single_instance_is_one_root_cause():
 def test_estimates_may_finish_in_any_order(monkeypatch):
     """With several workers, a fix would be judged by the annual figures of another."""
     monkeypatch.setattr(
-        "sengu.experiments.fmea.evaluator.estimate_year", lambda design, *_, **__: design
+        "sengu.experiments.fmea.differences.evaluator.estimate_year",
+        lambda design, *_, **__: design,
     )
     evaluator = FixEvaluator(SENTINEL, lambda work, jobs: [*map(work, reversed(jobs))][::-1])
     assert evaluator.estimate_years((), ("sentinel.shop.quorum=3",))[0] is SENTINEL.spec

@@ -10,15 +10,15 @@ from sengu.experiments.commands.faults.search.goals import GOALS
 from sengu.experiments.commands.improve import answer as improve
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.base.instructions import format_steps
-from sengu.experiments.fixes.attribution import find_responsible_options
-from sengu.experiments.fixes.remedies import complete_findings
-from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.failure_modes import STOP_ALL
-from sengu.experiments.fmea.finding_builder import build_finding
-from sengu.experiments.fmea.harm_rules import harms_of
-from sengu.experiments.fmea.remedy import Remedy
-from sengu.experiments.fmea.verdict import design_verdict
+from sengu.experiments.fixes.separate.attribution import find_responsible_options
+from sengu.experiments.fixes.separate.remedies import complete_findings
+from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.remedy import Remedy
+from sengu.experiments.fmea.findings.finding_builder import build_finding
+from sengu.experiments.fmea.findings.harm_rules import harms_of
+from sengu.experiments.fmea.trials.failure_modes import STOP_ALL
+from sengu.experiments.fmea.verdict.verdict import design_verdict
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import (
     HOST_CRASHES,

@@ -8,11 +8,11 @@ import sengu
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.fixes.advice import plan_changes
-from sengu.experiments.fixes.recipe import build_recipe, name_change, omit_parts
-from sengu.experiments.fixes.tiebreakers import list_monitor_moves
-from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
-from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
-from sengu.experiments.fmea.violations import count_violations
+from sengu.experiments.fixes.candidates.tiebreakers import list_monitor_moves
+from sengu.experiments.fixes.search.recipe import build_recipe, name_change, omit_parts
+from sengu.experiments.fmea.differences.annual_effect import AnnualEffect, weigh_year
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.violations import count_violations
 from sengu.experiments.study.annual_study import estimate_year
 from tests.support.paths import ROOT
 

@@ -4,7 +4,7 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
-from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 
 MONITOR = """
 hosts: {east: [db1, web1], west: [db2, web2], north: [ops]}

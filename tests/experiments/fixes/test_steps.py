@@ -14,25 +14,25 @@ from sengu.experiments.fixes.advice import (
     plan_changes,
 )
 from sengu.experiments.fixes.cached_plan import credit_findings
-from sengu.experiments.fixes.candidates import proposed_changes, undoes
-from sengu.experiments.fixes.changed_design import ChangedEvaluator
-from sengu.experiments.fixes.confirmation import confirm_first
-from sengu.experiments.fixes.details import examine_steps
-from sengu.experiments.fixes.incident_sample import IncidentSample
+from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.candidates.changes import proposed_changes, undoes
 from sengu.experiments.fixes.plan import Plan, _shorten
-from sengu.experiments.fixes.proposals import (
+from sengu.experiments.fixes.search.confirmation import confirm_first
+from sengu.experiments.fixes.search.forward_pass import SearchHistory, StepSearch
+from sengu.experiments.fixes.search.incident_sample import IncidentSample
+from sengu.experiments.fixes.search.race import Finalist, choose
+from sengu.experiments.fixes.separate.remedies import evaluate
+from sengu.experiments.fixes.steps.details import examine_steps
+from sengu.experiments.fixes.steps.step import PlanStep, check_step
+from sengu.experiments.fixes.text.proposals import (
     describe_separate_fixes,
     describe_steps,
     describe_unfixed,
 )
-from sengu.experiments.fixes.ranking import Finalist, choose
-from sengu.experiments.fixes.remedies import evaluate
-from sengu.experiments.fixes.search import SearchHistory, StepSearch
-from sengu.experiments.fixes.steps import PlanStep, check_step
-from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
-from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator
-from sengu.experiments.fmea.finding_builder import describe_harm
-from sengu.experiments.fmea.remedy import Remedy
+from sengu.experiments.fmea.differences.annual_effect import AnnualEffect, weigh_year
+from sengu.experiments.fmea.differences.evaluator import BASELINE, FixEvaluator
+from sengu.experiments.fmea.differences.remedy import Remedy
+from sengu.experiments.fmea.findings.finding_builder import describe_harm
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study.annual_study import estimate_year

@@ -11,18 +11,18 @@ from sengu.experiments.annual.sampling import Injection
 from sengu.experiments.api.designs import Design
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.fixes.advice import plan_changes
-from sengu.experiments.fixes.candidates import omit_applied, proposed_changes
-from sengu.experiments.fixes.changed_design import ChangedEvaluator, merge_changes
-from sengu.experiments.fixes.confirmation import estimate_effect
-from sengu.experiments.fixes.incident_sample import Case
+from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator, merge_changes
+from sengu.experiments.fixes.candidates.changes import omit_applied, proposed_changes
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.ranking import Race
-from sengu.experiments.fixes.report import format_changes
-from sengu.experiments.fixes.steps import PlanStep
-from sengu.experiments.fixes.vetoes import Veto, select_vetoes
-from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.placements import INITIAL
-from sengu.experiments.fmea.remedy import Remedy
+from sengu.experiments.fixes.search.confirmation import estimate_effect
+from sengu.experiments.fixes.search.incident_sample import Case
+from sengu.experiments.fixes.search.race import Race
+from sengu.experiments.fixes.steps.step import PlanStep
+from sengu.experiments.fixes.steps.vetoes import Veto, select_vetoes
+from sengu.experiments.fixes.text.report import format_changes
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.remedy import Remedy
+from sengu.experiments.fmea.trials.placements import INITIAL
 from sengu.models.base.changes import combine
 from sengu.models.base.system import ProposedChange
 

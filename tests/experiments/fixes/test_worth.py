@@ -8,16 +8,16 @@ import pytest
 
 from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.remedies import complete_findings
-from sengu.experiments.fixes.report import format_changes
-from sengu.experiments.fixes.screening import list_moves
-from sengu.experiments.fmea.annual_effect import AnnualEffect
-from sengu.experiments.fmea.contrast import contrast_designs
-from sengu.experiments.fmea.evaluator import BASELINE, FixEvaluator, Scenario
-from sengu.experiments.fmea.finding_builder import build_finding
-from sengu.experiments.fmea.remedy import NO_RATE
-from sengu.experiments.fmea.table import format_findings
-from sengu.experiments.fmea.verdict import design_verdict
+from sengu.experiments.fixes.separate.remedies import complete_findings
+from sengu.experiments.fixes.separate.screening import list_moves
+from sengu.experiments.fixes.text.report import format_changes
+from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
+from sengu.experiments.fmea.differences.evaluator import BASELINE, FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.remedy import NO_RATE
+from sengu.experiments.fmea.findings.finding_builder import build_finding
+from sengu.experiments.fmea.tables.contrast import contrast_designs
+from sengu.experiments.fmea.tables.fault_table import format_findings
+from sengu.experiments.fmea.verdict.verdict import design_verdict
 from sengu.models.base.stores.cause import Cause
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import HOST_CRASHES, modes_of, rank_weaknesses, survey, year_with

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.fixes.confirmation import is_worth_making
-from sengu.experiments.fixes.steps import PlanStep
-from sengu.experiments.fmea.annual_effect import AnnualEffect, weigh_year
-from sengu.experiments.fmea.remedy import Remedy
+from sengu.experiments.fixes.search.confirmation import is_worth_making
+from sengu.experiments.fixes.steps.step import PlanStep
+from sengu.experiments.fmea.differences.annual_effect import AnnualEffect, weigh_year
+from sengu.experiments.fmea.differences.remedy import Remedy
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import year_with
 

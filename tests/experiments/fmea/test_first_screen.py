@@ -11,19 +11,19 @@ from sengu.experiments.commands.overview.brief_findings import format_brief_find
 from sengu.experiments.commands.review.outcomes import build_outcome_rows
 from sengu.experiments.figures.timeline import MAX_ROWS
 from sengu.experiments.figures.timeline_layout import select_lanes
-from sengu.experiments.fixes.before_after import BeforeAfter
+from sengu.experiments.fixes.text.before_after import BeforeAfter
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
-from sengu.experiments.fmea.annual_share import AnnualShare
-from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.finding_builder import build_finding
-from sengu.experiments.fmea.findings import SHOWN
-from sengu.experiments.fmea.harm_groups import HarmGroup
-from sengu.experiments.fmea.placements import Placement
-from sengu.experiments.fmea.ranking import rank_findings
-from sengu.experiments.fmea.source_table import list_share_rows
-from sengu.experiments.fmea.verdict import design_verdict
-from sengu.experiments.fmea.weaknesses import list_weaknesses
-from sengu.experiments.fmea.worst_loss import find_worst_loss
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.findings.finding import SHOWN
+from sengu.experiments.fmea.findings.finding_builder import build_finding
+from sengu.experiments.fmea.findings.ranking import rank_findings
+from sengu.experiments.fmea.findings.weaknesses import list_weaknesses
+from sengu.experiments.fmea.findings.worst_loss import find_worst_loss
+from sengu.experiments.fmea.incidents.annual_share import AnnualShare
+from sengu.experiments.fmea.incidents.harm_groups import HarmGroup
+from sengu.experiments.fmea.tables.source_table import list_share_rows
+from sengu.experiments.fmea.trials.placements import Placement
+from sengu.experiments.fmea.verdict.verdict import design_verdict
 from sengu.experiments.simulation.timeline.timeline import record_timeline
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.sim.clock import from_seconds

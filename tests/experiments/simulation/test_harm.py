@@ -11,10 +11,10 @@ import sengu
 from sengu.experiments.commands.inject.answer import plan_trials
 from sengu.experiments.commands.inject.remarks import list_remarks
 from sengu.experiments.commands.inject.report import TrialReport
-from sengu.experiments.fmea.failure_modes import possible_faults
-from sengu.experiments.fmea.finding_builder import build_finding
-from sengu.experiments.fmea.survey import survey_faults
-from sengu.experiments.fmea.table import row_of
+from sengu.experiments.fmea.findings.finding_builder import build_finding
+from sengu.experiments.fmea.tables.fault_table import row_of
+from sengu.experiments.fmea.trials.failure_modes import possible_faults
+from sengu.experiments.fmea.trials.survey import survey_faults
 from sengu.experiments.simulation.timeline.timeline import record_timeline
 from sengu.experiments.simulation.trials.harm import (
     AffectedApplications,

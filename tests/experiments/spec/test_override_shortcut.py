@@ -7,7 +7,7 @@ from unittest.mock import patch
 import pytest
 
 from sengu.experiments.config_files.base.errors import SpecError
-from sengu.experiments.fixes.candidates import proposed_changes
+from sengu.experiments.fixes.candidates.changes import proposed_changes
 from sengu.experiments.spec import load
 from sengu.models.assembly.design.design import DesignSpec
 from tests.support.generated_designs import generate_design

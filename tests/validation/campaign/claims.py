@@ -15,10 +15,10 @@ from tempfile import TemporaryDirectory
 from typing import Final
 
 import sengu
-from sengu.experiments.fixes.steps import StepExample
-from sengu.experiments.fmea import table
-from sengu.experiments.fmea.findings import SHOWN, Finding
-from sengu.experiments.fmea.placements import Placement
+from sengu.experiments.fixes.steps.step import StepExample
+from sengu.experiments.fmea.findings.finding import SHOWN, Finding
+from sengu.experiments.fmea.tables import fault_table
+from sengu.experiments.fmea.trials.placements import Placement
 from sengu.models.base.changes import merge_settings
 from tests.support import claim_audit
 from tests.support.generated_designs import to_yaml
@@ -106,7 +106,7 @@ def _check_example(
     trials = (example.before.outcome, before), (example.after, after)
     for side, (outcome, settings) in enumerate(trials):
         placed = _place(path, settings, example.before.placement)
-        harms = claim_audit.replay_command(table.command(outcome, [str(path)]), *placed)
+        harms = claim_audit.replay_command(fault_table.command(outcome, [str(path)]), *placed)
         for label, *texts in changes:
             harm = "outage" if label == "downtime" else label
             if not (harms and _is_amount(texts[side], harms[harm])):

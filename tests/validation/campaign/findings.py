@@ -16,12 +16,12 @@ from sengu.experiments.annual.harm import MEASURED, NEGLIGIBLE
 from sengu.experiments.commands.board.year import describe_yearly_change
 from sengu.experiments.decisions.materiality import NOTEWORTHY, WEIGHTS_S
 from sengu.experiments.decisions.recommendation_reasons import CAN_LEAVE_DOWN
-from sengu.experiments.fmea.findings import SHOWN
-from sengu.experiments.fmea.harm_groups import METRIC_OF_HARM, SEVERE, HarmGroup
-from sengu.experiments.fmea.source_table import OTHERS, list_share_rows, split_by_source
-from sengu.experiments.fmea.table import finding_command
-from sengu.experiments.fmea.trial_summary import FATAL, TrialSummary
-from sengu.experiments.fmea.wording import fault_row
+from sengu.experiments.fmea.findings.finding import SHOWN
+from sengu.experiments.fmea.incidents.harm_groups import METRIC_OF_HARM, SEVERE, HarmGroup
+from sengu.experiments.fmea.tables.fault_table import finding_command
+from sengu.experiments.fmea.tables.source_table import OTHERS, list_share_rows, split_by_source
+from sengu.experiments.fmea.trials.fault_row import fault_row
+from sengu.experiments.fmea.trials.trial_summary import FATAL, TrialSummary
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.study.annual_study import estimate_year
 from tests.support.claim_audit import replay_command
@@ -36,8 +36,8 @@ from tests.validation.campaign.paired import choose_alternative
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.fmea.analysis import Analysis
-    from sengu.experiments.fmea.findings import Finding
-    from sengu.experiments.fmea.survey import FaultOutcome
+    from sengu.experiments.fmea.findings.finding import Finding
+    from sengu.experiments.fmea.trials.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
 
 _MAJOR: Final = 0.4

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Final
 
 import sengu
 from sengu.experiments.annual.distribution import DrawnYears
-from sengu.experiments.fmea.findings import SHOWN
-from sengu.experiments.fmea.trial_summary import Harm, TrialSummary
+from sengu.experiments.fmea.findings.finding import SHOWN
+from sengu.experiments.fmea.trials.trial_summary import Harm, TrialSummary
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.sim.clock import NS_PER_S, parse_duration
@@ -21,7 +21,7 @@ from tests.validation.campaign.cases import Disagreement
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.fmea.analysis import Analysis
-    from sengu.experiments.fmea.findings import Finding
+    from sengu.experiments.fmea.findings.finding import Finding
     from sengu.models.assembly.design.design import DesignSpec
 
 _LARGE: Final = 0.05

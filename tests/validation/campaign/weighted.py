@@ -18,7 +18,7 @@ from sengu.experiments.annual.integration import Integration
 from sengu.experiments.annual.setup import Setup
 from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.annual.weighting import find_weighting
-from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.spec.fleet import MIN_CLASS, find_fleet
 from sengu.models.assembly.design.design import DesignSpec

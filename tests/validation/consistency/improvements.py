@@ -14,7 +14,7 @@ import sengu
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.commands.improve.answer import build_changed_design
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
-from sengu.experiments.fixes.candidates import proposed_changes
+from sengu.experiments.fixes.candidates.changes import proposed_changes
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.worker_map import worker_map

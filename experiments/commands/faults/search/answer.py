@@ -17,7 +17,7 @@ from sengu.experiments.commands.faults.search.shrinking import mechanism_of
 from sengu.experiments.commands.faults.search.story import build_story
 from sengu.experiments.commands.faults.search.window import Window
 from sengu.experiments.config_files.base.instructions import format_steps
-from sengu.experiments.fmea.regressions import list_costs, summarise_costs
+from sengu.experiments.fmea.differences.regressions import list_costs, summarise_costs
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.spec.completion import leaves
 from sengu.models.base import local_shell

@@ -12,12 +12,12 @@ from sengu.experiments.commands.faults.search.explore import ChainSearch
 from sengu.experiments.commands.faults.search.goals import ANY_HARM, GOALS, Goal
 from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.commands.faults.search.story import StoryEvent, build_story
-from sengu.experiments.fmea.consequences import simulate_consequences
-from sengu.experiments.fmea.failure_modes import FailureMode
-from sengu.experiments.fmea.fault import Fault
-from sengu.experiments.fmea.finding_builder import build_finding
-from sengu.experiments.fmea.findings import Finding
-from sengu.experiments.fmea.survey import FaultOutcome
+from sengu.experiments.fmea.findings.finding import Finding
+from sengu.experiments.fmea.findings.finding_builder import build_finding
+from sengu.experiments.fmea.trials.consequences import simulate_consequences
+from sengu.experiments.fmea.trials.failure_modes import FailureMode
+from sengu.experiments.fmea.trials.fault import Fault
+from sengu.experiments.fmea.trials.survey import FaultOutcome
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.models.base import local_shell

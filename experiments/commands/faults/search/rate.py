@@ -23,7 +23,7 @@ from sengu.experiments.commands.faults.search.chain import (
 from sengu.experiments.commands.faults.search.experiment import Experiment
 from sengu.experiments.commands.faults.search.shrinking import drop_faults
 from sengu.experiments.commands.faults.search.space import FaultSpace
-from sengu.experiments.fmea.failure_modes import BEGINS_NS
+from sengu.experiments.fmea.trials.failure_modes import BEGINS_NS
 from sengu.experiments.simulation.trials.fault_script import format_options
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec

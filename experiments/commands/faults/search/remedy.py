@@ -16,10 +16,10 @@ from sengu.experiments.commands.faults.search.experiment import Experiment, Run
 from sengu.experiments.commands.faults.search.explore import ChainSearch
 from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.config_files.base import instructions
-from sengu.experiments.fixes.candidates import candidate_fixes, guessed_fixes
-from sengu.experiments.fixes.redundancy import preserve_redundancy
-from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
-from sengu.experiments.fmea.regressions import Regression
+from sengu.experiments.fixes.candidates.changes import candidate_fixes, guessed_fixes
+from sengu.experiments.fixes.candidates.redundancy import preserve_redundancy
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.regressions import Regression
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange

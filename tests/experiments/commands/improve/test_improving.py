@@ -16,7 +16,7 @@ from sengu.experiments.cli import main
 from sengu.experiments.commands.improve.answer import build_changed_design
 from sengu.experiments.commands.improve.variant import Variant
 from sengu.experiments.commands.improve.wording import describe_result
-from sengu.experiments.fixes.candidates import proposed_changes
+from sengu.experiments.fixes.candidates.changes import proposed_changes
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from tests.support.shipped_specs import design_of
 from tests.support.site_designs import TWO_ROOMS

@@ -8,20 +8,20 @@ import pytest
 import sengu
 from sengu.experiments.commands.overview.brief_changes import format_advice
 from sengu.experiments.commands.overview.brief_outlook import format_outlook
-from sengu.experiments.fixes.before_after import BeforeAfter
-from sengu.experiments.fixes.costs import assign_final_costs
-from sengu.experiments.fixes.credit import Credit
-from sengu.experiments.fixes.final_survival import find_final_survival
+from sengu.experiments.fixes.effects.credit import Credit
+from sengu.experiments.fixes.effects.final_survival import find_final_survival
+from sengu.experiments.fixes.effects.residual import Residual, find_residual
+from sengu.experiments.fixes.effects.unlisted import UnlistedTargets
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.residual import Residual, find_residual
-from sengu.experiments.fixes.steps import PlanStep
-from sengu.experiments.fixes.unlisted import UnlistedTargets
-from sengu.experiments.fmea.finding_builder import describe_harm
-from sengu.experiments.fmea.harm_coverage import HarmCoverage, UnexplainedSource
-from sengu.experiments.fmea.outcome_summary import MAX_CELL
-from sengu.experiments.fmea.placements import INITIAL, Placement
-from sengu.experiments.fmea.remedy import Remedy
-from sengu.experiments.fmea.verdict import design_verdict
+from sengu.experiments.fixes.steps.costs import assign_final_costs
+from sengu.experiments.fixes.steps.step import PlanStep
+from sengu.experiments.fixes.text.before_after import BeforeAfter
+from sengu.experiments.fmea.differences.remedy import Remedy
+from sengu.experiments.fmea.findings.finding_builder import describe_harm
+from sengu.experiments.fmea.findings.harm_coverage import HarmCoverage, UnexplainedSource
+from sengu.experiments.fmea.tables.outcome_summary import MAX_CELL
+from sengu.experiments.fmea.trials.placements import INITIAL, Placement
+from sengu.experiments.fmea.verdict.verdict import design_verdict
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.models.base.system import ProposedChange
 from tests.support.made_up_trials import (

@@ -14,9 +14,9 @@ from sengu.experiments.cli import main
 from sengu.experiments.commands.overview import simulation
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.proposals import choose_file, list_saved_settings
-from sengu.experiments.fixes.steps import PlanStep
-from sengu.experiments.fmea.evaluator import Scenario
+from sengu.experiments.fixes.steps.step import PlanStep
+from sengu.experiments.fixes.text.proposals import choose_file, list_saved_settings
+from sengu.experiments.fmea.differences.evaluator import Scenario
 from tests.support.few_trials import one_trial_each
 
 DESIGN = """\

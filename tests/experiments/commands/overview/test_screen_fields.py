@@ -17,17 +17,17 @@ from sengu.experiments.commands.overview.brief_remarks import (
 from sengu.experiments.commands.overview.saving import list_warning_comments
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.base.instructions import caution, warn, warn_of_side_effect
-from sengu.experiments.fixes.credit import Credit
+from sengu.experiments.fixes.effects.credit import Credit
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.steps import PlanStep
-from sengu.experiments.fmea.annual_rows import write_downtime
-from sengu.experiments.fmea.clauses import describe_any
-from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.fault import Fault
-from sengu.experiments.fmea.remedy import Remedy
-from sengu.experiments.fmea.survey import FaultOutcome
-from sengu.experiments.fmea.survival import Survival
-from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
+from sengu.experiments.fixes.steps.step import PlanStep
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.remedy import Remedy
+from sengu.experiments.fmea.tables.annual_rows import write_downtime
+from sengu.experiments.fmea.trials.clauses import describe_any
+from sengu.experiments.fmea.trials.fault import Fault
+from sengu.experiments.fmea.trials.survey import FaultOutcome
+from sengu.experiments.fmea.verdict.survival import Survival
+from sengu.experiments.fmea.verdict.verdict import DesignVerdict, design_verdict
 from sengu.experiments.spec.blocking_errors import BlockingError
 from sengu.experiments.spec.fault_names import is_named_by_user
 from sengu.experiments.spec.shipped import shipped

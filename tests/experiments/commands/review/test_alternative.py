@@ -7,8 +7,8 @@ import pytest
 
 import sengu
 from sengu.experiments.commands.review import review
-from sengu.experiments.fixes.alternative import Alternative
 from sengu.experiments.fixes.plan import Plan
+from sengu.experiments.fixes.steps.alternative import Alternative
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import year_with
 

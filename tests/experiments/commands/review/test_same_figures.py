@@ -14,8 +14,9 @@ from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.simulator import Simulator
 from sengu.experiments.commands.board.state import BoardState
 from sengu.experiments.commands.review import appendix
-from sengu.experiments.fixes import remedies, search
-from sengu.experiments.fmea.annual_effect import recommend_by_year
+from sengu.experiments.fixes.search import forward_pass
+from sengu.experiments.fixes.separate import remedies
+from sengu.experiments.fmea.differences.annual_effect import recommend_by_year
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.results.metrics import DOWNTIME, HARM, WRITES_LOST
 from sengu.experiments.study.workers import InlineExecutor
@@ -41,7 +42,7 @@ def test_every_output_prints_the_same_annual_figures(
 ) -> None:
     """If this fails, one design has a different annual downtime in each output."""
     monkeypatch.setattr(remedies, "find_remedy", lambda *arguments: None)
-    monkeypatch.setattr(search, "MAX_CHECKS", 0)
+    monkeypatch.setattr(forward_pass, "MAX_CHECKS", 0)
     design, profile = tmp_path / "shop.yaml", tmp_path / "crashes.yaml"
     design.write_text(DESIGN)
     profile.write_text(PROFILE)

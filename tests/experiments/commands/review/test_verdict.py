@@ -20,12 +20,12 @@ from sengu.experiments.commands.review.review import DesignReview
 from sengu.experiments.commands.review.verdict import build_verdict
 from sengu.experiments.decisions.recommendation import recommend
 from sengu.experiments.decisions.recommendation_reasons import WEIGHTS
-from sengu.experiments.fmea.annual_effect import recommend_by_year
-from sengu.experiments.fmea.counterparts import MatchedFault
-from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
-from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
-from sengu.experiments.fmea.wording import NO_HARM
+from sengu.experiments.fmea.differences.annual_effect import recommend_by_year
+from sengu.experiments.fmea.differences.counterparts import MatchedFault
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.fmea.trials.fault_row import NO_HARM
+from sengu.experiments.fmea.verdict.verdict import DesignVerdict, design_verdict
 from sengu.experiments.study.analysis.model_estimates import ModelEstimates
 
 CRASH = IncidentSource("crash", "a", 1.0)

@@ -22,7 +22,7 @@ from sengu.experiments.config_files.assembly.instructions import (
     spell_option,
 )
 from sengu.experiments.config_files.base.instructions import Step, describe_risks, format_steps
-from sengu.experiments.fixes.options import list_option_blocks
+from sengu.experiments.fixes.candidates.options import list_option_blocks
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.system import ProposedChange
 from tests.support.paths import ROOT

@@ -22,7 +22,7 @@ from sengu.experiments.commands.faults.search.shrinking import drop_faults, mech
 from sengu.experiments.commands.faults.search.space import VARIANTS, FaultSpace
 from sengu.experiments.commands.faults.search.story import build_story
 from sengu.experiments.commands.faults.search.window import find_window
-from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.simulation.trials.trial import Trial
 from sengu.models.assembly.faults.kinds import FAULT_KINDS
 from sengu.sim.clock import NS_PER_S

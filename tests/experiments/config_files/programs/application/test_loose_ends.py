@@ -13,7 +13,7 @@ from sengu.experiments.api.configs import check_design
 from sengu.experiments.cli import main
 from sengu.experiments.config_files.programs.application.loose_ends import find_unread_part
 from sengu.experiments.config_files.programs.application.path_rules import LOOSE_END_RULES
-from sengu.experiments.fmea.violations import count_violations
+from sengu.experiments.fmea.differences.violations import count_violations
 from tests.support.short_trials import downtime_s, run_faults
 
 HOSTS = "hosts: [a, b, c, w]\n"

@@ -1,0 +1,1 @@
+"""Candidate changes: what the searches may try in a design, before any simulation."""

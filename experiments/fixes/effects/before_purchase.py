@@ -1,0 +1,98 @@
+"""What the first steps achieve before anything is bought."""
+
+from __future__ import annotations
+
+from itertools import takewhile
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from sengu.experiments.api.annual_table import format_mean
+from sengu.experiments.decisions.materiality import judge_harm
+from sengu.experiments.fixes.search.confirmation import estimate_effect
+from sengu.experiments.fixes.steps.step import PlanSteps, get_settings
+from sengu.experiments.fmea.tables.annual_rows import write_downtime
+from sengu.experiments.phrases import join_words
+from sengu.experiments.results.estimate_text import is_unseen, write_probability
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST, Metric
+
+if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
+    from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+
+_SHOWN_HARMS: Final = (DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST)
+"""The annual rows of the outcome table, which have the present figures."""
+
+
+class BeforePurchase(NamedTuple):
+    """The harms that the steps before the first purchase clearly change.
+
+    Attributes:
+        step_count: the number of those steps.
+        falls, rises: each harm with its new figure, such as "the downtime to 63 s".
+    """
+
+    step_count: int
+    falls: tuple[str, ...]
+    rises: tuple[str, ...] = ()
+
+    @property
+    def text(self) -> str:
+        """The steps and their effect, as a sentence."""
+        if self.step_count == 1:
+            subject = "Step 1 needs"
+            cut, raise_ = "cuts", "raises"
+        else:
+            subject = f"Steps 1 {'and' if self.step_count == 2 else 'to'} {self.step_count} need"
+            cut, raise_ = "cut", "raise"
+
+        text = f"{subject} no purchase, and {cut} {join_words(self.falls)}"
+        if self.rises:
+            text += f", but {raise_} {join_words(self.rises)}"
+        return f"{text}."
+
+
+def estimate_before_purchase(evaluator: FixEvaluator, steps: PlanSteps) -> BeforePurchase | None:
+    """Estimate a year with the steps before the first purchase; None if no harm clearly falls."""
+    free_steps = tuple(takewhile(lambda step: step.purchases <= 0, steps))
+    if not free_steps or free_steps == steps:
+        return None
+
+    effect = estimate_effect(evaluator, get_settings(free_steps))
+    return describe_effect(effect, len(free_steps))
+
+
+def describe_effect(effect: AnnualEffect, step_count: int) -> BeforePurchase | None:
+    """Return the clear changes that ``step_count`` steps make; None if no harm falls."""
+    falls = []
+    rises = []
+    for harm in _SHOWN_HARMS:
+        judgement = _judge(harm, effect)
+        figure = f"the {harm.name} to {_format_harm(effect.after, harm)}"
+        if judgement == "better":
+            falls.append(figure)
+        elif judgement == "worse":
+            rises.append(figure)
+
+    if not falls:
+        return None
+    return BeforePurchase(step_count=step_count, falls=tuple(falls), rises=tuple(rises))
+
+
+def _judge(harm: Metric, effect: AnnualEffect) -> str:
+    if harm != SPLIT_BRAIN_RISK:
+        return judge_harm(harm, effect.before, effect.after)
+    if harm in effect.better:
+        return "better"
+    return "worse" if harm in effect.worse else "unknown"
+
+
+def _format_harm(year: YearlyTotal, harm: Metric) -> str:
+    if harm == DOWNTIME:
+        return write_downtime(year).estimate
+    if harm == SPLIT_BRAIN_RISK:
+        risk = year.risk()
+        text = write_probability(risk)
+        return text.remark if is_unseen(risk) and text.remark else text.estimate
+    if not year.mean_of(harm):
+        return "none in the sample"
+    return format_mean(year, harm)

@@ -1,0 +1,207 @@
+"""The backward half of the search: drop a step that the later steps have overtaken."""
+
+from __future__ import annotations
+
+from functools import reduce
+from itertools import pairwise
+from typing import NamedTuple
+
+from sengu.experiments.annual.harm import Floats
+from sengu.experiments.decisions.materiality import ANNUAL_SHARE, WEIGHTS_S
+from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.candidates.changes import measure_change, proposed_changes
+from sengu.experiments.fixes.search.forward_pass import StepSearch
+from sengu.experiments.fixes.search.incident_sample import IncidentSample
+from sengu.experiments.fixes.search.race import MIN_GAIN_S, select_avoidable
+from sengu.experiments.fixes.search.required_steps import is_needed
+from sengu.experiments.fixes.steps.step import (
+    PlanStep,
+    PlanSteps,
+    append_restated,
+    get_settings,
+    list_placements,
+)
+from sengu.experiments.fixes.steps.vetoes import find_veto
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.remedy import Remedy
+from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.changes import combine
+from sengu.models.base.system import ProposedChange
+
+
+class Remainder(NamedTuple):
+    """The changes after an omitted step, and the overrides of all other steps."""
+
+    changes: list[ProposedChange]
+    settings: Settings
+
+
+def drop_step(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
+    """Return the steps without the first that no longer pays; None if all do."""
+    settings = get_settings(steps)
+    for index, step in enumerate(steps):
+        if step.remedy.change.settings in search.history.dropped:
+            continue  # It has returned, so something needs it.
+
+        remainder = omit_step(search.evaluator, steps, index)
+        if remainder is None:
+            continue
+
+        if _can_drop(search, step, settings, remainder.settings):
+            search.history.dropped.add(step.remedy.change.settings)
+            return append_restated(
+                search.evaluator, steps[:index], steps[index + 1 :], remainder.changes
+            )
+    return None
+
+
+def measure_marginal_gain_s(search: StepSearch, steps: PlanSteps, index: int) -> float:
+    """Return the gain of one step, given all the others.
+
+    If a later step depends on it, return the joint gain of this step and all later ones.
+    """
+    return float(_measure_marginal_gains_s(search.sample, search.evaluator, steps, index).sum())
+
+
+def find_reduced_harm(search: StepSearch, steps: PlanSteps, index: int) -> str:
+    """Return the name of the harm that a step reduces most, given all the others; or empty.
+
+    The samples are tried in turn, since a harm may be only in those from just before the step.
+    """
+    for sample in search.history.samples:
+        gains_s = _measure_marginal_gains_s(sample, search.evaluator, steps, index)
+        if gains_s.max() >= MIN_GAIN_S:
+            return list(WEIGHTS_S)[int(gains_s.argmax())].name
+    return ""
+
+
+def _measure_marginal_gains_s(
+    sample: IncidentSample, evaluator: FixEvaluator, steps: PlanSteps, index: int
+) -> Floats:
+    """Return the gain of one step in each harm of `WEIGHTS_S`."""
+    remainder = omit_step(evaluator, steps, index)
+    without = remainder.settings if remainder else get_settings(steps[:index])
+
+    settings = get_settings(steps)
+    with_step_s = sample.measure(settings, sample.settings)
+    gains_s: Floats = (sample.measure(without, settings) - with_step_s).sum(axis=0)
+    return gains_s
+
+
+def find_shortfall_s(
+    search: StepSearch, settings: Settings, without: Settings, purchases: int
+) -> float | None:
+    """Return what a design gains over a smaller one, if that is too little; None if it pays.
+
+    ``purchases`` are its further hosts and sites; negative if the other design needs more.
+    """
+    samples = search.history.samples
+    newest = samples[-1]
+    harms_s = newest.measure(settings, newest.settings)
+    left_s = float(harms_s.sum())
+
+    # Staying takes less than entering, so that sampling error does not drop a step at once.
+    design = search.evaluator.require(Scenario(without))
+    avoidable_s = float(select_avoidable(newest, design, harms_s).sum())
+    required_s = purchases * search.history.host_price_s
+    if purchases >= 0:
+        required_s = max(required_s, MIN_GAIN_S, ANNUAL_SHARE * avoidable_s)
+
+    # The harm that a step removes is only in the samples from before it, and the harm that it adds
+    # only in later ones. So its benefit is the largest in any sample, and its cost the newest.
+    benefit_s = cost_s = 0.0
+    for sample in samples:
+        gains_s = _measure_gains_s(sample, settings, without)
+        benefit_s = max(benefit_s, float(gains_s.clip(min=0).sum()))
+        cost_s = -float(gains_s.clip(max=0).sum())
+        if benefit_s - left_s >= required_s:
+            return None  # No cost can exceed the harm that is left.
+
+    worth_s = benefit_s - cost_s
+    return worth_s if worth_s < required_s else None
+
+
+def _can_drop(search: StepSearch, step: PlanStep, settings: Settings, without: Settings) -> bool:
+    """Return whether a step gains too little, and the design ``without`` it has no new weakness."""
+    if not all(sample.cases for sample in search.history.samples):
+        return False  # It may remove a harm that no sample has.
+    if step.remedy.change.fixes_defect or step.cures_losses:
+        return False  # Its few slow trials, or its rare faults, are in no sample either.
+
+    worth_s = find_shortfall_s(search, settings, without, step.purchases)
+    if worth_s is None:
+        return False
+
+    evaluator = search.evaluator
+    if is_needed(evaluator, settings, without):
+        return False
+
+    # The drop is checked like a step that leads from one design to the other.
+    for placement in list_placements(search.findings):
+        costs = evaluator.list_worse_faults(without, settings, placement)
+        remedy = Remedy(step.remedy.change, result="", regressions=tuple(costs))
+        if find_veto(evaluator, PlanStep(remedy, without, example=None), gain_s=-worth_s):
+            return False
+    return True
+
+
+def _measure_gains_s(sample: IncidentSample, settings: Settings, without: Settings) -> Floats:
+    """Return the annual gain of a step in each case of a sample, as if that step came last."""
+    with_step_s = sample.measure(settings, sample.settings)
+    gains_s: Floats = (sample.measure(without, settings) - with_step_s).sum(axis=1)
+    return gains_s
+
+
+def omit_step(evaluator: FixEvaluator, steps: PlanSteps, index: int) -> Remainder | None:
+    """Return what is left without a step; None if a later one depends on it."""
+    changes = []
+    settings = get_settings(steps[:index])
+    for previous, step in pairwise(steps[index:]):
+        changed = ChangedEvaluator(evaluator, settings)
+        old_design = evaluator.require(Scenario(previous.settings))
+        change = choose_hosts_again(step.remedy.change, old_design, changed.design.spec)
+        if changed.build(Scenario(change.settings)) is None:
+            return None
+
+        changes.append(change)
+        settings = changed.add(change.settings)
+
+    if set(settings) >= set(steps[index].remedy.change.settings):
+        return None
+    return Remainder(changes, settings)
+
+
+def choose_hosts_again(
+    change: ProposedChange, old_design: DesignSpec, new_design: DesignSpec
+) -> ProposedChange:
+    """Return a change as another design proposes it, where a better host may be free."""
+    old_actions = _list_actions(old_design)
+    new_actions = _list_actions(new_design)
+    replacements = [action for key, action in new_actions.items() if key not in old_actions]
+
+    actions = []
+    for action in change.actions:
+        choices = []
+        if action.settings in old_actions and action.settings not in new_actions:
+            choices = [other for other in replacements if _can_replace(other, action)]
+        actions.append(min(choices, key=measure_change, default=action))
+
+    if tuple(actions) == change.actions:
+        return change
+    return reduce(combine, actions)
+
+
+def _list_actions(design: DesignSpec) -> dict[Settings, ProposedChange]:
+    changes = proposed_changes(design)
+    return {action.settings: action for change in changes for action in change.actions}
+
+
+def _can_replace(new: ProposedChange, old: ProposedChange) -> bool:
+    """Return whether two actions set the same options, and the new one buys no more."""
+    if new.adds_site > old.adds_site or len(new.new_hosts) > len(old.new_hosts):
+        return False
+    return bool(_list_options(old)) and _list_options(new) == _list_options(old)
+
+
+def _list_options(action: ProposedChange) -> set[str]:
+    return {override.path for override in action.overrides if override.keys[0] != "hosts"}

@@ -1,0 +1,1 @@
+"""Separate fixes: the search for the cause and the fix of one finding, on its own fault."""

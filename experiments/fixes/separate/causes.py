@@ -1,0 +1,36 @@
+"""The findings of a design, with the settings that are shown to cause them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from sengu.experiments.api.progress import show_phase
+from sengu.experiments.fixes.separate.remedies import verify_causes
+from sengu.experiments.fmea.analysis import Analysis, analyse
+from sengu.experiments.fmea.findings.finding import SHOWN, Finding
+
+if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+    from sengu.experiments.fmea.trials.survey import FaultOutcome
+
+
+def find_causes(
+    evaluator: FixEvaluator,
+    outcomes: Sequence[FaultOutcome],
+    weaknesses: Sequence[Finding],
+    year: YearlyTotal | None,
+    verified: int = SHOWN,
+) -> Analysis:
+    """Run `analyse`, and find the settings that cause the first ``verified`` findings."""
+    # Each of the two parts fills half of the progress bar.
+    with show_phase("findings") as set_share:
+        analysis = analyse(evaluator, outcomes, weaknesses, year, lambda done: set_share(done / 2))
+
+        first_findings = analysis.findings[:verified]
+        for index, finding in enumerate(verify_causes(first_findings, evaluator)):
+            analysis.findings[index] = finding
+            share_verified = (index + 1) / verified
+            set_share((1 + share_verified) / 2)
+    return analysis

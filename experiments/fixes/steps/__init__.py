@@ -1,0 +1,1 @@
+"""The steps of the advice: their record, order, costs and vetoes, and the alternative to them."""

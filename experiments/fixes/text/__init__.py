@@ -1,0 +1,1 @@
+"""The advice as text, as a table and as JSON."""

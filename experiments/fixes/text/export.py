@@ -1,0 +1,83 @@
+"""The recommended changes as JSON data, by fault, each with its own annual estimate."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Sequence
+
+from sengu.experiments.fixes.plan import Plan
+from sengu.experiments.fixes.search.confirmation import estimate_effect
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.findings.finding import Finding
+
+ByFault = defaultdict[str, list[object]]
+
+
+def export_fixes(plan: Plan, findings: Sequence[Finding]) -> ByFault:
+    """Return the fix of each finding under its faults. ``step`` is 0 for a separate fix."""
+    fixes = ByFault(list)
+    for number, finding in enumerate(findings, 1):
+        if finding.remedy is None:
+            continue
+
+        finding_fields = {
+            "finding": number,
+            "title": finding.title,
+            "cause": finding.cause,
+            "step": plan.reduced_by.get(number, 0),
+        }
+        for fault in dict.fromkeys(outcome.fault for outcome in finding.outcomes):
+            fixes[fault].append(finding_fields | finding.remedy.to_json())
+    return fixes
+
+
+def export_steps(evaluator: FixEvaluator, plan: Plan, faults: Sequence[str]) -> ByFault:
+    """Return each step under the fault of its example, or else under the first of ``faults``."""
+    steps = ByFault(list)
+    for number, step in enumerate(plan.steps, 1):
+        remedy = step.remedy
+        example = step.example
+        entry: dict[str, object] = {
+            "step": number,
+            "change": remedy.change.text,
+            "example": example.text if example else "",
+            "needs": {
+                "hosts": remedy.added_hosts,
+                "sites": remedy.added_sites,
+                "power_control": remedy.change.needs_power_control,
+                "step": step.completed_by,
+            },
+            "costs": [*remedy.costs],
+            "warning": remedy.warning,
+            "set": [*step.settings],
+            "apply": [line.to_json() for line in evaluator.list_steps(plan.merge(number))],
+            "annual": estimate_effect(evaluator, step.settings).to_json(),
+        }
+        if plan.residual and number == len(plan.steps):
+            entry["remaining"] = plan.residual.to_json()
+
+        fault = example.before.outcome.fault if example else ""
+        if fault not in faults:
+            fault = faults[0]
+        steps[fault].append(entry)
+    return steps
+
+
+def export_alternative(
+    evaluator: FixEvaluator, plan: Plan, faults: Sequence[str]
+) -> dict[str, object]:
+    """Return the alternative under the loss of each site that it survives, or the first fault."""
+    alternative = plan.alternative
+    if alternative is None:
+        return {}
+
+    entry = {
+        "survives": [*alternative.sites],
+        "changes": [change.text for change in alternative.steps],
+        "needs": {"hosts": alternative.added_hosts, "sites": alternative.added_sites},
+        "costs": [cost.text for cost in alternative.costs],
+        "set": [*alternative.settings],
+        "annual": estimate_effect(evaluator, alternative.settings).to_json(),
+    }
+    losses = [fault for fault in faults if fault.removeprefix("down ") in alternative.sites]
+    return dict.fromkeys(losses or faults[:1], entry)

@@ -1,0 +1,350 @@
+"""The recommended changes in words, for the terminal, the review page and the board."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from string import ascii_uppercase
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from sengu.experiments.api.designs import apply_change
+from sengu.experiments.fixes.effects.credit import sets_blamed_option
+from sengu.experiments.fixes.effects.error_line import describe_errors
+from sengu.experiments.fmea.differences.annual_effect import OBJECTIONS
+from sengu.experiments.fmea.differences.evaluator import Settings
+from sengu.experiments.fmea.differences.regressions import list_costs
+from sengu.experiments.fmea.tables.annual_rows import write_downtime
+from sengu.experiments.phrases import join_words, pluralise
+from sengu.experiments.spec.draft_location import DRAFT_NAME, suggest_directory
+from sengu.experiments.spec.overrides import is_replaced
+from sengu.experiments.study.analysis.assumed_rates import infer_site_kind
+from sengu.models.base import local_shell
+
+if TYPE_CHECKING:
+    from sengu.experiments.api.designs import Design
+    from sengu.experiments.fixes.plan import Plan
+    from sengu.experiments.fixes.steps.alternative import Alternative
+    from sengu.experiments.fixes.steps.step import PlanStep
+    from sengu.experiments.fmea.differences.remedy import Remedy
+
+POWER_CONTROL: Final = "power control that survives a partition"
+
+
+class Proposal(NamedTuple):
+    """A step, or a separate fix of some findings.
+
+    Attributes:
+        label: the number of a step, or the letter of a separate fix.
+        remedy: the change, with its costs.
+        settings: the overrides that simulate it; those of a step include the earlier steps.
+        results: sentences on what it does in a trial.
+        findings: the numbers of the findings that it reduces.
+        completed_by: see `PlanStep`.
+        harm: the name of the harm that falls most in the example of a step.
+        aims: what a required step does, such as "fixes majority-at-one-site".
+    """
+
+    label: str
+    remedy: Remedy
+    settings: Settings = ()
+    results: tuple[str, ...] = ()
+    findings: tuple[int, ...] = ()
+    completed_by: int = 0
+    harm: str = ""
+    aims: tuple[str, ...] = ()
+
+    @property
+    def name(self) -> str:
+        """A few words for each edit."""
+        return " + ".join(dict.fromkeys(self.remedy.change.edits))
+
+    @property
+    def title(self) -> str:
+        """The change as an instruction, with the findings and the errors that it addresses."""
+        purposes = []
+        if self.findings:
+            noun = "finding" if len(self.findings) == 1 else "findings"
+            purposes.append(f"{noun} {_join_numbers(self.findings)}")
+        purposes += self.aims
+
+        text = self.remedy.change.text
+        return f"{text} ({'; '.join(purposes)})." if purposes else f"{text}."
+
+    def list_remarks(self, *, everything: bool = False, brief: bool = False) -> Iterator[str]:
+        """Yield its results, what it needs, its main costs, perhaps its note, and its warnings.
+
+        ``brief`` omits the results, and does not describe a cost that a later step removes.
+        """
+        remedy = self.remedy
+        if not brief:
+            yield from self.results
+
+        needs = list_needs([remedy])
+        if needs:
+            yield f"Needs: {'; '.join(needs)}."
+
+        costs = list_costs(remedy.change, remedy.main_costs)
+        if brief and self.completed_by:
+            yield f"Harmful alone; apply it with step {self.completed_by}."
+            costs = costs[1:]
+        if costs:
+            yield f"Cost: {'; '.join(costs)}."
+        if self.completed_by and not brief:
+            which_cost = "that cost" if len(costs) == 1 else "the first of these costs"
+            yield f"Do not stop here: step {self.completed_by} removes {which_cost}."
+
+        if everything and remedy.change.note:
+            yield f"Note: {remedy.change.note}."
+        if remedy.warning:
+            yield remedy.warning
+
+
+class OpenFindings(NamedTuple):
+    """The numbers of the flaws that no single step and no separate fix is credited with.
+
+    Attributes:
+        reduced_jointly: those that the steps reduce together.
+        reduced_partly: those of which the steps reduce only a secondary harm.
+        unfixed: the others.
+        is_searched: separate fixes were searched for.
+        persists: the unfixed ones are shown to remain; otherwise a gain is only unclear.
+    """
+
+    reduced_jointly: list[int]
+    reduced_partly: list[int]
+    unfixed: list[int]
+    is_searched: bool
+    persists: bool
+
+
+def list_needs(remedies: Sequence[Remedy]) -> list[str]:
+    """Return the hosts, sites and other parts that some changes need together."""
+    hosts = sum(remedy.added_hosts for remedy in remedies)
+    sites = sum(remedy.added_sites for remedy in remedies)
+    added = count_purchases(hosts=hosts, sites=sites)
+
+    needs = [added] if added else []
+    for remedy in remedies:
+        if remedy.change.needs_power_control:
+            needs.append(POWER_CONTROL)
+        if remedy.change.requires:
+            needs.append(remedy.change.requires)
+    return list(dict.fromkeys(needs))
+
+
+def count_purchases(*, hosts: int, sites: int) -> str:
+    """Count some further hosts and sites; empty for none."""
+    counts = {"more host": hosts, "more site": sites}
+    return join_words([pluralise(count, noun) for noun, count in counts.items() if count > 0])
+
+
+def describe_price(alternative: Alternative) -> str:
+    """Return the purchases and the downtime of an alternative, as the object of "takes"."""
+    purchases = count_purchases(hosts=alternative.added_hosts, sites=alternative.added_sites)
+    downtime = write_downtime(alternative.year).estimate
+    return f"{purchases or 'other changes'}, with {downtime} of downtime a year"
+
+
+def describe_steps(plan: Plan) -> list[Proposal]:
+    """Return the steps of a plan, numbered from 1."""
+    proposals = []
+    for number, step in enumerate(plan.steps, 1):
+        earlier_steps = plan.steps[: number - 1]
+        proposal = Proposal(
+            label=str(number),
+            remedy=step.remedy,
+            settings=step.settings,
+            results=tuple(_describe_step(step, earlier_steps)),
+            findings=tuple(_list_reduced_findings(plan, number)),
+            completed_by=step.completed_by,
+            harm=step.reduced_harm,
+            aims=tuple(_describe_aims(step)),
+        )
+        proposals.append(proposal)
+    return proposals
+
+
+def _list_reduced_findings(plan: Plan, step_number: int) -> Iterator[int]:
+    """Yield the reduced findings for which a step gains much, or sets the blamed option."""
+    change = plan.steps[step_number - 1].remedy.change
+    findings = dict(enumerate(plan.findings, 1))
+    for number, credit in plan.credits.items():
+        sets_option = number in findings and sets_blamed_option(change, findings[number])
+        if step_number in credit.steps or (credit.is_reduced and sets_option):
+            yield number
+
+
+def _describe_aims(step: PlanStep) -> Iterator[str]:
+    if step.fixed_rules:
+        yield f"fixes {join_words(step.fixed_rules)}"
+    if step.shortens_failover:
+        yield "shortens the failover"
+    if step.cures_losses:
+        yield "cures a fatal loss"
+
+
+def _describe_step(step: PlanStep, earlier: Sequence[PlanStep]) -> Iterator[str]:
+    if step.example:
+        yield step.example.text
+    hosts = {*step.remedy.change.new_hosts}
+    for number, other in enumerate(earlier, 1):
+        if hosts.intersection(other.remedy.change.new_hosts):
+            yield f"It shares the new host of step {number}."
+            return
+
+
+def describe_separate_fixes(plan: Plan) -> list[Proposal]:
+    """Return the distinct fixes of the findings that no step reduces, labelled from A."""
+    by_settings: dict[frozenset[str], Proposal] = {}
+    for number, finding in enumerate(plan.findings, 1):
+        remedy = finding.remedy
+        if remedy is None:
+            continue
+
+        result = f"In the trial of finding {number}, {remedy.result}."
+        if remedy.remains:
+            result += f" It does not help when {remedy.remains}."
+
+        # Findings with the same fix share a proposal, which states the annual effect once.
+        key = frozenset(remedy.change.settings)
+        proposal = by_settings.get(key)
+        if proposal is None:
+            label = ascii_uppercase[len(by_settings)]
+            proposal = Proposal(label=label, remedy=remedy, settings=remedy.change.settings)
+            if remedy.annual and remedy.annual.worse:
+                result += f" {remedy.annual.text}"
+        by_settings[key] = proposal._replace(
+            results=(*proposal.results, result), findings=(*proposal.findings, number)
+        )
+
+    proposals = list(by_settings.values())
+    for flaw in plan.further_flaws:
+        if flaw.remedy is None:
+            continue
+        proposal = Proposal(
+            label=ascii_uppercase[len(proposals)],
+            remedy=flaw.remedy,
+            settings=flaw.remedy.change.settings,
+            results=(flaw.title, f"With this change, {flaw.remedy.result}."),
+        )
+        proposals.append(proposal)
+    return proposals
+
+
+def describe_vetoes(plan: Plan) -> Iterator[tuple[str, str]]:
+    """Yield each vetoed change with its place among the steps, and the reason as a clause."""
+    number_of = {step.settings: number for number, step in enumerate(plan.steps, 1)}
+    for veto in plan.vetoes:
+        title = veto.change.text
+        if veto.base in number_of:
+            title += f" (tried after step {number_of[veto.base]})"
+
+        if veto.cost:
+            yield title, veto.cost.text
+        elif veto.objection:
+            yield title, f"it {OBJECTIONS[veto.objection]}"
+        else:
+            yield title, "two masters accept writes without any fault"
+
+
+def find_open_findings(plan: Plan) -> OpenFindings:
+    """Return the flaws that the titles of the changes do not name."""
+    reduced_jointly = [
+        number for number, credit in plan.credits.items() if credit.is_reduced and not credit.steps
+    ]
+
+    reduced_partly = []
+    unfixed = []
+    for number, finding in enumerate(plan.findings, 1):
+        is_addressed = finding.remedy or number in plan.reduced_by
+        if not finding.reason or finding.inherent or is_addressed:
+            continue
+
+        credit = plan.credits.get(number)
+        if credit and credit.reduces_other_harm and not finding.is_searched:
+            reduced_partly.append(number)
+        else:
+            unfixed.append(number)
+
+    credits = [credit for number, credit in plan.credits.items() if number in unfixed]
+    return OpenFindings(
+        reduced_jointly=reduced_jointly,
+        reduced_partly=reduced_partly,
+        unfixed=unfixed,
+        is_searched=not plan.steps or any(finding.is_searched for finding in plan.findings),
+        persists=all(credit.persists for credit in credits),
+    )
+
+
+def describe_unfixed(plan: Plan, *, with_reasons: bool = False) -> Iterator[str]:
+    """Yield sentences on the `OpenFindings`."""
+    left = find_open_findings(plan)
+    if left.reduced_jointly:
+        yield f"Together, the steps reduce finding {_join_numbers(left.reduced_jointly)}."
+    if left.reduced_partly:
+        yield f"The steps reduce finding {_join_numbers(left.reduced_partly)} only in part."
+    if not left.unfixed:
+        return
+
+    numbers = _join_numbers(left.unfixed, "or")
+    if with_reasons:
+        for number in left.unfixed:
+            yield f"Fix for finding {number}: {plan.findings[number - 1].advice}"
+    elif not left.is_searched:
+        verb = "reduces" if left.persists else "clearly reduces"
+        yield f"No step {verb} finding {numbers}; --all searches for separate fixes."
+    else:
+        has_changes = plan.steps or any(finding.remedy for finding in plan.findings)
+        change = "further change" if has_changes else "change"
+        yield f"No {change} worth making was found for finding {numbers}; sengu improve tries more."
+
+
+def _join_numbers(numbers: Iterable[int], conjunction: str = "and") -> str:
+    return join_words([str(number) for number in numbers], conjunction)
+
+
+def describe_unchanged_errors(plan: Plan) -> Iterator[str]:
+    """Yield a sentence on what the errors of a design need, if it has some and gets no step."""
+    if plan.errors:
+        yield describe_errors(plan.errors)
+
+
+def list_saved_settings(plan: Plan, design: Design) -> Settings:
+    """Return the overrides of all steps, and any that keeps the same profile the default."""
+    kind = infer_site_kind(design.spec).kind
+    if infer_site_kind(apply_change(design, plan.settings).spec).kind == kind:
+        return plan.settings
+    return *plan.settings, f"network.sites={kind}"
+
+
+def format_command(plan: Plan, design: Design, arguments: Sequence[str]) -> str:
+    """Return the shell command that saves the design with all steps, under an unused name.
+
+    ``arguments`` are the result of `design_arguments`. If they name configuration files, the
+    command saves their draft first.
+    """
+    source, *options = arguments
+    drafting = ""
+    if design.draft_arguments:
+        draft = choose_file(DRAFT_NAME, design.draft_arguments)
+        inputs = local_shell.join(design.draft_arguments)
+        drafting = f"sengu design {inputs} > {local_shell.quote(draft)} && "
+        source = draft
+
+    words = ["sengu", "show", source, "--short"]
+    for flag, value in zip(options[::2], options[1::2], strict=True):
+        if flag == "--set" and not is_replaced(value, plan.settings, design.model):
+            words += [flag, value]
+    for setting in list_saved_settings(plan, design):
+        words += ["--set", setting]
+    improved = choose_file("improved", design.draft_arguments)
+    return f"{drafting}{local_shell.join(words)} > {local_shell.quote(improved)}"
+
+
+def choose_file(stem: str, inputs: Sequence[str] = ()) -> str:
+    """Return an unused name for a design, since a suggested command would replace that file."""
+    path = suggest_directory(inputs) / f"{stem}.yaml"
+    number = 1
+    while path.exists():
+        number += 1
+        path = path.with_stem(f"{stem}-{number}")
+    return str(path)

@@ -1,0 +1,1 @@
+"""The differences that a change makes to the single faults and to the annual figures."""

@@ -1,0 +1,1 @@
+"""The incidents behind the annual figures: their groups, and a trial that reproduces each."""

@@ -1,0 +1,1 @@
+"""The printed tables: outcomes by design, all single faults, and the sources of annual harm."""

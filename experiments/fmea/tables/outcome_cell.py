@@ -1,0 +1,100 @@
+"""A cell of the outcome table: one fault in one design, in each placement of the masters."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, NamedTuple
+
+from sengu.experiments.decisions.materiality import NOTABLE_S, judge_trials
+from sengu.experiments.fmea.trials.placements import INITIAL, Placement
+from sengu.experiments.fmea.trials.trial_summary import FATAL, Harm, TrialSummary
+
+if TYPE_CHECKING:
+    from sengu.experiments.fmea.trials.survey import FaultOutcome
+
+
+class Cell(NamedTuple):
+    """The trials of a fault in one design.
+
+    Attributes:
+        trials: those of each placement that was tried.
+        moved: the placements after a failover that each add a harm, the worst first.
+    """
+
+    trials: Mapping[Placement, TrialSummary]
+    moved: tuple[Placement, ...] = ()
+
+    @classmethod
+    def of(cls, outcomes: Mapping[Placement, FaultOutcome]) -> Cell:
+        """Summarise a fault's trials in the initial placement, and in any others."""
+        trials = {placement: TrialSummary(outcomes[placement]) for placement in sorted(outcomes)}
+
+        moved: list[Placement] = []
+        for placement in sorted(trials, key=lambda each: trials[each].severity, reverse=True):
+            if all(_adds_harm(trials[placement], trials[other]) for other in (INITIAL, *moved)):
+                moved.append(placement)
+        return cls(trials, tuple(moved))
+
+    @property
+    def initial(self) -> TrialSummary:
+        """The trials with the masters as designed."""
+        return self.trials[INITIAL]
+
+    @property
+    def stated(self) -> dict[Placement, TrialSummary]:
+        """The trials that a table must show: the initial ones, and those of ``moved``."""
+        return {placement: self.trials[placement] for placement in (INITIAL, *self.moved)}
+
+    @property
+    def harms(self) -> set[Harm]:
+        """The harms of the `stated` trials."""
+        return {harm for trials in self.stated.values() for harm in trials.harms}
+
+    @property
+    def is_fatal(self) -> bool:
+        """Whether a trial has a harm that does not end by itself."""
+        return not self.harms.isdisjoint(FATAL)
+
+    @property
+    def is_usually_fatal(self) -> bool:
+        """Whether most trials have such a harm, in some placement."""
+        return any(trials.is_usually_fatal for trials in self.stated.values())
+
+    @property
+    def loses_writes(self) -> bool:
+        """Whether most trials lose a notable number of writes, in some placement."""
+        return any(trials.loses_writes for trials in self.stated.values())
+
+    @property
+    def varies(self) -> bool:
+        """Whether the trials of a placement end in different ways."""
+        return any(trials.varies for trials in self.stated.values())
+
+    def list_worse_placements(self, other: Cell | None) -> list[Placement]:
+        """Return the placements in which the fault does clearly more harm than in another design.
+
+        ``other`` is None if that design lacks the fault's target.
+        """
+        if other is None:
+            return [placement for placement, trials in self.stated.items() if trials.harms]
+
+        worse = [INITIAL] if self.initial.is_worse(other.initial) else []
+        for placement in self.moved:
+            if all(map(self.trials[placement].is_worse, other.stated.values())):
+                worse.append(placement)
+        return worse
+
+    def is_worse(self, other: Cell | None) -> bool:
+        """Return whether the fault does clearly more harm than in another design."""
+        return bool(self.list_worse_placements(other))
+
+
+def _adds_harm(moved: TrialSummary, other: TrialSummary) -> bool:
+    """Return whether the trials of another placement would understate those after a failover."""
+    if moved.is_worse(other) or (moved.loses_writes and not other.loses_writes):
+        return True
+
+    # The fault hits a master only once it has moved, and users then wait longer.
+    adds_failover = moved.promotes_replica and not other.promotes_replica
+    is_longer = judge_trials(other.wait_s, moved.wait_s, NOTABLE_S) == "worse"
+    return adds_failover and is_longer and not other.is_usually_fatal

@@ -1,0 +1,1 @@
+"""The single faults of one design: their trials, consequences and rates."""

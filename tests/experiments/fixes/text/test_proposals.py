@@ -1,0 +1,144 @@
+"""Each change is printed once, with its needs and warnings, and the command can be pasted."""
+
+import shlex
+
+import pytest
+
+from sengu.experiments.api.designs import Design, parse_design
+from sengu.experiments.api.display import render_text
+from sengu.experiments.cli import main
+from sengu.experiments.config_files.base.instructions import Step, warn
+from sengu.experiments.fixes.effects.credit import Credit
+from sengu.experiments.fixes.plan import Plan
+from sengu.experiments.fixes.separate.remedies import RemedySearch
+from sengu.experiments.fixes.steps.step import PlanStep
+from sengu.experiments.fixes.text.proposals import Proposal, describe_steps, format_command
+from sengu.experiments.fixes.text.report import format_changes
+from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.remedy import Remedy
+from sengu.experiments.fmea.differences.violations import count_violations
+from sengu.experiments.fmea.findings.finding_builder import build_finding
+from sengu.experiments.fmea.tables.fault_table import design_arguments
+from sengu.models.base.changes import combine
+from sengu.models.base.system import ProposedChange
+from tests.support.single_faults import survey, year_with
+
+LONE = parse_design("{hosts: [a, w], redis: {db: [a]}, applications: {web: [w]}}")
+FENCE = ProposedChange("Fence the old master by cutting its power", ("a=1",), labels=("fencing",))
+
+
+@pytest.fixture(scope="module")
+def finding():
+    """An outage without a rate."""
+    return build_finding(survey(LONE, "down a")[0], LONE.spec, "outage")
+
+
+def print_changes(*findings, **options):
+    return " ".join(render_text(format_changes(Plan(findings=findings), **options)).split())
+
+
+@pytest.mark.parametrize(
+    ("setting", "is_reduced", "findings"),
+    [
+        ("redis.db.appendonly=yes", True, (1,)),
+        ("redis.db.appendonly=yes", False, ()),
+        ("redis.other.appendonly=yes", True, ()),
+        ("redis.db.repl-timeout=5s", True, ()),
+    ],
+)
+def test_a_step_that_sets_the_blamed_option_is_for_that_finding(
+    finding, setting, is_reduced, findings
+):
+    """A finding would name an option, and the step that sets it would seem to be unrelated."""
+    blaming = finding._replace(reason=finding.reason.suspecting("appendonly"))
+    step = PlanStep(Remedy(ProposedChange("Do it", (setting,)), ""), (setting,), example=None)
+    plan = Plan((step,), findings=[blaming], credits={1: Credit(is_reduced=is_reduced)})
+    assert describe_steps(plan)[0].findings == findings
+
+
+def test_a_fix_of_two_findings_has_one_row_and_one_warning(finding):
+    """A fix would be applied twice, or be printed without the way in which it stops a cluster."""
+    steps = warn("it can stop the cluster"), Step("in patroni.yml", ("watchdog:",))
+    fence = FENCE._replace(needs_power_control=True)
+    remedy = Remedy(fence, "all is well", steps=steps, added_hosts=1)
+    fixed = finding._replace(remedy=remedy)
+    helped = finding._replace(remedy=remedy._replace(remains="host b dies"))
+    assert print_changes(fixed, finding, helped).endswith(
+        "A Fence the old master by cutting its power (findings 1 and 3). "
+        "In the trial of finding 1, all is well. "
+        "In the trial of finding 3, all is well. It does not help when host b dies. "
+        "Needs: 1 more host; power control that survives a partition. "
+        "Warning: it can stop the cluster. "
+        "No further change worth making was found for finding 2; sengu improve tries more."
+    )
+    assert print_changes(fixed, helped, everything=True).count("watchdog:") == 1
+
+
+def test_several_edits_have_a_short_name(finding):
+    """The table would have a sentence of three lines, or the edits would be printed nowhere."""
+    both = combine(FENCE, ProposedChange("Start each server read-only", ("db.read-only=yes",)))
+    fixed = finding._replace(remedy=Remedy(both, "all is well"))
+    assert Proposal("A", fixed.remedy).name == "fencing + read-only"
+    assert both.text in print_changes(fixed)
+
+
+def test_a_rough_estimate_gives_no_figure():
+    """A percentage would be printed that can be wrong by a factor of two."""
+    effect = AnnualEffect(year_with(down_s=1000), year_with(down_s=380), is_rough=True)
+    assert effect.text == "Per year, downtime falls (rough)."
+
+
+def plan_with(*settings, effect=None):
+    return Plan((PlanStep(Remedy(FENCE, ""), settings, None),), effect)
+
+
+def test_a_harm_that_rises_is_a_cost():
+    """A trade-off would pass as a plain gain."""
+    effect = AnnualEffect(year_with(down_s=120, split_brain_s=900), year_with(down_s=300))
+    text = render_text(format_changes(plan_with("a=1", effect=effect)))
+    assert "Cost: per year, downtime rises from 2 min to 5 min." in text
+    brief = AnnualEffect(year_with(down_s=900, split_brain_s=29), year_with(split_brain_s=55))
+    assert brief.cost == "split brain rises from 29 s to 55 s"
+
+
+def test_the_command_keeps_overrides_and_files(tmp_path, monkeypatch, capsys):
+    """It would lose the user's --set, repeat a path, or empty the design that it reads."""
+    monkeypatch.chdir(tmp_path)
+    for name in ("it's $mine.yaml", "improved.yaml"):
+        (tmp_path / name).write_text(LONE.yaml)
+    own = design_arguments("it's $mine.yaml", ["hosts.a.boot=7min", "redis.db.appendonly=no"])
+    plan = plan_with("redis.db.appendonly=yes", "hosts.b={site: site1}")
+    _, *words, _, target = shlex.split(format_command(plan, LONE, own))
+    assert (main(words), target) == (0, "improved-2.yaml")
+    saved = parse_design(capsys.readouterr().out).spec
+    expected = Design.of(LONE, ["hosts.a.boot=7min", *plan.settings]).spec
+    assert (saved.hosts, saved.redis) == (expected.hosts, expected.redis)
+
+
+def test_the_command_saves_a_draft_first(tmp_path, monkeypatch):
+    """`sengu show` would refuse a directory of configuration files."""
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "etc").mkdir()
+    (tmp_path / "etc/sentinel.conf").write_text("sentinel monitor shop 192.0.2.11 6379 2\n")
+    assert format_command(plan_with("title=new"), Design.of("./etc"), ["./etc"]) == (
+        "sengu design ./etc > my-design.yaml && "
+        "sengu show my-design.yaml --short --set title=new > improved.yaml"
+    )
+
+
+def test_all_majorities_get_a_third_site_together():
+    """Moving either tiebreaker alone gains nothing, so neither would be proposed."""
+    design = parse_design("""
+hosts: {east: [a, b, w1], west: [c, d, w2]}
+redis: {one: [a, c], two: [b, d]}
+sentinel: {one: [a, b, c], two: [a, b, d]}
+applications: {web: {instances: [w1, w2], stores: [one, two]}}
+""")
+    outcomes = survey(design, "down east")
+    evaluator = FixEvaluator(design, map, outcomes)
+    remedy = next(iter(RemedySearch(build_finding(outcomes[0], design.spec, "outage"), evaluator)))
+    changed = evaluator.build(Scenario(remedy.change.settings))
+    assert "majority-at-one-site" not in count_violations(changed)
+    assert (remedy.added_hosts, remedy.added_sites, remedy.remains) == (1, 1, "")
+    assert "until" not in remedy.result
