@@ -58,6 +58,7 @@ from sengu.experiments.fmea.tables.fault_table import (
     select_shown,
     short_table,
 )
+from sengu.experiments.fmea.tables.headline import headline
 from sengu.experiments.fmea.tables.source_table import format_sources
 from sengu.experiments.fmea.trials.clauses import affects_only, hosts_of_masters
 from sengu.experiments.fmea.trials.failure_modes import (
@@ -68,7 +69,6 @@ from sengu.experiments.fmea.trials.failure_modes import (
     possible_pairs,
 )
 from sengu.experiments.fmea.trials.fault import lose_host
-from sengu.experiments.fmea.trials.fault_row import headline
 from sengu.experiments.fmea.trials.survey import (
     FaultOutcome,
     select_compounding_pairs,

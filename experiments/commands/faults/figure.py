@@ -20,6 +20,7 @@ from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style
 from sengu.experiments.fmea.tables.fault_table import group_equal_outcomes, group_name
+from sengu.experiments.fmea.tables.headline import headline
 from sengu.experiments.fmea.trials.consequences import LONG_S
 from sengu.experiments.fmea.trials.fault_row import (
     NO_TIME,
@@ -28,7 +29,6 @@ from sengu.experiments.fmea.trials.fault_row import (
     SOME_TIME,
     FaultRow,
     fault_row,
-    headline,
 )
 from sengu.experiments.fmea.trials.survey import FaultOutcome
 

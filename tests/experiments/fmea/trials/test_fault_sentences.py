@@ -9,8 +9,8 @@ from pathlib import Path
 from sengu.experiments.api.designs import Design
 from sengu.experiments.commands.faults.answer import FaultChanges, Faults, analyse_design
 from sengu.experiments.fmea.tables.fault_table import change_table, fault_table
+from sengu.experiments.fmea.tables.headline import headline
 from sengu.experiments.fmea.trials.consequences import RETURNS, Consequences
-from sengu.experiments.fmea.trials.fault_row import headline
 from sengu.experiments.fmea.trials.survey import FaultOutcome
 from tests.support.single_faults import make_outcome
 

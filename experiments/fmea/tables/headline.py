@@ -1,0 +1,66 @@
+"""The headline of the FMEA table. It counts the rows, so it cannot contradict them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from sengu.experiments.fmea.trials.fault_row import NO_TIME, FaultRow, fault_row
+from sengu.experiments.fmea.trials.survey import FaultOutcome
+from sengu.experiments.phrases import pluralise
+
+
+def headline(outcomes: Sequence[FaultOutcome], design: str) -> str:
+    """Summarise the harmful faults in one sentence, without a final full stop."""
+    if not outcomes:
+        return f"{design}: no single fault does harm"
+
+    rows = [fault_row(outcome) for outcome in outcomes]
+    are_pairs = len(outcomes[0].parts) > 1
+    if are_pairs:
+        return f"{design}: {_describe_pairs(rows)}"
+    if not any(row.is_lasting for row in rows):
+        return f"{design} {_describe_recovery(rows)}"
+
+    clauses: list[str] = []
+    for ending, count in _count_lasting(rows).items():
+        if clauses:
+            clauses.append(f"{count} {ending}")
+        else:
+            verb = "lasts" if count == 1 else "last"
+            clauses.append(f"{pluralise(count, 'single fault')} {verb} {ending}")
+    return f"{design}: {', '.join(clauses)}"
+
+
+def _count_lasting(rows: Sequence[FaultRow]) -> dict[str, int]:
+    """Count the faults with a lasting harm by how it ends, in words; the worse ending is first."""
+    recoveries = [row.returns for row in rows]
+    counts = {
+        "until an operator acts": recoveries.count("by a person"),
+        "until repaired": recoveries.count("after repair"),
+    }
+    return {ending: count for ending, count in counts.items() if count}
+
+
+def _describe_pairs(rows: Sequence[FaultRow]) -> str:
+    """Return the headline of a table of pairs of faults."""
+    verb = "does" if len(rows) == 1 else "do"
+    text = f"{pluralise(len(rows), 'pair')} of faults {verb} more harm than each alone"
+
+    lasting = [f"{count} {ending}" for ending, count in _count_lasting(rows).items()]
+    if lasting:
+        text += f": {'; '.join(lasting)}"
+    return text
+
+
+def _describe_recovery(rows: Sequence[FaultRow]) -> str:
+    """Return the headline of a design that always recovers by itself."""
+    longest = max(row.longest_harm for row in rows)
+    if longest.ends == NO_TIME:
+        text = "keeps serving users after every single fault"
+    else:
+        text = f"recovers from every single fault by itself, within {longest.text}"
+
+    unprotected = sum(row.unprotected for row in rows)
+    if unprotected:
+        text += f"; {unprotected} leave it unprotected"
+    return text
