@@ -52,8 +52,8 @@ from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.base.changes import combine
 from sengu.models.base.system import ProposedChange
 
-TRYING: Final = "trying all usual safeguards together"
-PRUNING: Final = "removing the safeguards that do not pay"
+TRYING: Final = "trying all usual changes together"
+PRUNING: Final = "removing the changes that do not pay"
 CHECKING: Final = "simulating a year and each fault with the rest"
 IMPROVING: Final = "looking for further changes"
 CLOSING: Final = "finding what remains and what gets worse"

@@ -14,8 +14,8 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
-class Safeguard(NamedTuple):
-    """A safeguard: its design block and key, its name in the output, and its value if absent."""
+class AssumedSafeguard(NamedTuple):
+    """The design block and key of a safeguard, its name in the output, and its value if absent."""
 
     block: str
     key: str
@@ -23,26 +23,30 @@ class Safeguard(NamedTuple):
     absent: str
 
 
-_CLUSTERCHECK: Final = Safeguard("haproxy", "check", "HAProxy's clustercheck", "connect")
+_CLUSTERCHECK: Final = AssumedSafeguard("haproxy", "check", "HAProxy's clustercheck", "connect")
 """A safeguard only with Galera. With other stores, the check is how HAProxy finds the master."""
 
-SAFEGUARDS: Final = (
-    Safeguard("haproxy", "on-marked-down", "HAProxy's on-marked-down shutdown-sessions", "null"),
+ASSUMED_SAFEGUARDS: Final = (
+    AssumedSafeguard(
+        "haproxy", "on-marked-down", "HAProxy's on-marked-down shutdown-sessions", "null"
+    ),
     _CLUSTERCHECK,
-    Safeguard("keepalived", "track-script", "keepalived's track-script for HAProxy", "{}"),
-    Safeguard("patroni", "use-pg-rewind", "Patroni's use-pg-rewind", "no"),
-    Safeguard("mysql", "read-only", "read-only in the MySQL source's option file", "replicas"),
+    AssumedSafeguard("keepalived", "track-script", "keepalived's track-script for HAProxy", "{}"),
+    AssumedSafeguard("patroni", "use-pg-rewind", "Patroni's use-pg-rewind", "no"),
+    AssumedSafeguard(
+        "mysql", "read-only", "read-only in the MySQL source's option file", "replicas"
+    ),
 )
 
 
 def assumed_safeguards(
     design: DesignSpec, assumptions: Iterable[Assumption]
-) -> dict[Safeguard, tuple[str, ...]]:
+) -> dict[AssumedSafeguard, tuple[str, ...]]:
     """Return the safeguards among the assumptions, each with the overrides that remove it."""
     paths = [path for assumed in assumptions for path, _ in leaves(assumed.path, assumed.value)]
 
     found = {}
-    for safeguard in SAFEGUARDS:
+    for safeguard in ASSUMED_SAFEGUARDS:
         overrides = tuple(dict.fromkeys(_iter_removals(design, safeguard, paths)))
         if overrides:
             found[safeguard] = overrides
@@ -50,7 +54,7 @@ def assumed_safeguards(
 
 
 def _iter_removals(
-    design: DesignSpec, safeguard: Safeguard, paths: Iterable[tuple[str, ...]]
+    design: DesignSpec, safeguard: AssumedSafeguard, paths: Iterable[tuple[str, ...]]
 ) -> Iterator[str]:
     """Yield an override that removes the safeguard, for each assumed path that belongs to it."""
     for path in paths:

@@ -11,7 +11,7 @@ from sengu.experiments.fmea.trials.clauses import describe_effect
 from sengu.experiments.fmea.trials.failure_modes import FailureMode, lasting_stops
 from sengu.experiments.fmea.trials.survey import FaultOutcome, survey_with
 from sengu.experiments.phrases import join_words
-from sengu.experiments.spec.assumed_safeguards import Safeguard, assumed_safeguards
+from sengu.experiments.spec.assumed_safeguards import AssumedSafeguard, assumed_safeguards
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
 from sengu.models.haproxy.system import HAPROXY
@@ -37,7 +37,9 @@ def describe_safeguards(evaluator: FixEvaluator, *, with_minor: bool = True) -> 
         )
 
 
-def try_without_safeguards(evaluator: FixEvaluator) -> Iterator[tuple[Safeguard, str | None]]:
+def try_without_safeguards(
+    evaluator: FixEvaluator,
+) -> Iterator[tuple[AssumedSafeguard, str | None]]:
     """Yield each assumed safeguard, and what happens without it; None if it is minor."""
     design = evaluator.design
     for safeguard, settings in assumed_safeguards(design.spec, design.assumptions).items():

@@ -2,7 +2,7 @@
 
 A program that has lost its servers may retry every few seconds for days. After many consecutive
 failures, the next attempt is simulated only when the relevant state changes, at a random phase of
-the retry cycle. As a safeguard, an attempt is also simulated whenever the outage has grown by a
+the retry cycle. As a precaution, an attempt is also simulated whenever the outage has grown by a
 tenth.
 """
 

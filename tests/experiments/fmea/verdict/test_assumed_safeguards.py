@@ -10,7 +10,7 @@ import sengu
 from sengu.experiments.commands.check.documents import describe_document
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.verdict.assumed_safeguards import describe_safeguards
-from sengu.experiments.spec.assumed_safeguards import SAFEGUARDS, assumed_safeguards
+from sengu.experiments.spec.assumed_safeguards import ASSUMED_SAFEGUARDS, assumed_safeguards
 from tests.support.paths import ROOT
 
 COMMON = {"hosts": ["a", "b", "c", "l1", "l2", "w"], "applications": {"app": ["w"]}}
@@ -51,7 +51,9 @@ def test_check_and_the_reference_name_the_safeguards(tmp_path: Path) -> None:
     assert description.count("assumed safeguard: ") == 3
     assert "if you lack it, write on-marked-down: null" in description
     reference = (ROOT / "docs/reference/design.md").read_text()
-    assert all(f"{safeguard.key}: {safeguard.absent}" in reference for safeguard in SAFEGUARDS)
+    assert all(
+        f"{safeguard.key}: {safeguard.absent}" in reference for safeguard in ASSUMED_SAFEGUARDS
+    )
 
 
 def test_the_verdict_says_what_happens_without_a_safeguard() -> None:
