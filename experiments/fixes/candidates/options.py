@@ -70,6 +70,14 @@ class OptionBlock(NamedTuple):
             {file_key(name): "yes"} for name in self.fields if getattr(self.spec, name) is False
         )
 
+    def list_fullest_safeguards(self) -> Iterator[Options]:
+        """Yield each safeguard once. Of the variants that share a key, the first longest wins."""
+        used_keys: set[str] = set()
+        for safeguard in sorted(self.spec.safeguards, key=len, reverse=True):
+            if used_keys.isdisjoint(safeguard):
+                used_keys.update(safeguard)
+                yield safeguard
+
     def list_timers(self) -> Iterator[Options]:
         """Yield a usual value for each slow timer, and for each that is below its tuning range.
 

@@ -169,8 +169,7 @@ def _list_options(evaluator: ChangedEvaluator, is_allowed: _Filter) -> Iterator[
     safeguards: list[ProposedChange] = []
     timers: list[ProposedChange] = []
     for block in list_option_blocks(design):
-        fullest_safeguard = max(block.spec.safeguards, key=len, default={})
-        safeguards += block.propose([fullest_safeguard])
+        safeguards += block.propose(block.list_fullest_safeguards())
         timers += block.propose(block.list_timers())
 
     # These lack the options that the design's versions do not have, and have the best texts.

@@ -97,9 +97,10 @@ class StrictModel(BaseModel):
     """The keys that decide whether a server without its peers refuses writes."""
 
     safeguards: ClassVar[tuple[Mapping[str, str], ...]] = ()
-    """Groups of settings that protect data or redundancy.
+    """The safeguards: groups of settings that protect data or redundancy, as a file has them.
 
-    The fault search tries each as a remedy, and proposes turning one off only as a last resort.
+    Groups that share a key are variants of one safeguard. The recipe sets the first longest variant
+    of each safeguard, and the later searches try every variant. Turning one off is a last resort.
     """
 
 

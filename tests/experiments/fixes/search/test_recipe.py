@@ -27,10 +27,12 @@ from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.violations import count_violations
 from sengu.experiments.fmea.trials.placements import INITIAL
 from sengu.models.base.system import ProposedChange
+from sengu.models.redis.spec import RedisSpec
 from tests.support.paths import ROOT
 
 YARDSTICK = ROOT / "tests/benchmarks/advice/designs"
-SHOP = Design.of(Path(__file__).parents[1] / "designs/my-design.yaml")
+SHOP_FILE = Path(__file__).parents[1] / "designs/my-design.yaml"
+SHOP = Design.of(SHOP_FILE)
 ONE_SITE = Design.of(SHOP, ["hosts=[a, b, c]"])
 QUEUE = Design.of(YARDSTICK / "queue.yaml")
 
@@ -68,6 +70,24 @@ def choose_site(search, monkeypatch, *, rough_s, with_site_s, without_site_s):
     monkeypatch.setattr(plan, "_estimate_harm_s", estimate_harm_s)
     monkeypatch.setattr(plan, "add_required_steps", lambda search, steps: steps)
     return get_settings(plan._choose_site(search, recipe))
+
+
+@pytest.mark.parametrize(
+    "added",
+    [
+        {"appendfsync": "always"},
+        {"appendonly": "yes", "appendfsync": "always", "repl-timeout": "30s"},
+    ],
+)
+def test_the_recipe_has_each_safeguard_of_a_block(added, monkeypatch):
+    """A new safeguard would be ignored, or would displace a shorter one."""
+    monkeypatch.setattr(RedisSpec, "safeguards", (*RedisSpec.safeguards, added))
+    design = Design.of(SHOP_FILE)
+    settings = build_recipe(make_search(design).evaluator).settings
+
+    assert {f"redis.shop.{key}={value}" for key, value in added.items()} <= set(settings)
+    assert {GUARD, "redis.shop.min-replicas-max-lag=2s"} <= set(settings)
+    assert "redis.shop.min-replicas-to-write=2" not in settings
 
 
 def test_the_recipe_spreads_before_it_sets_options():
