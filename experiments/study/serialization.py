@@ -13,14 +13,14 @@ from typing import Any, Final, TypeVar
 
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import file_key
-from sengu.sim import laws
+from sengu.sim import distributions
 from sengu.sim.distributions import Distribution
 
 DISTRIBUTION_KEY: Final = "=law"
 """The key that marks a distribution; names in a spec cannot contain ``=``."""
 
 _DISTRIBUTIONS: Final[dict[str, Any]] = {
-    name: cls for name, cls in vars(laws).items() if dataclasses.is_dataclass(cls)
+    name: cls for name, cls in vars(distributions).items() if dataclasses.is_dataclass(cls)
 }
 _MAX_VALUE_LENGTH: Final = 60
 
