@@ -7,7 +7,7 @@ Kittler, "Floating search methods for feature selection with nonmonotonic criter
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import reduce
 from typing import Final
@@ -17,38 +17,27 @@ from sengu.experiments.fixes.candidates.errors import RemainingError
 from sengu.experiments.fixes.effects.before_purchase import BeforePurchase
 from sengu.experiments.fixes.effects.credit import Credit
 from sengu.experiments.fixes.effects.residual import Residual
+from sengu.experiments.fixes.search.attempts import run_pass
 from sengu.experiments.fixes.search.confirmation import confirm_first, estimate_effect
-from sengu.experiments.fixes.search.doubtful_steps import drop_doubtful_step
-from sengu.experiments.fixes.search.dropping import drop_step, find_reduced_harm
+from sengu.experiments.fixes.search.dropping import find_reduced_harm
 from sengu.experiments.fixes.search.forward_pass import SearchHistory, StepSearch
 from sengu.experiments.fixes.search.incident_sample import IncidentSample
-from sengu.experiments.fixes.search.joined_fixes import lacks_failover, list_joined_fixes
-from sengu.experiments.fixes.search.race import MIN_GAIN_S
 from sengu.experiments.fixes.search.recipe import (
-    NEW_SITE,
-    Recipe,
     build_recipe,
-    name_change,
-    omit_parts,
 )
+from sengu.experiments.fixes.search.recipe_estimates import choose_site, sample_recipe
 from sengu.experiments.fixes.search.recipe_pruning import (
-    check_recipe,
-    count_added,
     prune_options,
     prune_recipe,
 )
-from sengu.experiments.fixes.search.required_steps import add_required_steps
 from sengu.experiments.fixes.steps.alternative import Alternative, AlternativeParts
 from sengu.experiments.fixes.steps.dependencies import mark_dependencies
 from sengu.experiments.fixes.steps.ordering import sort_steps
-from sengu.experiments.fixes.steps.step import PlanSteps, get_settings, list_new_steps
+from sengu.experiments.fixes.steps.step import PlanSteps, get_settings
 from sengu.experiments.fixes.steps.vetoes import Veto, select_vetoes
-from sengu.experiments.fmea.analysis import explain_year
 from sengu.experiments.fmea.differences.annual_effect import AnnualEffect, weigh_year
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Settings
 from sengu.experiments.fmea.findings.finding import Finding
-from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
-from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.base.changes import combine
 from sengu.models.base.system import ProposedChange
 
@@ -136,21 +125,22 @@ def search_plan(
     def show_draft(steps: PlanSteps) -> None:
         on_plan(Plan(_arrange(evaluator, steps)))
 
-    history = SearchHistory(original_s=weigh_year(sample.year))
+    history = SearchHistory(original_s=weigh_year(sample.year), samples=[sample])
     first = StepSearch(evaluator, sample, findings, history, on_step=show_draft)
 
     with show_stage(TRYING):
         recipe = build_recipe(evaluator)
-        sampled_recipe = _sample_recipe(first, recipe)
+        sampled_recipe = sample_recipe(first, recipe)
 
     with show_stage(PRUNING):
         spread_recipe = prune_options(first, sampled_recipe)
         pruned_recipe = prune_recipe(first, spread_recipe)
 
     with show_stage(CHECKING):
-        steps = confirm_first(first, (), [_choose_site(first, pruned_recipe)], is_site_judged=True)
+        recipe_steps = choose_site(first, pruned_recipe)
+        steps = confirm_first(first, start=(), attempts=[recipe_steps], is_site_judged=True)
         if not steps:
-            history.samples[:] = [sample]
+            history.forget_later_samples()
 
     # Run forward passes until one changes nothing. The recipe's new site is already judged.
     with show_stage(IMPROVING):
@@ -159,7 +149,7 @@ def search_plan(
             plan = _make_plan(evaluator, revised)
             on_plan(plan)
             search = _start_pass(first, plan.settings) if plan.steps else first
-            revised = _run_pass(search, plan.steps, with_sites=not recipe.adds_site)
+            revised = run_pass(search, plan.steps, with_sites=not recipe.adds_site)
 
         return replace(
             plan,
@@ -191,151 +181,9 @@ def _add_reasons(search: StepSearch, steps: PlanSteps) -> PlanSteps:
     return tuple(explained)
 
 
-def _sample_recipe(search: StepSearch, recipe: Recipe) -> Recipe:
-    """Add a sample of the recipe's year, which has the harm that it adds, and return the recipe.
-
-    That year is not worth estimating if the recipe gains nothing. It then loses all its options.
-    """
-    evaluator = search.evaluator
-    first = search.sample
-    gains_s = (first.measure(()) - first.measure(recipe.settings)).clip(min=0)
-    design = evaluator.require(Scenario(recipe.settings))
-
-    # Whole years give no first sample. The recipe's year may give one, as with a supervisor.
-    may_gain = gains_s.sum() >= MIN_GAIN_S or not first.cases
-    if not may_gain or splits_without_faults(design):
-        while recipe.options:
-            recipe = omit_parts(evaluator, recipe, *map(name_change, recipe.options))
-        return recipe
-
-    # No figure of that year is printed, so a rough estimate will do.
-    year = estimate_year(
-        design,
-        evaluator.profile_for(design),
-        evaluator.seeds.start,
-        rough=True,
-        relative_to=first.year,
-        map_over=evaluator.map_over,
-    )
-    sample = IncidentSample(evaluator, year, recipe.settings)
-    if sample.cases:
-        search.history.samples.append(sample)
-    return recipe
-
-
-def _choose_site(search: StepSearch, recipe: Recipe) -> PlanSteps:
-    """Return the checked steps of a pruned recipe, without its new site unless that pays.
-
-    The samples choose which design is estimated first, so that one year is usually enough.
-    """
-    if not recipe.adds_site:
-        return _complete_steps(search, recipe)
-
-    evaluator = search.evaluator
-    smaller = prune_recipe(search, omit_parts(evaluator, recipe, NEW_SITE))
-    price_s = count_added(evaluator, recipe, smaller) * search.history.host_price_s
-
-    # Only the recipe's own year has the faults of the site. They cost at most all that is left.
-    first = search.sample
-    left_s = _project_harm_s(search.history.samples[-1], recipe.settings)
-    gains_s = first.measure(smaller.settings, recipe.settings) - first.measure(recipe.settings)
-    affordable_s = float(gains_s.sum()) - price_s
-    if left_s <= affordable_s:
-        with_site = _complete_steps(search, recipe)
-        if _estimate_harm_s(search, with_site) <= affordable_s:
-            return with_site
-
-    # An option may have paid only together with the site.
-    search.history.paid.clear()
-    without_site = _complete_steps(search, prune_recipe(search, smaller))
-    without_site_s = _estimate_harm_s(search, without_site)
-    if without_site_s - left_s < price_s:
-        return without_site
-
-    with_site = _complete_steps(search, recipe)
-    gain_s = without_site_s - _estimate_harm_s(search, with_site)
-    return with_site if gain_s >= price_s else without_site
-
-
-def _project_harm_s(sample: IncidentSample, settings: Settings) -> float:
-    """Return the weighted harm of a sample's year, plus what other overrides add in the sample."""
-    added_s = sample.measure(settings, sample.settings) - sample.measure(sample.settings)
-    return weigh_year(sample.year) + float(added_s.sum())
-
-
-def _complete_steps(search: StepSearch, recipe: Recipe) -> PlanSteps:
-    """Return the steps of a recipe that pass the single faults, and the required steps."""
-    steps = check_recipe(search, recipe)
-    if steps:
-        steps = add_required_steps(search, steps)
-        search.on_step(steps)
-    return steps
-
-
-def _estimate_harm_s(search: StepSearch, steps: PlanSteps) -> float:
-    if not steps:
-        return search.history.original_s
-    return weigh_year(estimate_effect(search.evaluator, get_settings(steps)).after)
-
-
 def _start_pass(first: StepSearch, settings: Settings) -> StepSearch:
-    """Take a sample from the year of the design with some overrides."""
+    """Take a sample from the year of the design with some overrides, and add it to the history."""
     year = estimate_effect(first.evaluator, settings).after
     sample = IncidentSample(first.evaluator, year, settings)
+    first.history.samples.append(sample)
     return StepSearch(first.evaluator, sample, first.findings, first.history)
-
-
-def _run_pass(search: StepSearch, steps: PlanSteps, *, with_sites: bool) -> PlanSteps | None:
-    """Return the steps after one pass; None if it changes nothing."""
-    fewer_steps = drop_doubtful_step(search, steps)
-    if fewer_steps is not None:
-        return fewer_steps
-
-    attempts = _list_attempts(search, steps, with_sites=with_sites)
-    return confirm_first(search, steps, attempts) or None
-
-
-def _improve(search: StepSearch, start: PlanSteps, *, with_sites: bool) -> PlanSteps:
-    """Add steps while one qualifies, and drop those that they overtake, until neither happens."""
-    steps = search.add_steps(start, with_sites=with_sites)
-    while steps != start:
-        steps = add_required_steps(search, steps)
-        fewer_steps = drop_step(search, steps)
-        if fewer_steps is None:
-            break
-        steps = search.add_steps(fewer_steps, with_sites=with_sites)
-    return steps
-
-
-def _list_attempts(
-    search: StepSearch, start: PlanSteps, *, with_sites: bool
-) -> Iterator[PlanSteps]:
-    """Yield the result of a pass, and then more modest ones, in case the estimate rejects it."""
-    if search.sample.cases:
-        steps = _improve(search, start, with_sites=with_sites)
-
-        # The sample lacks the faults of a new site, so that is the most doubtful step.
-        if any(step.remedy.added_sites for step in list_new_steps(steps, start)):
-            yield steps
-            steps = _improve(search, start, with_sites=False)
-        yield from _shorten(search, steps, start)
-
-    # The recipe adds no first failover manager, and a race cannot join one with its replica.
-    if not search.sample.cases or not start or lacks_failover(search.evaluator, start):
-        findings = search.findings
-        if start:
-            findings = explain_year(search.apply(start), search.sample.year)
-        for steps in list_joined_fixes(search.evaluator, start, findings):
-            yield from _shorten(search, steps, start)
-
-    yield add_required_steps(search, start)
-
-
-def _shorten(search: StepSearch, steps: PlanSteps, start: PlanSteps) -> Iterator[PlanSteps]:
-    """Yield some steps, and then ever fewer, as long as they differ from ``start`` by choice."""
-    if any(not step.is_required for step in list_new_steps(start, steps)):
-        yield steps
-
-    while any(not step.is_required for step in list_new_steps(steps, start)):
-        yield add_required_steps(search, steps)
-        steps = steps[:-1]

@@ -22,9 +22,9 @@ def estimate_effect(evaluator: FixEvaluator, settings: Settings) -> AnnualEffect
 
 def confirm_first(
     search: StepSearch,
+    *,
     start: PlanSteps,
     attempts: Iterable[PlanSteps],
-    *,
     is_site_judged: bool = False,
 ) -> PlanSteps:
     """Return the first attempt whose year improves on that of ``start``; empty if none does.
@@ -38,7 +38,7 @@ def confirm_first(
 
         year = estimate_effect(search.evaluator, settings).after
         effect = AnnualEffect(before=search.sample.year, after=year)
-        new_steps = list_new_steps(steps, start)
+        new_steps = list_new_steps(steps, earlier=start)
         if not is_worth_making(new_steps, effect, search.history.original_s):
             continue
         if not is_site_judged and not _pays_for_site(search, new_steps, steps, year):

@@ -47,7 +47,7 @@ def drop_step(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
         if remainder is None:
             continue
 
-        if _can_drop(search, step, settings, remainder.settings):
+        if _can_drop(search, step, settings, without=remainder.settings):
             search.history.dropped.add(step.remedy.change.settings)
             return append_restated(
                 search.evaluator, steps[:index], steps[index + 1 :], remainder.changes
@@ -89,7 +89,7 @@ def _measure_marginal_gains_s(
 
 
 def find_shortfall_s(
-    search: StepSearch, settings: Settings, without: Settings, purchases: int
+    search: StepSearch, settings: Settings, *, without: Settings, purchases: int
 ) -> float | None:
     """Return what a design gains over a smaller one, if that is too little; None if it pays.
 
@@ -111,7 +111,7 @@ def find_shortfall_s(
     # only in later ones. So its benefit is the largest in any sample, and its cost the newest.
     benefit_s = cost_s = 0.0
     for sample in samples:
-        gains_s = _measure_gains_s(sample, settings, without)
+        gains_s = _measure_gains_s(sample, settings, without=without)
         benefit_s = max(benefit_s, float(gains_s.clip(min=0).sum()))
         cost_s = -float(gains_s.clip(max=0).sum())
         if benefit_s - left_s >= required_s:
@@ -121,19 +121,19 @@ def find_shortfall_s(
     return worth_s if worth_s < required_s else None
 
 
-def _can_drop(search: StepSearch, step: PlanStep, settings: Settings, without: Settings) -> bool:
+def _can_drop(search: StepSearch, step: PlanStep, settings: Settings, *, without: Settings) -> bool:
     """Return whether a step gains too little, and the design ``without`` it has no new weakness."""
     if not all(sample.cases for sample in search.history.samples):
         return False  # It may remove a harm that no sample has.
     if step.remedy.change.fixes_defect or step.cures_losses:
         return False  # Its few slow trials, or its rare faults, are in no sample either.
 
-    worth_s = find_shortfall_s(search, settings, without, step.purchases)
+    worth_s = find_shortfall_s(search, settings, without=without, purchases=step.purchases)
     if worth_s is None:
         return False
 
     evaluator = search.evaluator
-    if is_needed(evaluator, settings, without):
+    if is_needed(evaluator, settings, without=without):
         return False
 
     # The drop is checked like a step that leads from one design to the other.
@@ -145,7 +145,7 @@ def _can_drop(search: StepSearch, step: PlanStep, settings: Settings, without: S
     return True
 
 
-def _measure_gains_s(sample: IncidentSample, settings: Settings, without: Settings) -> Floats:
+def _measure_gains_s(sample: IncidentSample, settings: Settings, *, without: Settings) -> Floats:
     """Return the annual gain of a step in each case of a sample, as if that step came last."""
     with_step_s = sample.measure(settings, sample.settings)
     gains_s: Floats = (sample.measure(without, settings) - with_step_s).sum(axis=1)

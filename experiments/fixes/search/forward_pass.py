@@ -32,7 +32,7 @@ class SearchHistory:
 
     Attributes:
         original_s: the weighted harm a year of the unchanged design.
-        samples: the sample of each pass so far.
+        samples: those of the unchanged design, of the recipe, and of each later pass so far.
         dropped: the overrides of the dropped steps. They are not added again, so the search ends.
         paid: the overrides of the recipe's options that have paid. They are not pruned again.
         proven, disproven: the overrides of the steps that have had annual estimates of their own.
@@ -40,7 +40,7 @@ class SearchHistory:
     """
 
     original_s: float
-    samples: list[IncidentSample] = field(default_factory=list)
+    samples: list[IncidentSample]
     dropped: set[Settings] = field(default_factory=set)
     paid: set[Settings] = field(default_factory=set)
     proven: set[Settings] = field(default_factory=set)
@@ -52,12 +52,16 @@ class SearchHistory:
         """The gain that justifies a host. It does not fall as the design improves."""
         return price_hosts_s(1, self.original_s)
 
+    def forget_later_samples(self) -> None:
+        """Keep only the sample of the unchanged design, since the recipe was rejected."""
+        del self.samples[1:]
+
 
 class StepSearch:
     """One pass, on the sample of the design at its start.
 
-    ``evaluator`` and ``findings`` are those of the unchanged design. ``on_step`` is called with
-    the steps so far.
+    ``evaluator`` and ``findings`` are those of the unchanged design. ``history`` must already have
+    the sample. ``on_step`` is called with the steps so far.
     """
 
     def __init__(
@@ -74,7 +78,6 @@ class StepSearch:
         self.history = history
         self.on_step = on_step
         self._ineffective: Ineffective = set()
-        history.samples.append(sample)
 
     def apply(self, steps: PlanSteps) -> ChangedEvaluator:
         """Return an evaluator of the design with these steps made."""

@@ -55,7 +55,7 @@ def check_recipe(search: StepSearch, recipe: Recipe) -> PlanSteps:
     return ()
 
 
-def count_added(evaluator: FixEvaluator, recipe: Recipe, smaller: Recipe) -> int:
+def count_added(evaluator: FixEvaluator, recipe: Recipe, *, smaller: Recipe) -> int:
     """Count the hosts that only the larger recipe buys. Heuristic: a site counts as a host."""
     purchases = count_purchases(evaluator, recipe.settings)
     return sum(purchases) - sum(count_purchases(evaluator, smaller.settings))
@@ -99,8 +99,11 @@ def _prune(search: StepSearch, recipe: Recipe, list_names: Callable[[Recipe], li
         if recipe.adds_site and not smaller.adds_site:
             continue  # Annual estimates decide that.
 
-        purchases = count_added(evaluator, recipe, smaller)
-        if find_shortfall_s(search, recipe.settings, smaller.settings, purchases) is not None:
+        purchases = count_added(evaluator, recipe, smaller=smaller)
+        shortfall_s = find_shortfall_s(
+            search, recipe.settings, without=smaller.settings, purchases=purchases
+        )
+        if shortfall_s is not None:
             recipe = smaller
         elif not change.changes_topology:
             search.history.paid.add(change.settings)

@@ -66,7 +66,7 @@ def add_required_steps(search: StepSearch, steps: PlanSteps) -> PlanSteps:
     return steps
 
 
-def is_needed(evaluator: FixEvaluator, settings: Settings, without: Settings) -> bool:
+def is_needed(evaluator: FixEvaluator, settings: Settings, *, without: Settings) -> bool:
     """Return whether a design has one more error, or a far slower failover, ``without`` a step."""
     errors = count_errors(evaluator.require(Scenario(settings)))
     if count_errors(evaluator.require(Scenario(without))) - errors:

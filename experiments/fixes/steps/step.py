@@ -96,7 +96,7 @@ def get_settings(steps: Sequence[PlanStep]) -> Settings:
     return steps[-1].settings if steps else ()
 
 
-def list_new_steps(steps: PlanSteps, earlier: PlanSteps) -> list[PlanStep]:
+def list_new_steps(steps: PlanSteps, *, earlier: PlanSteps) -> list[PlanStep]:
     """Return the steps whose changes an earlier plan lacks."""
     known = {step.remedy.change for step in earlier}
     return [step for step in steps if step.remedy.change not in known]

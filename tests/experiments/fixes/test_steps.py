@@ -16,7 +16,8 @@ from sengu.experiments.fixes.advice import (
 from sengu.experiments.fixes.cached_plan import credit_findings
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.candidates.changes import proposed_changes, undoes
-from sengu.experiments.fixes.plan import Plan, _shorten
+from sengu.experiments.fixes.plan import Plan
+from sengu.experiments.fixes.search.attempts import _shorten
 from sengu.experiments.fixes.search.confirmation import confirm_first
 from sengu.experiments.fixes.search.forward_pass import SearchHistory, StepSearch
 from sengu.experiments.fixes.search.incident_sample import IncidentSample
@@ -138,8 +139,10 @@ def test_a_harmful_last_step_is_dropped(faults):
     good = "applications.web.readiness-check={fail-open: yes}"
     steps = make_steps(faults._evaluator, good, "applications.web.stores.shop.write-rate=9000/s")
     sample = IncidentSample(faults._evaluator, faults._year)
-    search = StepSearch(faults._evaluator, sample, [], SearchHistory(weigh_year(faults._year)))
-    assert confirm_first(search, (), _shorten(search, steps, ())) == steps[:1]
+    history = SearchHistory(original_s=weigh_year(faults._year), samples=[sample])
+    search = StepSearch(faults._evaluator, sample, [], history)
+    attempts = _shorten(search, steps, start=())
+    assert confirm_first(search, start=(), attempts=attempts) == steps[:1]
 
 
 def test_a_step_that_needs_the_next_says_so():

@@ -117,5 +117,6 @@ def test_a_single_later_step_gets_its_annual_cost(monkeypatch, new_steps, has_co
         sample=SimpleNamespace(cases=[], year=before),
         history=SimpleNamespace(original_s=1100),
     )
-    *_, last = confirmation.confirm_first(search, (SETTING,), [(SETTING, *new_steps)])
+    attempts = [(SETTING, *new_steps)]
+    *_, last = confirmation.confirm_first(search, start=(SETTING,), attempts=attempts)
     assert ("downtime rises" in last.annual_cost) == has_cost

@@ -52,7 +52,9 @@ def make_pass(changes, *, without_s, sampled_without_s=100, design=SHOP):
     evaluator.estimate_years = lambda *_, rough: [without]
     evaluator.confirm = lambda *_: AnnualEffect(without, without)
     sample = SimpleNamespace(settings=settings, measure=measure, year=year_with(down_s=100))
-    return StepSearch(evaluator, sample, [], SearchHistory(original_s=1000)), steps
+    return StepSearch(
+        evaluator, sample, [], SearchHistory(original_s=1000, samples=[sample])
+    ), steps
 
 
 @pytest.mark.parametrize(("without_s", "is_kept"), [(900, True), (130, True), (104, False)])

@@ -14,8 +14,9 @@ from sengu.experiments.fixes.candidates.errors import (
     list_remaining_errors,
 )
 from sengu.experiments.fixes.effects.error_line import count_error_needs, describe_errors
-from sengu.experiments.fixes.plan import Plan, _shorten
+from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.search import required_steps
+from sengu.experiments.fixes.search.attempts import _shorten
 from sengu.experiments.fixes.search.confirmation import is_worth_making
 from sengu.experiments.fixes.search.forward_pass import SearchHistory, StepSearch
 from sengu.experiments.fixes.search.required_steps import add_required_steps
@@ -68,9 +69,9 @@ def make_search(monkeypatch):
         monkeypatch.setattr(required_steps, "check_step", check_step)
         monkeypatch.setattr(vetoes, "splits_without_faults", lambda design: False)
         monkeypatch.setattr(required_steps, "_list_slow_failovers", lambda *_: [])
-        return StepSearch(
-            FixEvaluator(TWO_ERRORS, map), FixedSample(added_s), [], SearchHistory(600)
-        )
+        sample = FixedSample(added_s)
+        history = SearchHistory(original_s=600, samples=[sample])
+        return StepSearch(FixEvaluator(TWO_ERRORS, map), sample, [], history)
 
     return make
 

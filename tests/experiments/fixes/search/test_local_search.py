@@ -58,7 +58,7 @@ def make_search(*samples, overrides=()):
     """Return the last of some passes, with one trial of each fault."""
     evaluator = FixEvaluator(Design.of(SHOP, overrides), map)
     evaluator.seeds = range(1)
-    history = SearchHistory(original_s=1000, samples=list(samples[:-1]))
+    history = SearchHistory(original_s=1000, samples=list(samples))
     return StepSearch(evaluator, samples[-1], [], history)
 
 

@@ -10,9 +10,9 @@ import sengu
 from sengu.experiments.annual.sampling import Injection
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.faults.answer import analyse_design
-from sengu.experiments.fixes import plan
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.candidates.changes import candidate_fixes, proposed_changes
+from sengu.experiments.fixes.search import recipe_estimates
 from sengu.experiments.fixes.search.dropping import drop_step
 from sengu.experiments.fixes.search.forward_pass import SearchHistory, StepSearch
 from sengu.experiments.fixes.search.incident_sample import Case
@@ -52,7 +52,7 @@ def make_search(design, downtime_s=lambda settings: 100, trials=1, profile=None)
     sample = SimpleNamespace(settings=(), cases=cases, measure=measure)
     evaluator = FixEvaluator(design, map, profile=profile)
     evaluator.seeds = range(trials)
-    return StepSearch(evaluator, sample, [], SearchHistory(original_s=1000))
+    return StepSearch(evaluator, sample, [], SearchHistory(original_s=1000, samples=[sample]))
 
 
 def make_changes(*settings):
@@ -66,10 +66,10 @@ def choose_site(search, monkeypatch, *, rough_s, with_site_s, without_site_s):
         return with_site_s if MOVE in get_settings(steps) else without_site_s
 
     recipe = prune_recipe(search, build_recipe(search.evaluator))
-    monkeypatch.setattr(plan, "_project_harm_s", lambda *_: rough_s)
-    monkeypatch.setattr(plan, "_estimate_harm_s", estimate_harm_s)
-    monkeypatch.setattr(plan, "add_required_steps", lambda search, steps: steps)
-    return get_settings(plan._choose_site(search, recipe))
+    monkeypatch.setattr(recipe_estimates, "_project_harm_s", lambda *_: rough_s)
+    monkeypatch.setattr(recipe_estimates, "_estimate_harm_s", estimate_harm_s)
+    monkeypatch.setattr(recipe_estimates, "add_required_steps", lambda search, steps: steps)
+    return get_settings(recipe_estimates.choose_site(search, recipe))
 
 
 @pytest.mark.parametrize(
@@ -171,9 +171,11 @@ def test_a_store_without_a_failover_gets_the_fixes_of_its_findings():
 
 def test_a_recipe_without_a_gain_gets_no_annual_estimate(monkeypatch):
     """A sound design would take twice as long to get no step."""
-    monkeypatch.setattr(plan, "estimate_year", lambda *_, **__: pytest.fail("estimated"))
+    monkeypatch.setattr(
+        recipe_estimates, "estimate_year", lambda *_, **__: pytest.fail("estimated")
+    )
     search = make_search(ONE_SITE)
-    assert not plan._sample_recipe(search, build_recipe(search.evaluator)).options
+    assert not recipe_estimates.sample_recipe(search, build_recipe(search.evaluator)).options
 
 
 def test_a_design_without_a_sample_gets_that_of_its_recipe():
@@ -184,7 +186,7 @@ def test_a_design_without_a_sample_gets_that_of_its_recipe():
     search.sample.cases = []
     search.sample.year = None
 
-    recipe = plan._sample_recipe(search, build_recipe(search.evaluator))
+    recipe = recipe_estimates.sample_recipe(search, build_recipe(search.evaluator))
     assert "galera.bookings.begins-alone=[]" in recipe.settings
     assert "galera.bookings.restart=100ms" in recipe.settings
     assert search.history.samples[-1].settings == recipe.settings
