@@ -64,6 +64,7 @@ def samples(releases: Path) -> dict[str, Any]:
         **_roles_and_causes(releases / "0.13.0", releases / "0.10.0/studies/sweep/results"),
         **_compared_orders(releases / "0.14.0"),
         "with_write_outage": sengu.open_study(releases / "0.15.0/studies/continued/results").frame,
+        **_rates_and_settings(releases / "0.16.0", releases / "0.15.0/designs/two-halls.yaml"),
     }
 
 
@@ -324,4 +325,13 @@ def _compared_orders(release: Path) -> dict[str, Any]:
         "slo_of_comparison": compared.check_slo,
         "causes_of_comparison": compared.breakdown("cause"),
         "differences_with_risk": compared.differences,
+    }
+
+
+def _rates_and_settings(release: Path, design: Path) -> dict[str, Any]:
+    stored = sengu.open_study(release / "studies/by-rate/results")
+    return {
+        "best_of_sweep": stored.best,
+        "risk_by_cause": stored.breakdown("cause"),
+        "rows_of_design": sengu.check(sengu.design(design)).rows(),
     }
