@@ -227,7 +227,7 @@ class Sentinels(ManagerOf[RedisStore]):
         return Resolution((master,), checks_role=True)
 
     def _answer_start_script(self, host: str) -> RedisServer | None:
-        """Return the master that a server's start script on ``host`` is told; None without a reply.
+        """Return the master that Sentinel names to a script on ``host``; None without a reply.
 
         Source: ``start-node.sh`` in Bitnami's ``redis`` chart 23.1.1. There, a restarted Sentinel
         asks the others too, and so is never stale. Here it is, so the newest configuration counts.

@@ -1,4 +1,4 @@
-"""What the first steps achieve before anything is bought."""
+"""The annual effect of the steps before the first purchase."""
 
 from __future__ import annotations
 

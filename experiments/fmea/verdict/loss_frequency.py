@@ -1,4 +1,4 @@
-"""How often the loss of a host or site has an outcome.
+"""The frequency with which the loss of a host or site has an outcome.
 
 An outage that affects each host of a site with some probability seldom hits those that matter.
 Trials find the minimal cut sets, as in fault tree analysis: the smallest sets of hosts whose loss

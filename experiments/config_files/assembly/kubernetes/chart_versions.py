@@ -70,7 +70,7 @@ def mark_old_release(files: Iterable[PodFile], release: ChartRelease) -> Iterato
             yield file
             continue
 
-        # The files of one set of pods must go on sharing it.
+        # The files of one set of pods must still share it.
         if pods not in marked:
             marked[pods] = replace(pods, guesses=(*pods.guesses, guess))
         yield file._replace(pod_set=marked[pods])

@@ -40,7 +40,7 @@ def find_plugin_side(key: str) -> str:
 
 
 class Dialect:
-    """What is known about the real servers that a change is for."""
+    """The known facts about the real servers that a change is for."""
 
     def __init__(self, change: BlockChange) -> None:
         self._change = change
