@@ -46,6 +46,7 @@ mysqlfailover:
     slaves: [db02]
     exec-before: [power-off-old-master, deregister-master-db.sh]
     fencing: {power-control: out-of-band}
+    register-retry: 5s
     tcp-retries2: 5
     tcp-syn-retries: 2
 consul:

@@ -321,7 +321,9 @@ def test_the_tutorial_runs(
     save_files(text, tmp_path)
     script = "".join(block["text"] for block in BLOCK.finditer(text) if block["info"] == "sh")
     for words, target in parse_commands(script):
-        quick = ["--horizon", "1d", "--workers", "1"] * ("--profile" in words)
+        quick = ["--workers", "1"] * ("--profile" in words)
+        is_overview = words[0].endswith(".yaml")
+        quick += ["--horizon", "1d"] * ("--profile" in words and not is_overview)
         quick += ["--years", "30", "--max-years", "30"] * ("--decide" in words)
         # A few days cannot decide, which gives exit code 1.
         assert main([*words, *quick]) == ("--decide" in words), words
