@@ -142,14 +142,14 @@ def search_plan(
         if not steps:
             history.forget_later_samples()
 
-    # Run forward passes until one changes nothing. The recipe's new site is already judged.
+    # Run forward passes until one changes nothing.
     with show_stage(IMPROVING):
         revised: PlanSteps | None = steps
         while revised is not None:
             plan = _make_plan(evaluator, revised)
             on_plan(plan)
             search = _start_pass(first, plan.settings) if plan.steps else first
-            revised = run_pass(search, plan.steps, with_sites=not recipe.adds_site)
+            revised = run_pass(search, plan.steps)
 
         return replace(
             plan,

@@ -14,39 +14,32 @@ from sengu.experiments.fixes.steps.step import PlanSteps, list_new_steps
 from sengu.experiments.fmea.analysis import explain_year
 
 
-def run_pass(search: StepSearch, steps: PlanSteps, *, with_sites: bool) -> PlanSteps | None:
+def run_pass(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
     """Return the steps after one pass; None if it changes nothing."""
     fewer_steps = drop_doubtful_step(search, steps)
     if fewer_steps is not None:
         return fewer_steps
 
-    attempts = _list_attempts(search, steps, with_sites=with_sites)
+    attempts = _list_attempts(search, steps)
     return confirm_first(search, start=steps, attempts=attempts) or None
 
 
-def _improve(search: StepSearch, start: PlanSteps, *, with_sites: bool) -> PlanSteps:
+def _improve(search: StepSearch, start: PlanSteps) -> PlanSteps:
     """Add steps while one qualifies, and drop those that they overtake, until neither happens."""
-    steps = search.add_steps(start, with_sites=with_sites)
+    steps = search.add_steps(start)
     while steps != start:
         steps = add_required_steps(search, steps)
         fewer_steps = drop_step(search, steps)
         if fewer_steps is None:
             break
-        steps = search.add_steps(fewer_steps, with_sites=with_sites)
+        steps = search.add_steps(fewer_steps)
     return steps
 
 
-def _list_attempts(
-    search: StepSearch, start: PlanSteps, *, with_sites: bool
-) -> Iterator[PlanSteps]:
+def _list_attempts(search: StepSearch, start: PlanSteps) -> Iterator[PlanSteps]:
     """Yield the result of a pass, and then more modest ones, in case the estimate rejects it."""
     if search.sample.cases:
-        steps = _improve(search, start, with_sites=with_sites)
-
-        # The sample lacks the faults of a new site, so that is the most doubtful step.
-        if any(step.remedy.added_sites for step in list_new_steps(steps, earlier=start)):
-            yield steps
-            steps = _improve(search, start, with_sites=False)
+        steps = _improve(search, start)
         yield from _shorten(search, steps, start=start)
 
     # The recipe adds no first failover manager, and a race cannot join one with its replica.

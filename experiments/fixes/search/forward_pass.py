@@ -87,17 +87,15 @@ class StepSearch:
         """Return the weighted harm a year after some steps, in the sample."""
         return float(self.sample.measure(get_settings(steps), self.sample.settings).sum())
 
-    def add_steps(self, steps: PlanSteps, *, with_sites: bool) -> PlanSteps:
-        """Add the winner of a race while one qualifies; ``with_sites``, one may add a site."""
+    def add_steps(self, steps: PlanSteps) -> PlanSteps:
+        """Add the winner of a race while one qualifies."""
         while self.measure_left_s(steps) > MIN_GAIN_S:
             evaluator = self.apply(steps)
             race = Race(self.sample, evaluator, self._ineffective, self.history.host_price_s)
-            race.enter(self._list_candidates(evaluator, with_sites=with_sites))
+            race.enter(self._list_candidates(evaluator))
             winner = self._find_winner(race, evaluator)
             if winner is None:
                 break
-            if winner.change.adds_site:
-                with_sites = False
 
             steps = (*steps, check_step(evaluator, winner.change, self.findings))
             self.on_step(steps)
@@ -122,14 +120,10 @@ class StepSearch:
             race.withdraw(winner)
         return None
 
-    def _list_candidates(
-        self, evaluator: ChangedEvaluator, *, with_sites: bool
-    ) -> list[ProposedChange]:
-        """Return the changes that enter a race."""
+    def _list_candidates(self, evaluator: ChangedEvaluator) -> list[ProposedChange]:
+        """Return the changes that enter a race. The sample lacks the faults of a new site."""
         design = evaluator.design.spec
         singles = candidate_fixes(design, ("outage", "split brain", "lost writes"))
-        changes = list(add_joint_changes(singles))
-        if not with_sites:
-            changes = [change for change in changes if not change.adds_site]
+        changes = [change for change in add_joint_changes(singles) if not change.adds_site]
         excluded = self.history.dropped | self.history.disproven
         return [change for change in changes if change.settings not in excluded]

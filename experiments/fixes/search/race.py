@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
 
 class Heat(NamedTuple):
-    """One round: the incidents to draw, and the candidates on existing sites that advance."""
+    """One round: the incidents to draw, and the candidates that advance."""
 
     incidents: int
     places: int
@@ -131,11 +131,7 @@ class Race:
         for heat in HEATS:
             gains_s = self._run_heat(candidates, heat.incidents)
             ranked = sorted(gains_s, key=lambda change: -gains_s[change])
-
-            # Changes that add a site compete for places of their own.
-            on_existing_sites = [change for change in ranked if not change.adds_site]
-            with_new_site = [change for change in ranked if change.adds_site]
-            candidates = on_existing_sites[: heat.places] + with_new_site[: heat.places // 3]
+            candidates = ranked[: heat.places]
 
         self._finalists += [Finalist(change, gain_s=gains_s[change]) for change in candidates]
 
