@@ -1,7 +1,7 @@
 """The reference pages, generated from the code that defines keys, columns, options and faults.
 
 The pages in ``docs/reference/design/`` are generated entirely. In the others, only the text between
-markers is replaced; that includes the levels of evidence in the README and the validation page.
+markers is replaced; that includes the levels of evidence in the README.
 """
 
 from __future__ import annotations
@@ -76,7 +76,7 @@ def pages() -> dict[Path, str]:
         "asks": _render_script_commands(),
         **_render_evidence(),
     }
-    marked = [*sorted(REFERENCE_DIR.glob("*.md")), ROOT / "README.md", ROOT / "docs/validation.md"]
+    marked = [*sorted(REFERENCE_DIR.glob("*.md")), ROOT / "README.md"]
     texts = {page: page.read_text(encoding="utf-8") for page in marked}
     for name in parts:
         if not any(f"<!-- {name} -->\n" in text for text in texts.values()):
