@@ -78,7 +78,7 @@ def review(
     """Write a web page for a design review.
 
     The page explains what breaks, why, and how to fix it to readers who do not know sengu. This one
-    HTML file prints on two pages; a collapsed appendix has all metrics and assumptions. It is
+    HTML file prints on about two pages; a collapsed appendix has all metrics and assumptions. It is
     written before any change is simulated, and replaced afterwards.
 
     Args:
