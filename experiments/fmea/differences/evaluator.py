@@ -37,7 +37,7 @@ from sengu.experiments.fmea.trials.failure_modes import (
 )
 from sengu.experiments.fmea.trials.fault import Fault
 from sengu.experiments.fmea.trials.fault_row import fault_row
-from sengu.experiments.fmea.trials.placements import INITIAL, Placement
+from sengu.experiments.fmea.trials.placements import INITIAL, Placement, list_exposed_masters
 from sengu.experiments.fmea.trials.rates import FaultRates
 from sengu.experiments.fmea.trials.survey import FaultOutcome, survey_with
 from sengu.experiments.simulation.maps import count_local_workers, map_nested
@@ -554,13 +554,15 @@ class FixEvaluator:
         """Return the faults that look worse with some seeds, replayed with all; the worst first."""
         untouched = self._list_untouched(changed, unchanged)
         is_moved = changed.placement != INITIAL
+        fenced = self._list_fenced_faults(changed)
 
         surveys = []
         for scenario in (changed, unchanged):
             modes = [
                 mode
                 for fault, mode in self.faults(scenario).items()
-                if fault not in untouched and (fault.depends_on_placement or not is_moved)
+                if fault not in untouched
+                and (fault.depends_on_placement or fault in fenced or not is_moved)
             ]
             outcomes = self.replay(scenario, modes, seeds)
             surveys.append((self.require(scenario), outcomes.values()))
@@ -581,6 +583,21 @@ class FixEvaluator:
             before = old_outcomes[old_mode] if old_mode else None
             comparisons.append(_Comparison(before=before, after=new_outcomes[new_mode]))
         return sorted(comparisons, key=lambda comparison: comparison.severity, reverse=True)
+
+    def _list_fenced_faults(self, scenario: Scenario) -> set[Fault]:
+        """Return the faults of a moved master that take down further programs on its host.
+
+        Fencing or a watchdog turns them into a loss of that host, so they depend on the placement.
+        """
+        design = self.require(Scenario(scenario.settings))
+        masters = list_exposed_masters(design, scenario.placement)
+        modes = [mode for fault, mode in self.faults(scenario).items() if fault.target in masters]
+
+        fenced = set()
+        for mode, outcome in self.replay(scenario, modes, self.seeds[:1]).items():
+            if any(trial.side_effects.hosts for trial in outcome.trials):
+                fenced.add(mode.fault)
+        return fenced
 
     def _is_race(self, outcome: FaultOutcome | None) -> bool:
         """Return whether a fault is a quick restart, or its known trials end in different ways."""

@@ -149,6 +149,21 @@ def host_signature(design: DesignSpec, host: str) -> tuple[object, ...]:
     return design.hosts[host].site, *programs
 
 
+def list_exposed_masters(design: DesignSpec, placement: Placement) -> set[str]:
+    """Return the addresses of moved masters whose host runs a program that the old host lacks."""
+    programs = list(design.programs())
+
+    def list_programs(host: str) -> set[tuple[str, str]]:
+        return {(each.system.name, each.group) for each in programs if each.host == host}
+
+    addresses = set()
+    for server in programs:
+        is_moved = server.system.stores_data and placement.moves.get(server.group) == server.host
+        if is_moved and list_programs(server.host) - list_programs(server.copies):
+            addresses.add(f"{server.process}@{server.host}")
+    return addresses
+
+
 def _move_master(design: DesignSpec, store: str, host: str) -> list[str]:
     """Return the overrides that make a replica the initial master; none if that is impossible."""
     promotion = _promote(design, store, host)
