@@ -151,9 +151,13 @@ class Audit:
                 changed, text = remedy.change.settings, f"{finding.title} {remedy.text}"
                 before, after = map(self._outcomes, (placed, self.settings(finding, *changed)))
                 yield Claim("version", self._has_options(changed), text)
-                yield Claim("effect", _has_effect(finding, before[fault], after[fault]), text)
+                if fault in before:
+                    yield Claim("effect", _has_effect(finding, before[fault], after[fault]), text)
+                else:  # The example is an incident of the year that has no row in the table.
+                    yield Claim("effect", _reduces(command, finding.harm, changed), text)
                 # The fix states its effect on the finding's own fault, not as a cost.
-                others = {name: other for name, other in after.items() if other is not after[fault]}
+                own = after.get(fault)
+                others = {name: other for name, other in after.items() if other is not own}
                 yield from self._check_costs(before, others, stated_costs(finding), text)
 
     def check_chains(self) -> Iterator[Claim]:
@@ -299,6 +303,14 @@ def _matters(command: str, harm: str, alternatives: Iterable[str]) -> bool:
         if after and abs(after[harm] - before[harm]) > before[harm] / 10:
             return True
     return False
+
+
+def _reduces(command: str, harm: str, settings: Iterable[str]) -> bool:
+    """Return whether some overrides reduce the harm of a replay."""
+    before = replay_command(command)
+    after = replay_command(command, *settings)
+    assert before is not None
+    return after is not None and after[harm] < before[harm]
 
 
 def _has_effect(finding: Finding, before: FaultOutcome, after: FaultOutcome) -> bool:

@@ -41,10 +41,8 @@ def test_the_demo_fits_one_screen(capsys: pytest.CaptureFixture[str]) -> None:
     assert max(map(len, lines)) <= 80
 
     # The first cause is that of the split brain, and the second that of the downtime.
-    causes = (
-        "A  Two masters: nothing stops the old master.* B  .*web on a cannot reach the master on b"
-    )
-    assert re.search(causes, " ".join(lines))
+    assert re.search(r"\nA  Two masters .*\n   Cause: nothing stops the old master", printed)
+    assert re.search(r"\nB  .*\n   Cause: .*web on a cannot reach the master on b", printed)
 
     saved = {path.name for path in demo.OUT.iterdir()}
     assert saved >= {"downtime.png", "incident.png", "demo-design.yaml", "demo-fixed.yaml"}

@@ -11,6 +11,7 @@ from typing import Final
 import pytest
 
 import sengu
+from sengu.experiments.figures.cause_names import label_part, name_causes
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.results import metrics
 from sengu.experiments.results.formatting import format_minutes, format_seconds
@@ -53,6 +54,7 @@ def test_the_mean_of_a_design_has_one_interval(study: sengu.Results) -> None:
     ranking = study.compare().rankings[0]
     text = extract_page_text(study._repr_html_())
     whole = [extract_figure_text(study.figure("waterfall", by=by)) for by in ("cause", "stage")]
+    names = name_causes([sengu.profile("cloud-2015").spec])
     for summary in study.summary().designs:
         mean = summary.numbers[DOWNTIME]
         (standing,) = (
@@ -79,7 +81,7 @@ def test_the_mean_of_a_design_has_one_interval(study: sengu.Results) -> None:
         bars = study.figure("waterfall", designs=[summary.design]).figure.axes[0].patches
         widths = {bar.get_gid(): bar.get_width() for bar in bars}
         cause, minutes = next(iter(summary.by_origin(DOWNTIME).items()))
-        assert widths[f"{cause}/0"] == pytest.approx(minutes.estimate)
+        assert widths[f"{label_part(cause, names)}/0"] == pytest.approx(minutes.estimate)
         lines = {line.get_gid(): line for line in study.figure("nines").figure.axes[0].lines}
         assert [*lines[f"{summary.design}/interval"].get_xdata()] == [mean.low, mean.high]
 

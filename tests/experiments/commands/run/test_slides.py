@@ -50,7 +50,7 @@ def test_three_designs_count_from_today() -> None:
         ({"profile.scale": [1, 10]}, "failure rate", "failure rates \N{MULTIPLICATION SIGN} 1"),
         (
             {"profile.faults.host-crash.mtbf": ["10y", "1y"]},
-            "MTBF of host-crash",
+            "rate",  # The name of this rate would not fit on the line.
             "host-crash MTBF 10y",
         ),
     ],
