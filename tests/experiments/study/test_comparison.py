@@ -133,7 +133,9 @@ def test_compare_prints_tables_and_json(
     # The results of single faults come first, then the table, then the recommendation.
     faults = " ".join(shown.partition("\n\n")[0].split())
     assert faults.startswith("One fault of 30 min") and shown.count("One fault") == 1
-    assert "When a01 hangs" in faults and "redundancy stays lost until an operator acts" in faults
+    # The designs differ after a failover. The table shows that, so no sentence follows it.
+    assert "a02 dies as master" in faults and "worse: down" in faults
+    assert "When a01 hangs" not in faults and "No single fault" not in faults
     assert shown.index("No recommendation: ") > shown.index("paired runs")
     assert main([*words, "--all"]) == 0
     details = capsys.readouterr().out
