@@ -8,7 +8,9 @@ State that cannot be restored, such as a generator, an iterator, a ``functools.c
 of another C type, raises SnapshotError. Modules and classes are not saved, so they must hold no
 state of a world: a cache at that level may only map immutable values to immutable values.
 
-Objects are handled in batches of one type, so that the loops run in C.
+Objects are handled in batches of one type, so that the loops run in C. Their contents are read
+through their public interfaces, as `gc.get_referents` may omit some: Python 3.13.5 reports nothing
+for the dict of an object's attributes.
 """
 
 from __future__ import annotations
@@ -19,8 +21,7 @@ from collections import defaultdict, deque
 from collections.abc import Callable, Iterable
 from enum import Enum
 from functools import cache, cached_property, partial
-from gc import get_referents
-from itertools import chain, compress, filterfalse
+from itertools import chain, compress, filterfalse, repeat
 from operator import attrgetter, call, ne
 from types import (
     BuiltinFunctionType,
@@ -44,15 +45,14 @@ A checkpoint saves only its length. The attribute may still be assigned another 
 _STATELESS: Final = (str, bytes, int, float, NoneType, type, ModuleType, Enum)
 """Types at which the traversal stops. It also stops at frozen pydantic models, such as a design."""
 
-_IMMUTABLE_CONTAINERS: Final = (
-    tuple,
-    frozenset,
-    MappingProxyType,
-    MethodType,
-    BuiltinFunctionType,
-    partial,
-)
-"""Types whose references never change."""
+_IMMUTABLE_CONTAINERS: Final = (tuple, frozenset, MappingProxyType)
+
+_BOUND_ATTRIBUTES: Final[dict[type, tuple[str, ...]]] = {
+    MethodType: ("__self__", "__func__"),
+    BuiltinFunctionType: ("__self__",),
+    partial: ("func", "args", "keywords"),
+}
+"""The read-only attributes in which each kind of bound callable has its references."""
 
 _CONTAINERS: Final = (dict, set, list, deque)
 
@@ -150,12 +150,22 @@ class Checkpoint:
         else:
             self._fills += map(attrgetter("extend"), filled)
             self._copies += map(tuple, filled)
-        if cls in _CONTAINERS:
-            return get_referents(*filled)
-        return chain(self._save_attributes(containers), get_referents(*containers))
+
+        references = _list_contents(filled)
+        if issubclass(cls, defaultdict):
+            references += map(attrgetter("default_factory"), containers)
+        if cls not in _CONTAINERS:
+            references += self._save_attributes(containers)
+        return references
 
     def _save_frozen(self, objects: list[object]) -> Iterable[object]:
-        return get_referents(*objects)
+        cls = type(objects[0])
+        references = _list_contents(objects) if issubclass(cls, _IMMUTABLE_CONTAINERS) else []
+        for name in _name_frozen_attributes(cls):
+            references += map(getattr, objects, repeat(name), repeat(None))
+        if cls.__dictoffset__:
+            references += chain.from_iterable(map(dict.values, map(vars, objects)))
+        return references
 
     def _save_attributes(self, objects: list[Any]) -> Iterable[object]:
         cls: Any = type(objects[0])
@@ -178,7 +188,23 @@ class Checkpoint:
             self._slots[layout.write] += rows
         self._append_only += append_only
         self._visited.update(zip(map(id, append_only), append_only, strict=True))
-        return references + get_referents(*append_only)
+        return references + _list_contents(append_only)
+
+
+def _list_contents(containers: list[Any]) -> list[object]:
+    """Return the items of some containers; those of a mapping are its keys and its values."""
+    contents = [*chain.from_iterable(containers)]
+    for container in containers:
+        if isinstance(container, (dict, MappingProxyType)):
+            contents += container.values()
+    return contents
+
+
+@cache
+def _name_frozen_attributes(cls: type) -> tuple[str, ...]:
+    """Return the attributes of an immutable type that are not in its ``__dict__``."""
+    bound = (name for base in cls.__mro__ for name in _BOUND_ATTRIBUTES.get(base, ()))
+    return (*bound, *_slot_names(cls))
 
 
 _Saver = Callable[[Checkpoint, list[Any]], Iterable[object]]
@@ -208,7 +234,7 @@ def _find_saver(cls: type) -> _Saver | None:
         return Checkpoint._save_containers
     parameters = getattr(cls, "__dataclass_params__", None)
     is_frozen = parameters is not None and parameters.frozen and not _has_cached_property(cls)
-    if issubclass(cls, _IMMUTABLE_CONTAINERS) or is_frozen:
+    if issubclass(cls, (*_IMMUTABLE_CONTAINERS, *_BOUND_ATTRIBUTES)) or is_frozen:
         return Checkpoint._save_frozen
     if _count_visible_words(cls) < cls.__basicsize__ // _WORD:
         raise SnapshotError(f"{cls.__module__}.{cls.__qualname__} has state outside its attributes")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
+from operator import itemgetter
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -22,7 +23,6 @@ from sengu.experiments.annual.weighting import Placement, find_weighting
 from sengu.experiments.cache.memoize import cached
 from sengu.experiments.simulation.recording.driven_world import (
     DrivenWorld,
-    Resettable,
     RunConfig,
     build_run,
 )
@@ -33,6 +33,7 @@ from sengu.experiments.simulation.recording.redundancy import (
     read_redundancy,
     read_write_rates,
 )
+from sengu.experiments.simulation.recording.resettable import Resettable
 from sengu.experiments.simulation.recording.rest_state import RestState, read_rest_state
 from sengu.experiments.simulation.recording.side_effects import read_baseline
 from sengu.experiments.simulation.recording.weights import Undecided, Weights
@@ -334,7 +335,8 @@ def _build_stage(setup: Setup, history: History, *, is_weighted: bool) -> _Stage
         missed.update(pursue(history.goals, run.world, partial(run_incident, run)))
         return run, weights
 
-    resettable = Resettable(replay, once=not history.is_shared)  # This fills sources and missed.
+    # This fills sources and missed.
+    resettable = Resettable(replay, once=not history.is_shared, world_of=itemgetter(0))
     return _Stage(resettable, sources, frozenset(missed))
 
 

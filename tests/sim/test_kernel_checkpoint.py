@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import random
-from collections import deque
+from collections import defaultdict, deque
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import cache, cached_property, partial
 from hashlib import blake2b
 from itertools import count
+from types import MappingProxyType
 from typing import Any
 
 import pytest
@@ -171,3 +172,48 @@ def test_state_in_unusual_places_is_restored() -> None:
     assert (frozen.total, script["call"]()) == (3, 1)
     checkpoint.restore()
     assert (frozen.total, table.owner, script["call"]()) == (1, "a", 1)
+
+
+class Plain:
+    def __init__(self, items: list[int]) -> None:
+        self.items = items
+
+    def read(self) -> list[int]:
+        return self.items
+
+
+@dataclass(frozen=True)
+class Frozen:
+    items: list[int]
+
+
+@dataclass(frozen=True, slots=True)
+class FrozenSlots:
+    items: list[int]
+
+
+HOLDERS: dict[str, Callable[[list[int]], object]] = {
+    "attribute": Plain,
+    "frozen": Frozen,
+    "frozen slots": FrozenSlots,
+    "method": lambda items: Plain(items).read,
+    "built-in method": lambda items: items.append,
+    "argument": lambda items: partial(sorted, items),
+    "keyword": lambda items: partial(dict, items=items),
+    "key": lambda items: {Plain(items): 1},
+    "set": lambda items: frozenset({Plain(items)}),
+    "view": lambda items: MappingProxyType({"items": items}),
+    "factory": lambda items: defaultdict(items.copy),
+}
+
+
+@pytest.mark.parametrize("holder", HOLDERS)
+def test_each_kind_of_reference_is_followed(holder: str) -> None:
+    """If this fails, what only such a reference leads to would keep its state between trials."""
+    items = [1]
+    start = Checkpoint(HOLDERS[holder](items))
+
+    items.append(2)
+    start.restore()
+
+    assert items == [1]

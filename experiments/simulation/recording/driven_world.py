@@ -1,28 +1,23 @@
 """A world and its recorder, which can be run to a given time or one fault at a time.
 
 Every simulation uses a `DrivenWorld`, whether it is a year of a study, a replayed incident or a
-trial. `Resettable` restores a world between trials, which is faster than building it again.
+trial.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from contextlib import suppress
+from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Final, Generic, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
-from sengu.experiments.simulation.recording.garbage import freeze_reused_world
 from sengu.experiments.simulation.recording.recorder import Recorder
 from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.sim.checkpoint import Checkpoint, SnapshotError
 from sengu.sim.clock import YEAR_NS
 from sengu.sim.engine import Engine, Kernel
 from sengu.sim.recorded_faults import RecordedFault
-
-T = TypeVar("T")
 
 SERVICE_LIFE_YEARS: Final = 10
 """The length of a service life, which starts from the state in the design file.
@@ -116,34 +111,3 @@ def build_run(
         recorder.close()
         recorder.start_next_run()
     return DrivenWorld(world, recorder)
-
-
-class Resettable(Generic[T]):
-    """An object that can be reset to the state in which ``build`` returned it.
-
-    Pass ``once=True`` if it will probably be used only once; no checkpoint is taken then.
-    """
-
-    def __init__(self, build: Callable[[], T], *, once: bool = False) -> None:
-        self._build = build
-        self._value: T | None = build()
-        self._checkpoint: Checkpoint | None = None
-        if not once:
-            # The generators of a user's scripts cannot be restored.
-            with suppress(SnapshotError):
-                self._checkpoint = Checkpoint(self._value)
-                freeze_reused_world()
-
-    @property
-    def size(self) -> int:
-        """The number of objects that are kept."""
-        return 0 if self._checkpoint is None else self._checkpoint.size
-
-    def reset(self) -> T:
-        """Restore or rebuild the object, and return it. Earlier return values become invalid."""
-        value = self._value
-        if self._checkpoint is not None:
-            self._checkpoint.restore()
-        else:
-            self._value = None
-        return self._build() if value is None else value

@@ -5,8 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import cached_property, partial
 
-from sengu.experiments.simulation.recording.driven_world import Resettable
+from sengu.experiments.simulation.recording.driven_world import DrivenWorld
 from sengu.experiments.simulation.recording.garbage import collect_after_trial
+from sengu.experiments.simulation.recording.resettable import Resettable
 from sengu.experiments.simulation.trials.fault_script import FaultCommand
 from sengu.experiments.simulation.trials.trial import (
     Attach,
@@ -35,7 +36,11 @@ class TrialRunner:
         # A world that survives a collection is not freed by the next one, so collect first.
         if once:
             collect_after_trial()
-        self._initial_trial = Resettable(partial(_build_settled_trial, config, *attach), once=once)
+        self._initial_trial = Resettable(
+            partial(_build_settled_trial, config, *attach),
+            once=once,
+            world_of=lambda trial: DrivenWorld(trial.world, trial.recorder),
+        )
 
     @cached_property
     def names(self) -> TargetNames:

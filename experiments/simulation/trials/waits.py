@@ -12,10 +12,10 @@ from sengu.experiments.cache.keys import hash_design
 from sengu.experiments.cache.memoize import cached
 from sengu.experiments.simulation.recording.driven_world import (
     DrivenWorld,
-    Resettable,
     RunConfig,
     build_run,
 )
+from sengu.experiments.simulation.recording.resettable import Resettable
 from sengu.experiments.simulation.trials.fault_script import parse_fault
 from sengu.experiments.simulation.trials.trial import REST_NS, no_faults
 from sengu.experiments.simulation.world.world import World
@@ -51,7 +51,8 @@ def measure_waits_s(
     design: DesignSpec, profile: ProfileSpec, seed: int, trial: int, hosts: Sequence[str]
 ) -> list[float]:
     """Return the outage after each of the hosts fails alone."""
-    start = Resettable(partial(_build_run, design, profile, seed, trial), once=len(hosts) == 1)
+    build = partial(_build_run, design, profile, seed, trial)
+    start = Resettable(build, once=len(hosts) == 1, world_of=lambda run: run)
     return [_measure_outage_s(start.reset(), host, seed, trial) for host in hosts]
 
 

@@ -16,7 +16,7 @@ from sengu.experiments.annual.setup import Setup
 from sengu.experiments.api.annual_table import describe_method, format_estimate
 from sengu.experiments.results.metrics import WRITES_LOST
 from sengu.experiments.results.statistics.markov_chain import occupancy, occupancy_gradient
-from sengu.experiments.simulation.recording import driven_world
+from sengu.experiments.simulation.recording import resettable
 from sengu.experiments.study.analysis.first_year import describe_first_year
 from sengu.models.mysql.spec import THREAD_LAG
 from sengu.sim.checkpoint import SnapshotError
@@ -214,7 +214,7 @@ def test_checkpoints_give_the_same_estimate_as_new_worlds(monkeypatch: pytest.Mo
     def refuse(root: object) -> None:
         raise SnapshotError
 
-    monkeypatch.setattr(driven_world, "Checkpoint", refuse)
+    monkeypatch.setattr(resettable, "Checkpoint", refuse)
     forget_outcomes()
     assert estimate(ONE_WAY, rates).interval_of("down_s") == restored.interval_of("down_s")
 

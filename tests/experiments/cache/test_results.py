@@ -18,7 +18,7 @@ from sengu.experiments.cache.settings import disable_cache
 from sengu.experiments.cli import main
 from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.trials.survey import TrialBatch, run_batch
-from sengu.experiments.simulation.recording.driven_world import Resettable
+from sengu.experiments.simulation.recording.resettable import Resettable
 from sengu.experiments.simulation.trials import trial
 from sengu.experiments.simulation.trials.waits import find_master_hosts, measure_waits_s
 from tests.support.shipped_specs import design_of, profile_of

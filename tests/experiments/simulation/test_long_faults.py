@@ -9,9 +9,10 @@ import sengu
 from sengu.experiments.fmea.trials.failure_modes import possible_faults
 from sengu.experiments.fmea.trials.survey import load_operators
 from sengu.experiments.fmea.trials.symmetry import equivalence_key
-from sengu.experiments.simulation.recording.driven_world import Resettable, RunConfig, build_run
+from sengu.experiments.simulation.recording.driven_world import RunConfig, build_run
 from sengu.experiments.simulation.recording.garbage import collect_after_trial
 from sengu.experiments.simulation.recording.incident_shortcuts import enable_shortcuts
+from sengu.experiments.simulation.recording.resettable import Resettable
 from sengu.experiments.simulation.trials.trial import no_faults, parse_script
 from sengu.experiments.spec.catalogue import shipped
 from sengu.experiments.spec.symmetry import HostSymmetry

@@ -16,10 +16,10 @@ from pydantic import BaseModel
 
 from sengu.experiments.simulation.recording.driven_world import (
     DrivenWorld,
-    Resettable,
     RunConfig,
     build_run,
 )
+from sengu.experiments.simulation.recording.resettable import Resettable
 from sengu.experiments.simulation.recording.rest_state import read_rest_state
 from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.experiments.simulation.trials.fault_script import FaultCommand, parse_fault, usage

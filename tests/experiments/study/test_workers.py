@@ -16,8 +16,8 @@ import pytest
 
 from sengu.experiments.api.arguments import read_workers
 from sengu.experiments.simulation.recording import garbage
-from sengu.experiments.simulation.recording.driven_world import Resettable
 from sengu.experiments.simulation.recording.garbage import collect_after_run, collect_between_runs
+from sengu.experiments.simulation.recording.resettable import Resettable
 from sengu.experiments.study import workers
 from sengu.experiments.study.container import Limits, read_limits
 from sengu.experiments.study.errors import StudyError

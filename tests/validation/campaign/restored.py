@@ -12,10 +12,10 @@ from sengu.experiments.fmea.trials.consequences import ConsequenceRecorder
 from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, FailureMode, possible_faults
 from sengu.experiments.simulation.recording.driven_world import (
     DrivenWorld,
-    Resettable,
     RunConfig,
     build_run,
 )
+from sengu.experiments.simulation.recording.resettable import Resettable
 from sengu.experiments.simulation.trials.runner import TrialRunner
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
 from sengu.experiments.spec.profile import DAY_NS, ProfileSpec

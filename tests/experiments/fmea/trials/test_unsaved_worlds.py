@@ -5,7 +5,7 @@ import pytest
 import sengu
 from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.trials.survey import TrialBatch, run_batch
-from sengu.experiments.simulation.recording import driven_world
+from sengu.experiments.simulation.recording import resettable
 from sengu.sim.checkpoint import Checkpoint
 from tests.support.single_faults import survey
 
@@ -26,7 +26,7 @@ def checkpoints(monkeypatch):
         taken.append(Checkpoint(value))
         return taken[-1]
 
-    monkeypatch.setattr(driven_world, "Checkpoint", take)
+    monkeypatch.setattr(resettable, "Checkpoint", take)
     return taken
 
 
