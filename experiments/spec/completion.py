@@ -10,14 +10,13 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from copy import deepcopy
 from typing import Any, Final, NamedTuple
 
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.spec.assumptions import (
     Rule,
     implied_defaults,
     required_defaults,
     typical_defaults,
 )
-from sengu.experiments.spec.nodes import Entry, MappingNode, Node, to_node, to_plain
+from sengu.experiments.spec.nodes import MappingNode, to_plain, update_node
 from sengu.experiments.spec.publishing import REASON, derive_publishing
 from sengu.experiments.spec.ranges import expand_ranges
 from sengu.experiments.spec.short_forms import expand_short_forms
@@ -72,8 +71,10 @@ def complete_document(
     optional_rules = typical_defaults if short else implied_defaults
     optional = list(_fill_defaults(design, model, optional_rules))
 
+    completed = update_node(expanded, design, expanded.mark)
+    assert isinstance(completed, MappingNode)
     return Completed(
-        document=_add_values(expanded, design, expanded.mark),
+        document=completed,
         assumptions=(*derived, *required, *optional),
         short=short,
     )
@@ -112,21 +113,6 @@ def _fill_defaults(
             yield from fill(value, models[0], path)
 
     yield from fill(design, model, ())
-
-
-def _add_values(node: Node, value: Any, mark: Mark) -> Any:
-    """Copy new values to the node. A missing key gets the source position of its block."""
-    if not isinstance(node, MappingNode):
-        return node if to_plain(node) == value else to_node(value, node.mark)
-
-    entries = dict(node.entries)
-    for key, inner in value.items():
-        if key in entries:
-            key_mark = entries[key].mark
-            entries[key] = Entry(key_mark, _add_values(entries[key].node, inner, key_mark))
-        else:
-            entries[key] = Entry(mark, to_node(inner, mark))
-    return MappingNode(entries, node.mark)
 
 
 def assumption_comments(assumptions: Iterable[Assumption]) -> dict[Path, str]:

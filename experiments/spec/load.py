@@ -27,6 +27,7 @@ from sengu.experiments.spec.error_wording import (
 )
 from sengu.experiments.spec.host_aliases import resolve_path
 from sengu.experiments.spec.inheritance import drop_outdated_sources
+from sengu.experiments.spec.migrations import migrate_document
 from sengu.experiments.spec.nodes import (
     ListNode,
     MappingNode,
@@ -42,6 +43,7 @@ from sengu.experiments.spec.publishing import REASON, TEMPLATE
 from sengu.experiments.spec.ranges import expand_ranges
 from sengu.experiments.spec.short_forms import expand_short_forms
 from sengu.experiments.spec.yaml_document import parse_document
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.override import parse_override
 from sengu.models.base.spec.base import FieldError, StrictModel
 from sengu.models.base.spec.quantities import format_value, nearest
@@ -87,6 +89,9 @@ def read_spec(
     folder: Path | None = None,
 ) -> tuple[M, Completed]:
     """Validate a document; return the spec and the completed document with its assumptions."""
+    if model is DesignSpec:
+        document = _migrate_once(_Identity(document))
+
     short = _is_short(_Identity(document), model) if overrides else None
     versions = [document]
     for override in overrides:
@@ -120,6 +125,11 @@ class _Identity:
 
     def __hash__(self) -> int:
         return id(self.document)
+
+
+@lru_cache(maxsize=4)
+def _migrate_once(key: _Identity) -> MappingNode:
+    return migrate_document(key.document)
 
 
 @lru_cache(maxsize=4)

@@ -87,6 +87,23 @@ def to_node(value: Any, mark: Mark) -> Node:
             return ScalarNode(value, mark)
 
 
+def update_node(node: Node, value: Any, mark: Mark) -> Node:
+    """Return a node with this plain value, and with the positions of ``node``.
+
+    A new key gets the position of its block, which is ``mark`` at the top level.
+    """
+    if not isinstance(node, MappingNode) or not isinstance(value, dict):
+        return node if to_plain(node) == value else to_node(value, node.mark)
+
+    entries = {}
+    for key, inner in value.items():
+        if old := node.entries.get(key):
+            entries[key] = Entry(old.mark, update_node(old.node, inner, old.mark))
+        else:
+            entries[key] = Entry(mark, to_node(inner, mark))
+    return MappingNode(entries, node.mark)
+
+
 def relocate(node: Node, mark: Mark) -> Node:
     """Return a copy of a node in which everything is at the position `mark`."""
     match node:

@@ -175,10 +175,6 @@ def distribution_to_mapping(distribution: Distribution) -> Any:
             raise TypeError(f"unknown distribution {distribution!r}")
 
 
-_DEPRECATED = {"deprecated": True}
-"""The marker of a deprecated key. Drafts omit such keys; `sengu show` keeps them for scripts."""
-
-
 def _format_seconds(seconds: float) -> str:
     return format_duration(from_seconds(seconds))
 
@@ -189,7 +185,7 @@ def _to_yaml(value: Any, dumped: Any, *, brief: bool) -> Any:
         block = CommentedMap()
         for name, field in type(value).model_fields.items():
             item = getattr(value, name)
-            if brief and (item == field.default or field.json_schema_extra == _DEPRECATED):
+            if brief and item == field.default:
                 continue
             key = file_key(name)
             block[key] = _to_yaml(item, dumped[key], brief=brief)

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from sengu.experiments.simulation.world.faults import resolve_targets
+from sengu.experiments.spec.migrations import migrate_keys
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.decision import goal_from_json
 from sengu.experiments.study.errors import StudyRefused
@@ -144,6 +145,11 @@ def migrate(document: Document, directory: Path) -> Document:
         )
     for earlier in range(number, FORMAT):
         document = MIGRATIONS[earlier](document)
+
+    designs = document.get("designs")
+    if isinstance(designs, dict) and all(isinstance(design, dict) for design in designs.values()):
+        migrated = {name: migrate_keys(design) for name, design in designs.items()}
+        document = {**document, "designs": migrated}
     return {**document, "format": FORMAT}
 
 

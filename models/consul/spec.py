@@ -313,16 +313,10 @@ class ConsulSpec(StrictModel):
 
     kind: ClassVar[str] = "consul"
     short_form: ClassVar[tuple[str, ...] | None] = ("servers",)
-    conflicting_keys: ClassVar[Mapping[str, tuple[str, ...]]] = {
-        "version": ("era",),
-        "era": ("version",),
-    }
     version: Annotated[str, BeforeValidator(RELEASES.read), RELEASE_SCHEMA] = RELEASES.newest
     """The Consul version, which determines the defaults and all timers that are not configurable.
     Versions before 0.7 behave like `0.5.2`, the version of the talk, and later ones like `1.19.2`.
     """
-    era: Era = Field(default="new", json_schema_extra={"deprecated": True})
-    """Deprecated alias of `version`: `2015` is 0.5.2, and `new` is 1.19.2."""
     servers: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b", "c"]])
     """The hosts that run a Consul server. All other hosts run a client agent."""
     raft_multiplier: int | None = Field(default=None, ge=1, le=10)
@@ -356,27 +350,12 @@ class ConsulSpec(StrictModel):
         "template": TEMPLATE_HINT,
         "check-interval": _INTERVAL_HINT,
         "dnsmasq": "it belongs in names",
+        "era": "version replaces it; remove this key",
         "performance": "put raft-multiplier directly in the consul block",
     }
     services: dict[Name, ConsulServiceSpec] = Field(default={})
     """The registered services and their checks."""
     restart: SupervisorDelay = None
-
-    @model_validator(mode="after")
-    def _derive_version_and_era(self) -> ConsulSpec:
-        """Derive ``version`` and ``era`` from each other.
-
-        Old studies store only ``era``, which is ``2015`` for all versions before 1.0.
-        """
-        fields_set = self.model_fields_set
-        if "version" not in fields_set and self.era == "2015":
-            object.__setattr__(self, "version", RELEASES.oldest)
-
-        era = "2015" if self.version.startswith("0.") else "new"
-        if "era" in fields_set and self.era != era:
-            raise FieldError(("era",), f"conflicts with version {self.version}; remove era")
-        object.__setattr__(self, "era", era)
-        return self
 
     @model_validator(mode="after")
     def _require_releases(self) -> ConsulSpec:

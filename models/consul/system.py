@@ -56,6 +56,6 @@ CONSUL: Final = System(
     lanes={"consul": {"leader": "nominal", "members failed": "recovering", "no leader": "failed"}},
     observer_lanes={"consul": "Consul"},
     log=CONSUL_LOG,
-    facts=("era", "latency", "script-run-time", "commit-time", "recursors"),
+    facts=("latency", "script-run-time", "commit-time", "recursors"),
     changes=(propose_voter_move, propose_more_voters, propose_stale_reads, propose_supervisor),
 )

@@ -46,7 +46,7 @@ redis: {shop: [a, b]}
 sentinel: {shop: [a, b, c]}
 applications: {web: [b, w1, w2, w3, w4, w5, w6, w7, w8]}
 """
-ALL_OPTIONS = ("consul.era=new", "redis.foo.min-replicas-to-write=1")
+ALL_OPTIONS = ("consul.version=1.19.2", "redis.foo.min-replicas-to-write=1")
 TWO_REPLICAS = ("hosts.a03={site: east, boot: 2min}", "redis.foo.replicas=[a02, a03]")
 WITH_SWAPS = (
     "operator.swaps={every: 10min, stores: [foo-db], takes: 30s}",
@@ -67,7 +67,7 @@ FENCING = (
 )
 IN_CONSUL = (
     "etcd=null",
-    "consul={era: new, servers: [a, b, c]}",
+    "consul={version: 1.19.2, servers: [a, b, c]}",
     "operator={alert-after: 1min, swaps: {every: 10min, stores: [pg], takes: 30s}}",
 )
 BY_HAND = ("etcd=null", "patroni={}", "operator={alert-after: 1min, promote-by-hand: [pg]}")

@@ -19,6 +19,7 @@ from sengu.sim.trace import Record, Trace
 from sengu.sim.watch import Watch
 
 Role = Literal["master", "slave", "down", "hung"]
+VERSIONS = {"2015": "0.5.2", "new": "1.19.2"}
 
 
 class FakeRedis(Entity):
@@ -63,7 +64,7 @@ class ConsulWorld:
         }
         check = check or CheckSpec(name="redis")
         self.spec = ConsulSpec(
-            era=era,
+            version=VERSIONS[era],
             servers=tuple(hosts[:servers]),
             raft_multiplier=multiplier,
             dns_config=dns_config or DnsConfigSpec(),

@@ -21,6 +21,7 @@ from sengu.sim.network import Network
 from sengu.sim.state import Entity, state
 from sengu.sim.trace import Record, Trace
 from sengu.sim.watch import Watch
+from tests.support.consul_worlds import VERSIONS
 
 Health = Literal["passing", "warning", "critical", "hung"]
 Role = Literal["master", "slave", "down", "hung"]
@@ -77,7 +78,9 @@ class NamesWorld:
         )
         self.table = ProcessTable(self.kernel, design, self.hosts)  # type: ignore[arg-type]
         agents = {host: self.table.make("consul", host, Fixed(supervisor_s)) for host in hosts}
-        self.spec = ConsulSpec(era=era, servers=tuple(hosts[:servers]), external_nodes=EXTERNAL)
+        self.spec = ConsulSpec(
+            version=VERSIONS[era], servers=tuple(hosts[:servers]), external_nodes=EXTERNAL
+        )
         self.consul = ConsulCluster(self.kernel, self.trace, self.network, self.spec, agents)
         self.applications: dict[tuple[str, str], FakeApplication] = {}
         for service, service_hosts in (services or {}).items():

@@ -10,6 +10,7 @@ from typing import Any
 from sengu.experiments.spec.catalogue import EXTENDS, is_path
 from sengu.experiments.spec.completion import complete_document
 from sengu.experiments.spec.load import override_value
+from sengu.experiments.spec.migrations import migrate_document
 from sengu.experiments.spec.nodes import MappingNode, to_node, to_plain
 from sengu.experiments.spec.ranges import expand_ranges
 from sengu.experiments.spec.rewriting.alignment import list_entries
@@ -28,8 +29,8 @@ Tree = dict[str, Any]
 def apply_settings(text: str, settings: Sequence[str]) -> str:
     """Apply settings as ``--set`` does; raises SpecError for an unknown path."""
     document = parse_document(text, "design")
-    is_short = complete_document(document, DesignSpec).short
-    changed = document
+    changed = migrate_document(document)
+    is_short = complete_document(changed, DesignSpec).short
     for setting in settings:
         changed = override_value(changed, DesignSpec, setting, is_short)
 
@@ -48,8 +49,9 @@ def edit_tree(text: str, change: Callable[[Tree], object]) -> str:
     The tree includes assumed blocks, such as etcd; they are written only if they change.
     """
     document = parse_document(text, "design")
-    completed = complete_document(document, DesignSpec)
-    tree = _expand(document)
+    migrated = migrate_document(document)
+    completed = complete_document(migrated, DesignSpec)
+    tree = _expand(migrated)
     assumed = {
         path[0]: value
         for path, value, _ in completed.assumptions

@@ -6,8 +6,7 @@ import statistics
 
 import pytest
 
-import sengu
-from sengu.experiments.spec.catalogue import find, load_design
+from sengu.experiments.spec.catalogue import load_design
 from sengu.models.consul.raft import Server
 from sengu.sim.clock import from_seconds, to_seconds
 from tests.support.consul_worlds import ConsulWorld
@@ -123,36 +122,6 @@ def test_a_slow_fsync_deposes_the_leader() -> None:
 
 
 @pytest.mark.parametrize(
-    ("settings", "version", "era"),
-    [
-        ((), "0.5.2", "2015"),
-        (("consul.version=1.16.1",), "1.16.1", "new"),
-        (("consul.era=new",), "1.19.2", "new"),
-        (("consul.era='2015'",), "0.5.2", "2015"),
-    ],
-)
-def test_version_and_era_are_consistent(settings: tuple[str, ...], version: str, era: str) -> None:
-    """If this fails, a design with the deprecated key is refused, or gets another version."""
-    consul = load_design("deck-names", settings)[1].consul
-    assert consul is not None
-    assert (consul.version, consul.era) == (version, era)
-
-
-def test_setting_the_version_overrides_the_era() -> None:
-    """If this fails, `--set consul.version` does not work on a file with the deprecated key."""
-    text = find("design", "deck-names").text.replace("version: 0.5.2", 'era: "2015"')
-    older = sengu.parse_design(text)
-    assert older.spec == load_design("deck-names")[1]
-    assert older.set("consul.version", "1.7").spec.consul.era == "new"
-
-
-def test_an_era_that_contradicts_the_version_is_refused() -> None:
-    """If this fails, one of the two keys is silently ignored."""
-    with pytest.raises(sengu.SpecError, match="remove era"):
-        load_design("deck-names", ["consul={era: new, version: 0.5.2, servers: [consul01]}"])
-
-
-@pytest.mark.parametrize(
     ("version", "multiplier", "allows_stale", "max_stale_s", "suspicion"),
     [
         ("0.6.4", 1, False, 5, 5),
@@ -164,7 +133,7 @@ def test_an_era_that_contradicts_the_version_is_refused() -> None:
 def test_each_version_has_its_own_defaults(
     version: str, multiplier: int, allows_stale: bool, max_stale_s: int, suspicion: int
 ) -> None:
-    """If this fails, Consul 0.7 to 0.9 get the defaults of 0.5, or their stored era changes."""
+    """If this fails, Consul 0.7 to 0.9 get the defaults of 0.5."""
     consul = load_design("deck-names", [f"consul.version={version}"])[1].consul
     assert consul is not None
     assert (consul.multiplier, consul.allows_stale) == (multiplier, allows_stale)
@@ -172,4 +141,3 @@ def test_each_version_has_its_own_defaults(
         max_stale_s,
         suspicion,
     )
-    assert consul.era == "2015"

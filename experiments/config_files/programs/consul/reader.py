@@ -54,9 +54,7 @@ if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.inventory import Inventory
     from sengu.models.consul.spec import CheckSpec
 
-AGENT: Final = Options(
-    "consul.ConsulSpec", separator="_", exclude=("era", "commit_time", "recursors")
-)
+AGENT: Final = Options("consul.ConsulSpec", separator="_", exclude=("commit_time", "recursors"))
 """The options of the agent and of its ``performance`` section."""
 
 GOSSIP: Final = Options("consul.GossipSpec", separator="_")

@@ -82,7 +82,7 @@ etcd:
   election-timeout: 1s
   restart: *restart                              # assumed
 consul:
-  era: new                                       # assumed
+  version: 1.19.2                                # assumed
   servers: [etcd1, etcd2, etcd3]
   datacenter: fra1
   raft-multiplier: 1

@@ -5,7 +5,7 @@ hosts:
   db3: {site: lan, boot: {law: uniform, low: 8s, high: 18s}}
   lb1: {site: lan, boot: 30s}
 network: {within-site: 50us}
-consul: {servers: [db1, db2, db3], era: new, restart: 100ms, dns-config: {allow-stale: no}}
+consul: {servers: [db1, db2, db3], version: 1.19.2, restart: 100ms, dns-config: {allow-stale: no}}
 applications:
   web: {instances: {web: lb1}, calls: {api: {resolver: consul}}}
   api: {instances: {api: lb1}, traffic: internal}
