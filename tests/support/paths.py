@@ -4,4 +4,6 @@ from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
 TESTS = ROOT / "tests"
-RELEASES = TESTS / "compatibility/releases"
+STORED_STUDIES = TESTS / "compatibility/studies"
+STORED_FILES = TESTS / "compatibility/files"
+CONFIGURATIONS = TESTS / "compatibility/configurations"

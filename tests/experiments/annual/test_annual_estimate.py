@@ -22,7 +22,7 @@ from sengu.models.mysql.spec import THREAD_LAG
 from sengu.sim.checkpoint import SnapshotError
 from sengu.sim.clock import YEAR_S
 from tests.experiments.annual.small_cases import ALONE, ONE_WAY, estimate, fault, profile
-from tests.support.paths import RELEASES
+from tests.support.paths import STORED_FILES
 
 
 def test_the_cost_of_a_fault_is_its_rate_times_its_duration() -> None:
@@ -122,7 +122,7 @@ def test_a_key_without_a_ttl_does_not_force_the_fallback() -> None:
 def test_a_client_without_a_timeout_does_not_force_the_fallback() -> None:
     """Its timer would make an incident last ten years, as if faults overlapped all the time."""
     crash = {"fault": "kill", "on": "stores", "every": "3y", "source": "made up"}
-    design = RELEASES / "0.1.0-2/designs/stock.yaml"
+    design = STORED_FILES / "0.1.0b/stock.yaml"
     assert not estimate(design, profile(crash=crash), rough=True).fallback
 
 

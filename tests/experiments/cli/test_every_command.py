@@ -16,7 +16,7 @@ import typer
 
 from sengu.experiments.api.question import FILES
 from sengu.experiments.cli import application, main
-from tests.support.paths import RELEASES
+from tests.support.paths import CONFIGURATIONS
 
 pytestmark = pytest.mark.quick
 
@@ -31,7 +31,7 @@ applications: {web: [c]}
 """,
     "crashes.yaml": "faults: {crash: {fault: down, on: hosts, mtbf: 100d, mttr: 1h}}",
 }
-OUTAGES = shlex.quote(str(RELEASES / "0.3.0/configurations"))
+OUTAGES = shlex.quote(str(CONFIGURATIONS / "0.3.0"))
 STUDY = "--profile crashes.yaml --workers 1"
 INCIDENT = "lone/crashes/0/0"
 

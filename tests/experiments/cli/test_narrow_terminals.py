@@ -8,9 +8,9 @@ from sengu.experiments.api.display import render_text
 from sengu.experiments.cli import main
 from sengu.experiments.results.number_table import number_table
 from tests.support.parameters import one_in
-from tests.support.paths import RELEASES
+from tests.support.paths import STORED_STUDIES
 
-STUDY = RELEASES / "0.1.0-1/studies/run-two-designs/results"
+STUDY = STORED_STUDIES / "0.1.0a-run-two-designs"
 
 
 @pytest.mark.parametrize("columns", one_in(3, [60, 80, 100]))

@@ -106,7 +106,7 @@ def test_votes_can_move_without_the_monitor(more):
 @pytest.mark.slow
 def test_the_move_of_a_monitor_saves_downtime_and_adds_no_split_brain():
     """The advice would give MySQL 2 minutes of split brain a year, and save no downtime."""
-    path = ROOT / "tests/compatibility/releases/0.1.0-2/designs/stock.yaml"
+    path = ROOT / "tests/compatibility/files/0.1.0b/stock.yaml"
     profile = sengu.profile("two-regions").spec
     plan = advise(path, profile)
     final = Design.of(path, plan.settings).spec

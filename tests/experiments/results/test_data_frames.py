@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import shutil
 from pathlib import Path
-from typing import Final
 
 import numpy as np
 import pandas as pd
@@ -17,13 +16,11 @@ from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.statistics.shares import share_of_periods
 from sengu.experiments.study.analysis.periods import HARMS, count_periods, split_by_period
 from sengu.sim.clock import YEAR_S
-from tests.support.paths import RELEASES
-
-STUDIES: Final = RELEASES / "0.1.0-1/studies"
+from tests.support.paths import STORED_STUDIES
 
 
 def open_copy(name: str, directory: Path) -> sengu.Results:
-    shutil.copytree(STUDIES / name / "results", directory / name)
+    shutil.copytree(STORED_STUDIES / f"0.1.0a-{name}", directory / name)
     return sengu.open_study(directory / name)
 
 

@@ -10,7 +10,7 @@ from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.provenance import find_provenance
 from sengu.experiments.study.analysis.assumed_rates import describe_frequency, profile_site_kind
 from sengu.experiments.study.serialization import from_json
-from tests.support.paths import RELEASES
+from tests.support.paths import STORED_STUDIES
 
 
 def provenance_of(profile, name="host-crash"):
@@ -88,7 +88,7 @@ def test_an_inherited_share_is_printed() -> None:
 
 def test_former_wordings_are_recognised() -> None:
     """A stored study would lose its "(guess)" marks, or its kind of sites."""
-    document = json.loads((RELEASES / "0.1.0-2/studies/decided/results/spec.json").read_bytes())
+    document = json.loads((STORED_STUDIES / "0.1.0b-decided/spec.json").read_bytes())
     stored = from_json(document["profiles"]["cloud-2015"], ProfileSpec)
     current = sengu.profile("cloud-2015").spec
     for cause, fault in stored.faults.items():

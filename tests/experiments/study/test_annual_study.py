@@ -145,7 +145,7 @@ def test_more_years_replace_the_estimates_of_a_saved_study(tmp_path) -> None:
 
 def test_a_study_of_format_5_keeps_its_whole_years(tmp_path, request) -> None:
     """An old study would show figures that it never had."""
-    releases = request.config.rootpath / "tests/compatibility/releases"
+    releases = request.config.rootpath / "tests/compatibility/studies"
     specs = sorted(path.with_name("spec.json") for path in releases.rglob("complete.json"))
     spec = next(path for path in specs if json.loads(path.read_text()).get("format") == 5)
     directory = shutil.copytree(spec.parent, tmp_path / "old")
@@ -215,7 +215,7 @@ def test_an_error_in_the_estimator_is_raised(monkeypatch) -> None:
 @pytest.fixture
 def released(tmp_path, request):
     """Return a copy of a study of format 6, whose table of incidents has no label."""
-    stored = request.config.rootpath / "tests/compatibility/releases/0.7.0/studies/annual/results"
+    stored = request.config.rootpath / "tests/compatibility/studies/0.7.0-annual"
     return shutil.copytree(stored, tmp_path / "released")
 
 

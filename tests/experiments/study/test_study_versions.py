@@ -37,11 +37,10 @@ from sengu.experiments.study.storage import read_document, reopen
 from sengu.experiments.study.stored_years import load_if_complete
 from sengu.experiments.study.version_check import choose_runs, describe_first_difference
 from sengu.sim.clock import NS_PER_S
-from tests.support.paths import RELEASES, ROOT
+from tests.support.paths import ROOT, STORED_STUDIES
 
-RELEASED = RELEASES / "0.1.0-1/studies"
-COMPLETE = RELEASED / "run-two-designs" / "results"
-INTERRUPTED = RELEASED / "interrupted" / "results"
+COMPLETE = STORED_STUDIES / "0.1.0a-run-two-designs"
+INTERRUPTED = STORED_STUDIES / "0.1.0a-interrupted"
 
 DAY_NS = 86_400 * NS_PER_S
 
@@ -375,7 +374,7 @@ def test_the_figures_of_another_version_are_marked(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """If this fails, a figure that was corrected since would pass for a new one."""
-    old = shutil.copytree(RELEASES / "0.8.0/studies/two-stores/results", tmp_path / "old")
+    old = shutil.copytree(STORED_STUDIES / "0.8.0a-two-stores", tmp_path / "old")
     plot = ["plot", "nines", str(old), "--out", str(tmp_path / "nines.svg")]
     for command in (["resume", str(old)], ["resume", str(old), "--json"], plot):
         assert main(command) == 0

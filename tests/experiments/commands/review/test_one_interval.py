@@ -18,10 +18,9 @@ from sengu.experiments.results.formatting import format_minutes, format_seconds
 from sengu.experiments.results.wording import choose_formatter
 from sengu.experiments.study.analysis.one_at_a_time import BASELINE, load_effects
 from tests.support.figure_texts import read_texts
-from tests.support.paths import RELEASES
+from tests.support.paths import STORED_STUDIES
 
 DOWNTIME: Final = "unserved_minutes_per_year"
-STUDIES: Final = RELEASES / "0.1.0-1/studies"
 
 _NUMBER: Final = r"\d[\d,.]*(?: h \d+ min| (?:ms|s|min|h|days?|%|million)(?!\w))?"
 PRINTED: Final = re.compile(
@@ -146,7 +145,7 @@ def test_every_printed_number_has_its_interval(study: sengu.Results) -> None:
 def test_a_sensitivity_has_the_intervals_of_a_comparison(tmp_path: Path) -> None:
     """If this fails, a significant parameter is called noise, as if the years were unpaired."""
     place = tmp_path / "study"
-    shutil.copytree(STUDIES / "sensitivity" / "results", place)
+    shutil.copytree(STORED_STUDIES / "0.1.0a-sensitivity", place)
     results = sengu.open_study(place)
     differences = {
         frozenset((best.design, other.design)): other.difference

@@ -285,8 +285,8 @@ DATA = TESTS / "experiments" / "config_files" / "assembly" / "data"
 SAMPLES = [
     DATA / "talk",
     *sorted(DATA.glob("deployments/*")),
-    *sorted(TESTS.glob("compatibility/releases/*/configurations/")),
-    *sorted(TESTS.glob("compatibility/releases/*/configurations/*/")),
+    *sorted(TESTS.glob("compatibility/configurations/*/")),
+    *sorted(TESTS.glob("compatibility/configurations/*/*/")),
 ]
 
 

@@ -1,0 +1,70 @@
+"""What users stored with any release opens, whole."""
+
+import shutil
+from collections import defaultdict
+from zipfile import ZipFile
+
+import pyarrow as pa
+import pyarrow.parquet
+import pytest
+from ruamel.yaml import YAML
+
+import sengu
+from tests.support.paths import STORED_FILES, STORED_STUDIES
+
+pytestmark = pytest.mark.filterwarnings("ignore::UserWarning")
+
+STUDIES = sorted(path.name for path in STORED_STUDIES.iterdir())
+FILES = sorted(path.relative_to(STORED_FILES).as_posix() for path in STORED_FILES.glob("*/*.yaml"))
+
+
+def read_stored_tables(study):
+    """Return the parts of each table, as pyarrow alone reads them from a study's files."""
+    parts = defaultdict(list)
+    for file in study.glob("*.parquet"):
+        parts[file.stem].append(pyarrow.parquet.read_table(file))
+
+    chunks = sorted(study.glob("chunks/*.zip"), key=lambda file: [*map(int, file.stem.split("-"))])
+    for chunk in chunks:
+        with ZipFile(chunk) as archive:
+            for name in archive.namelist():
+                if name.endswith(".arrow"):
+                    table = pa.ipc.open_stream(archive.read(name)).read_all()
+                    parts[name.removesuffix(".arrow")].append(table)
+    return {name: pa.concat_tables(tables) for name, tables in parts.items()}
+
+
+def list_cells(column):
+    """Return the values of a column, with None for NaN."""
+    return [cell if cell == cell else None for cell in column.to_pylist()]  # noqa: PLR0124
+
+
+@pytest.mark.parametrize("name", STUDIES)
+def test_a_study_opens_with_every_cell(name, tmp_path):
+    """An upgrade would lose or change results that a user has stored."""
+    stored = read_stored_tables(STORED_STUDIES / name)
+    study = shutil.copytree(STORED_STUDIES / name, tmp_path / "study")
+
+    if (study / "complete.json").exists():
+        results = sengu.open_study(study)
+    else:
+        results = sengu.resume(study, as_is=True, workers=1)
+
+    assert stored["runs"].num_rows
+    for table_name, table in stored.items():
+        opened = pa.Table.from_pandas(getattr(results.tables, table_name))
+        for column in table.column_names:
+            assert list_cells(opened[column]) == list_cells(table[column]), (table_name, column)
+
+
+@pytest.mark.parametrize("name", FILES)
+def test_a_file_loads_with_all_its_hosts_or_faults(name):
+    """An upgrade would refuse a design or a profile that a release wrote or accepted."""
+    path = STORED_FILES / name
+    written = YAML(typ="safe").load(path)
+
+    if "hosts" in written:
+        assert len(sengu.design(path).spec.hosts) >= len(written["hosts"])
+    else:
+        faults = {name for name, fault in written.get("faults", {}).items() if fault}
+        assert faults <= sengu.profile(path).spec.faults.keys()
