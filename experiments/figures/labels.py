@@ -14,6 +14,8 @@ import re
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
+from rich.cells import cell_len
+
 from sengu.experiments.figures.captions import Captions, get_captions
 from sengu.experiments.figures.palette import INK
 from sengu.experiments.figures.panels import list_panels
@@ -28,7 +30,7 @@ from sengu.experiments.figures.text_size import (
     wrap_text,
 )
 from sengu.experiments.figures.y_label import move_y_label_above
-from sengu.experiments.results.wrapping import count_columns, wrap
+from sengu.experiments.results.wrapping import wrap
 from sengu.experiments.study.analysis.sweep.labels import label_name, label_names
 
 if TYPE_CHECKING:
@@ -78,7 +80,7 @@ _TOP = 1
 def choose_title(*titles: str) -> str:
     """Return the first title that fits on one line, or else the last; empty ones are skipped."""
     for title in titles:
-        if 0 < count_columns(title) <= TITLE_COLUMNS:
+        if 0 < cell_len(title) <= TITLE_COLUMNS:
             return title
     return titles[-1]
 
@@ -317,7 +319,7 @@ def _wrap_balanced(text: str, max_chars: int) -> list[str]:
     full_lines = wrap(text, max_chars, break_on_hyphens=break_on_hyphens)
 
     # Take the first width that needs no additional line. The slack allows for word boundaries.
-    even_width = math.ceil(count_columns(text) / max(len(full_lines), 1))
+    even_width = math.ceil(cell_len(text) / max(len(full_lines), 1))
     slack = 8
     for width in range(even_width + slack, max_chars):
         lines = wrap(text, width, break_on_hyphens=break_on_hyphens)

@@ -9,10 +9,12 @@ from collections.abc import Sequence
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
+from rich.cells import cell_len
+
 from sengu.experiments.figures.fonts import choose_fonts
 from sengu.experiments.figures.size import SMALL, em, figure_dpi, is_narrow
 from sengu.experiments.figures.style import figure_style
-from sengu.experiments.results.wrapping import count_columns, wrap
+from sengu.experiments.results.wrapping import wrap
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -44,7 +46,7 @@ def count_fitting_characters(
     ``size`` is the font size relative to that of the axis labels. A wide character counts as two.
     """
     lines = text.split("\n")
-    char_ems = max(_width_ems(line, weight) / max(1, count_columns(line)) for line in lines)
+    char_ems = max(_width_ems(line, weight) / max(1, cell_len(line)) for line in lines)
     char_px = to_pixels(char_ems * size * em(ax), ax)
     if not char_px:
         return 80
@@ -64,7 +66,7 @@ def wrap_name(name: str, ax: Axes, max_chars: int = 26) -> str:
     """Wrap a name into lines of about ``max_chars`` characters, preferably after a comma."""
     if is_narrow(ax):
         max_chars //= 2
-    if count_columns(name) > max_chars:
+    if cell_len(name) > max_chars:
         name = name.replace(", ", ",\n", 1)
 
     lines = []

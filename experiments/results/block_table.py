@@ -5,8 +5,9 @@ from __future__ import annotations
 import sys
 from collections.abc import Iterable, Sequence
 
+from rich.cells import cell_len
+
 from sengu.experiments.results.compact_table import CompactTable
-from sengu.experiments.results.wrapping import count_columns
 
 
 class BlockTable(CompactTable):
@@ -32,7 +33,7 @@ class BlockTable(CompactTable):
     def _fits(self, width: int) -> bool:
         """Return whether all columns fit side by side, without wrapping a cell."""
         lines = (super().format(sys.maxsize) or "").split("\n")
-        return max(map(count_columns, lines)) <= width
+        return max(map(cell_len, lines)) <= width
 
     def _select(self, columns: slice) -> CompactTable:
         heads = [self._heads[0], *self._heads[columns]]

@@ -14,7 +14,7 @@ from collections.abc import Collection
 from typing import Final, NamedTuple
 
 from sengu.experiments.results.formatting import format_seconds, short_number
-from sengu.models.base.spec.quantities import did_you_mean
+from sengu.sim.suggestions import did_you_mean
 
 
 class Metric(NamedTuple):

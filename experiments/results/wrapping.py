@@ -6,7 +6,8 @@ import re
 import textwrap
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
-from unicodedata import east_asian_width
+
+from rich.cells import cell_len
 
 _UNIT: Final = r"(?:(?:ms|s|min|h|d|days?|years?|million|billion|writes?)\b|[%秒分時日年回件])"
 _BEFORE_UNIT: Final = re.compile(
@@ -62,7 +63,7 @@ def _split_to_fit(
     preferred, *fallbacks = breaks
     for word in words:
         for piece in preferred.split(word):
-            if count_columns(piece) > width and fallbacks:
+            if cell_len(piece) > width and fallbacks:
                 yield from _split_to_fit([piece], width, fallbacks)
             else:
                 yield piece
@@ -74,12 +75,7 @@ def _pad(character: str) -> str:
 
 def is_wide(character: str) -> bool:
     """Return whether a character takes two columns, as in Japanese."""
-    return east_asian_width(character) in ("W", "F")
-
-
-def count_columns(text: str) -> int:
-    """Return the width of a text in columns."""
-    return len(text) + sum(map(is_wide, text))
+    return cell_len(character) == 2
 
 
 def keep_units_attached(text: str) -> str:

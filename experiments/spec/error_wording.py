@@ -10,8 +10,9 @@ from typing import Any
 from sengu.experiments.phrases import join_words
 from sengu.experiments.spec.nodes import ListNode, MappingNode, Node, ScalarNode, recall_spelling
 from sengu.experiments.spec.positions import Place, describe_place, find_enclosing_block, path_text
-from sengu.models.base.spec.quantities import did_you_mean, format_value
+from sengu.models.base.spec.quantities import format_value
 from sengu.models.base.spec.shapes import choices, known_keys, spec_classes
+from sengu.sim.suggestions import did_you_mean
 
 _MAPPING = "a mapping (key: value)"
 _EXPECTED = {

@@ -11,8 +11,9 @@ from sengu.experiments.spec.nodes import Entry, MappingNode, Node
 from sengu.experiments.spec.overrides import set_value
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.experiments.spec.short_forms import expand_short_forms
-from sengu.models.base.spec.quantities import did_you_mean, file_key, format_value
+from sengu.models.base.spec.quantities import file_key, format_value
 from sengu.models.base.spec.shapes import known_key, known_keys
+from sengu.sim.suggestions import did_you_mean
 
 ASSUMED: Final = "assumed"
 """The source of an entry that states none."""

@@ -46,7 +46,7 @@ from sengu.experiments.spec.yaml_document import parse_document
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.override import parse_override
 from sengu.models.base.spec.base import FieldError, StrictModel
-from sengu.models.base.spec.quantities import format_value, nearest
+from sengu.models.base.spec.quantities import format_value
 from sengu.models.base.spec.shapes import (
     Shape,
     append_unit,
@@ -55,6 +55,7 @@ from sengu.models.base.spec.shapes import (
     known_keys,
 )
 from sengu.sim.distributions import ConflictingKeysError
+from sengu.sim.suggestions import nearest
 
 M = TypeVar("M", bound=StrictModel)
 

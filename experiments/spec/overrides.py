@@ -32,7 +32,7 @@ from sengu.models.base.override import Override, parse_override
 from sengu.models.base.spec.assumed import TIMEOUTS
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.host_ranges import expand_range
-from sengu.models.base.spec.quantities import did_you_mean, format_value
+from sengu.models.base.spec.quantities import format_value
 from sengu.models.base.spec.shapes import (
     Shape,
     child_shape,
@@ -48,6 +48,7 @@ from sengu.sim.distributions import (
     distribution_from_mapping,
     rename_distribution_key,
 )
+from sengu.sim.suggestions import did_you_mean
 
 _SET: Final = "--set "
 """The prefix that marks the source position of a value as an override."""

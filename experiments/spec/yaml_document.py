@@ -35,7 +35,7 @@ from sengu.experiments.spec.nodes import (
 from sengu.experiments.spec.ranges import mask_ranges, unmask_ranges
 from sengu.experiments.spec.scalars import check_characters, join_surrogates, parse_plain_scalar
 from sengu.models.base.spec.quantities import format_value
-from sengu.sim.encoding import decode_text
+from sengu.sim.encoding import DecodeError, decode_text
 
 MAX_DEPTH = 20
 MAX_VALUES = 50_000
@@ -53,15 +53,8 @@ def decode(data: bytes, name: str) -> str:
     """
     try:
         return decode_text(data)
-    except UnicodeDecodeError as error:
-        prefix = data[: error.start].decode("utf-8", errors="replace")
-        line = prefix.count("\n") + 1
-        line_start = prefix.rfind("\n") + 1
-        column = len(prefix) - line_start + 1
-
-        byte = data[error.start]
-        message = f"byte 0x{byte:02x} is not UTF-8; save the file as UTF-8"
-        raise SpecError(name, line, column, message) from None
+    except DecodeError as error:
+        raise SpecError(name, error.line, error.column, str(error)) from None
 
 
 @lru_cache(maxsize=4)

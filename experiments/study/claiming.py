@@ -16,6 +16,7 @@ from sengu.experiments.study.plan import Study
 from sengu.experiments.study.spec_json import SPEC, describe_changes, is_utf_8
 from sengu.experiments.study.storage import (
     FILES,
+    LOCK,
     TABLE_FILES,
     describe_os_error,
     is_unfinished,
@@ -40,6 +41,7 @@ def claim_directory(directory: Path, *, force: bool = False, study: Study | None
         names = {entry.name for entry in directory.iterdir()} if directory.exists() else set()
     except OSError as error:
         raise StudyRefused(f"{directory} cannot be read: {describe_os_error(error)}") from None
+    names.discard(LOCK)
     if names and not names >= {SPEC, COMPLETE} and not is_unfinished(directory) and not force:
         missing = f", because {COMPLETE} is missing" if names >= {SPEC, *TABLE_FILES} else ""
         raise StudyRefused(

@@ -15,6 +15,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass, field
 from functools import cached_property, lru_cache
 from hashlib import sha256
+from importlib.util import decode_source
 from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Any, Final
@@ -57,11 +58,13 @@ class Code:
     def read(cls, file: Path) -> Code:
         """Read the code in a file. Raises CodeError if it is unreadable or not valid Python."""
         try:
-            return cls.from_text(file.read_text(encoding="utf-8"), str(file))
+            text = decode_source(file.read_bytes())
         except OSError as error:
             raise CodeError(f"{file}: {str(error.strerror).lower()}") from None
-        except UnicodeDecodeError:
-            raise CodeError(f"{file} is not UTF-8 text") from None
+        except (UnicodeDecodeError, SyntaxError, LookupError):
+            cause = "is not UTF-8, and has no valid coding line"
+            raise CodeError(f"{file} {cause}; save the file as UTF-8") from None
+        return cls.from_text(text, str(file))
 
     @cached_property
     def tree(self) -> ast.Module:

@@ -3,7 +3,6 @@
 The keys `law` and `distribution` are synonyms. A plain duration such as `30s` is a fixed value.
 """
 
-import difflib
 import math
 import re
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
@@ -16,7 +15,8 @@ from sengu.sim.distributions.bounded import Fixed, Uniform
 from sengu.sim.distributions.composed import Empirical, Mixture, Replay
 from sengu.sim.distributions.counted import Counted, Ranged
 from sengu.sim.distributions.parametric import Exponential, Gamma, Lognormal, Weibull
-from sengu.sim.encoding import decode_text
+from sengu.sim.encoding import DecodeError, decode_text
+from sengu.sim.suggestions import did_you_mean, nearest
 
 T = TypeVar("T")
 
@@ -139,16 +139,16 @@ def _family_name(data: Mapping[str, object], written_key: str) -> str:
     if "law" not in data and {"events", "years"} <= set(data):
         return "exponential"
     if "law" not in data:
-        close = [str(key) for key in data if _did_you_mean(str(key), ("law", "distribution"))]
+        close = [str(key) for key in data if nearest(str(key), ("law", "distribution"))]
         hint = f' (did you misspell it as "{close[0]}"?)' if close else ""
         raise ValueError(f'missing key "law"{hint}; for example {{law: exponential, mean: 4h}}')
     name = data["law"]
     if isinstance(name, str) and name in _FAMILIES:
         return name
-    hint = _did_you_mean(str(name), _FAMILIES)
+    hint = did_you_mean(str(name), _FAMILIES)
     raise ValueError(
-        f"{written_key}: unknown distribution {_quote(name)}{hint}; "
-        f"the distributions are {', '.join(_FAMILIES)}"
+        f"{written_key}: unknown distribution {_quote(name)}; "
+        f"the distributions are {', '.join(_FAMILIES)}{hint}"
     )
 
 
@@ -256,7 +256,9 @@ def _read_trace(file: object, base: Path) -> tuple[float, ...]:
                 f"trace file: {path} is larger than {_MAX_TRACE_BYTES // 1_000_000} MB"
             )
         lines = decode_text(path.read_bytes()).splitlines()
-    except (OSError, UnicodeDecodeError) as error:
+    except DecodeError as error:
+        raise ValueError(f"trace file: {path}:{error.line}: {error}") from None
+    except OSError as error:
         raise ValueError(f"trace file: cannot read {path}: {error}") from error
     values: list[float] = []
     may_be_heading = True
@@ -297,19 +299,14 @@ def _reject_unknown_keys(context: str, keys: Iterable[str], known: Sequence[str]
     for key in keys:
         if key not in known:
             accepted = _describe_forms(context) if context in _FAMILIES else " + ".join(known)
-            hint = _did_you_mean(key, known)
-            raise ValueError(f'{context}: unknown key "{key}"{hint}; it takes {accepted}')
+            hint = did_you_mean(key, known)
+            raise ValueError(f'{context}: unknown key "{key}"; it takes {accepted}{hint}')
 
 
 def _describe_forms(name: str) -> str:
     if name in _SINGLE_KEY:
         return _SINGLE_KEY[name]
     return ", or ".join(" + ".join(keys) for keys, _ in _FORMS[name])
-
-
-def _did_you_mean(wrong: str, known: Iterable[str]) -> str:
-    close = difflib.get_close_matches(wrong, [str(key) for key in known], n=1)
-    return f' (did you mean "{close[0]}"?)' if close else ""
 
 
 def _quote(value: object) -> str:

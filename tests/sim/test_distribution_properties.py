@@ -231,13 +231,14 @@ def test_documented_forms_are_parsed(
 @pytest.mark.parametrize(
     ("data", "message"),
     [
-        ({"law": "lognorml"}, 'did you mean "lognormal"'),
+        ({"law": "lognorml"}, "did you mean 'lognormal'?"),
         ({"law": 3}, "unknown distribution 3"),
         ({"Law": "fixed", "value": "1s"}, 'missing key "law" (did you misspell it as "Law"?)'),
         (
             {"law": "lognormal", "median": "1h", "log_sd": 1.4},
-            'lognormal: unknown key "log_sd" (did you mean "log-sd"?); it takes median + log-sd',
+            'lognormal: unknown key "log_sd"; it takes median + log-sd',
         ),
+        ({"law": "lognormal", "median": "1h", "log_sd": 1.4}, "; did you mean 'log-sd'?"),
         ({"law": "weibull", "shape": 0.7}, "takes mean + shape, or shape + scale, or median + p95"),
         ({"law": "exponential"}, "got nothing"),
         ({"law": "exponential", "mean": 30}, 'exponential mean: "30" has no unit; write 30s'),
@@ -261,7 +262,7 @@ def test_documented_forms_are_parsed(
         ({"law": "empirical", "values": []}, "empirical needs at least one value"),
         ({"law": "empirical", "values": "1s"}, "must be a list"),
         ({"law": "empirical", "values": ["1s", "2"]}, 'empirical value 2: "2" has no unit'),
-        ({"law": "empirical", "value": ["1s"]}, 'did you mean "values"'),
+        ({"law": "empirical", "value": ["1s"]}, "did you mean 'values'?"),
         ({"law": "empirical"}, "empirical needs the key values"),
         ({"law": "trace", "file": "nowhere.csv"}, "trace file: cannot read"),
         ({"law": "trace", "file": "."}, "is not a regular file"),

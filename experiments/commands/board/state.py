@@ -17,6 +17,7 @@ from sengu.experiments.api.prices import NO_PRICES, Prices
 from sengu.experiments.commands.board.simulator import Simulator
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.study.analysis.assumed_rates import KINDS, infer_site_kind
+from sengu.sim.encoding import decode_text
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import ProfileLike
@@ -109,11 +110,15 @@ class BoardState:
         return "".join(line if line.endswith("\n") else line + ending for line in lines)
 
     def _read_file(self) -> str | None:
-        return self.file.read_text("utf-8-sig", "replace") if self.file.is_file() else None
+        if not self.file.is_file():
+            return None
+        text = decode_text(self.file.read_bytes(), errors="replace")
+        return text.replace("\r\n", "\n")
 
 
 def _write_file(path: Path, text: str) -> None:
     """Write atomically, preserving the line endings."""
-    newline = "\r\n" if path.is_file() and b"\r\n" in path.read_bytes() else "\n"
+    old_text = decode_text(path.read_bytes(), errors="replace") if path.is_file() else ""
+    newline = "\r\n" if "\r\n" in old_text else "\n"
     with atomic_write(path) as temporary:
         temporary.write_text(text.replace("\r\n", "\n"), encoding="utf-8", newline=newline)

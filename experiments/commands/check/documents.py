@@ -21,8 +21,8 @@ from sengu.experiments.spec.shipped import Kind, shipped
 from sengu.experiments.spec.yaml_document import parse_document
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
-from sengu.models.base.spec.quantities import nearest
 from sengu.models.base.spec.shapes import known_keys
+from sengu.sim.suggestions import nearest
 
 _MAX_PATHS: Final = 2
 """Heuristic: the assumed paths of clients that the first screen names."""

@@ -17,6 +17,7 @@ from sengu.experiments.results.metrics import HARM_COLUMNS
 from sengu.experiments.results.paths import path_exists
 from sengu.experiments.results.schema import INCIDENTS
 from sengu.models.base.errors import SenguError
+from sengu.sim.suggestions import did_you_mean
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -189,8 +190,7 @@ def _require_known(
 
 
 def _suggest_name(name: str, known: Sequence[str]) -> str:
-    closest = difflib.get_close_matches(name[:60], known, n=1)
-    return f"; did you mean {closest[0]}?" if closest else f"; choose from {', '.join(known)}"
+    return did_you_mean(name, known) or f"; choose from {', '.join(known)}"
 
 
 def _read_batches(directory: Path) -> Iterator[Any]:

@@ -49,11 +49,17 @@ _EPOCHS: Final = ((1e8, 1e10, 1.0), (1e11, 1e13, 1e3), (1e14, 1e16, 1e6))
 """The ranges of Unix times after 1973 in seconds, milliseconds and microseconds."""
 
 _ZONES: Final = {
-    **{"UTC": 0, "GMT": 0, "Z": 0, "WET": 0, "BST": 1, "WEST": 1, "CET": 1, "CEST": 2},
-    **{"EET": 2, "EEST": 3, "EST": -5, "EDT": -4, "CDT": -5, "MST": -7, "MDT": -6},
-    **{"PST": -8, "PDT": -7},
+    **{"HST": -10, "AKST": -9, "AKDT": -8, "PST": -8, "PDT": -7, "MST": -7, "MDT": -6},
+    **{"CDT": -5, "EST": -5, "EDT": -4},
+    **{"UTC": 0, "GMT": 0, "Z": 0, "WET": 0, "BST": 1, "WEST": 1, "CET": 1, "MET": 1, "CEST": 2},
+    **{"EET": 2, "EEST": 3, "MSK": 3, "WAT": 1, "SAST": 2, "EAT": 3},
+    **{"PKT": 5, "WIB": 7, "WITA": 8, "WIT": 9, "HKT": 8, "SGT": 8, "JST": 9, "KST": 9},
+    **{"AWST": 8, "ACST": 9.5, "AEST": 10, "AEDT": 11, "NZST": 12, "NZDT": 13},
 }
-"""Offsets from UTC in hours. CST is omitted because it is ambiguous: -6 or +8."""
+"""Offsets from UTC in hours. CST and IST are omitted, because each has several common meanings.
+
+PST and CDT are taken to be North American, although Manila and Havana use them too.
+"""
 
 _DEFAULTS: Final = (datetime(2001, 1, 1), datetime(2004, 2, 2))
 

@@ -21,7 +21,7 @@ from sengu.experiments.commands.learn.outage import Records
 from sengu.experiments.commands.learn.outage_tables import ParseOptions, read_csv, read_rows
 from sengu.experiments.config_files.base.contents import read_bytes
 from sengu.experiments.config_files.base.errors import SpecError
-from sengu.sim.encoding import decode_text
+from sengu.sim.encoding import DecodeError, decode_text
 
 _MAX_BYTES: Final = 100_000_000
 """The maximum file size: enough for a year of `up` samples of 40 hosts, every 5 min."""
@@ -40,10 +40,11 @@ def read_records(path: Path, options: ParseOptions) -> Records:
         raise SpecError(file, 0, 0, "this is a spreadsheet; save the sheet with the outages as CSV")
     try:
         text = decode_text(data)
-    except UnicodeDecodeError:
-        # Excel in western Europe saves CSV in this encoding.
-        text = data.decode("cp1252", errors="replace")
-    text = text.replace("\r\n", "\n").replace("\r", "\n").replace("\0", "")
+    except DecodeError as error:
+        message = f'{error} (in Excel: "CSV UTF-8")'
+        raise SpecError(file, error.line, error.column, message) from None
+
+    text = text.replace("\r\n", "\n").replace("\r", "\n")
     text = _FENCE.sub("", text)
     if not text.strip():
         raise SpecError(file, 0, 0, "the file is empty")

@@ -91,9 +91,10 @@ def read_reported_masters(directory: Path) -> Iterator[tuple[str, tuple[str, ...
 
 def _read_text(file: Path) -> str:
     try:
-        return decode_text(file.read_bytes()) if file.stat().st_size < _MAX_BYTES else ""
-    except (OSError, UnicodeDecodeError):
+        data = file.read_bytes() if file.stat().st_size < _MAX_BYTES else b""
+    except OSError:
         return ""
+    return decode_text(data, errors="replace")
 
 
 def place_master(design: DesignSpec, host: str, store: str = "") -> list[str]:

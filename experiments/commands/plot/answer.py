@@ -26,7 +26,7 @@ from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.result import StudyResult
 from sengu.experiments.study.storage import read_document, require_complete
 from sengu.experiments.study.stored_years import StoredYears
-from sengu.models.base.spec.quantities import did_you_mean
+from sengu.sim.suggestions import did_you_mean
 
 
 class PlotResult(Answer):

@@ -29,6 +29,7 @@ from sengu.experiments.config_files.programs.application.connections.lines impor
     is_auxiliary,
 )
 from sengu.experiments.config_files.programs.application.reader import APPLICATION_FILES
+from sengu.sim.encoding import decode_text
 
 _INFRASTRUCTURE: Final = re.compile(
     "postgres|patroni|spilo|mysql|maria|percona|galera|redis|valkey|sentinel|orchestrator|router"
@@ -114,7 +115,7 @@ def read_entries(document: Directive) -> list[Directive]:
 
 def _decode_base64(encoded: str) -> str:
     try:
-        return base64.b64decode(encoded).decode("utf-8", "replace")
+        return decode_text(base64.b64decode(encoded), errors="replace")
     except ValueError:
         return ""
 

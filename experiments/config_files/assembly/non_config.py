@@ -1,4 +1,4 @@
-"""Detect files that are not configuration: logs, tables, binaries and empty files.
+"""Detect files that are not configuration: logs, tables and empty files.
 
 A log is recognised by a timestamp at the start of most lines.
 """
@@ -14,9 +14,6 @@ from sengu.experiments.config_files.assembly.programs import PROGRAMS
 
 _SAMPLE_LINES: Final = 200
 """Enough lines to recognise a log that starts with another program's output."""
-
-_SAMPLE_CHARACTERS: Final = 1000
-"""The number of characters that are checked for binary content."""
 
 _TIMESTAMP: Final = re.compile(
     r"[\[({\"' ]*(?:\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d|[A-Z][a-z]{2} +\d{1,2} \d\d:\d\d:\d\d"
@@ -74,10 +71,6 @@ def describe_non_config(text: str, name: str) -> str:
     """
     if not text.strip():
         return "the file is empty"
-
-    unprintable_count = text.count("\ufffd", 0, _SAMPLE_CHARACTERS)
-    if unprintable_count > _SAMPLE_CHARACTERS // 10:
-        return "this is a binary file"
 
     sample = text.split("\n", _SAMPLE_LINES)[:_SAMPLE_LINES]
     lines = [line for line in sample if line.strip()]

@@ -1,7 +1,6 @@
-"""Decode configuration files in any common encoding.
+"""Read the text of configuration files.
 
-Comments may use any encoding, so text that is not UTF-8 is read as Windows-1252. Names and numbers
-are ASCII in both.
+Names and numbers are ASCII, so a comment in another encoding than UTF-8 does no harm.
 """
 
 from __future__ import annotations
@@ -18,11 +17,15 @@ from sengu.experiments.config_files.base.contents import MAX_BYTES as MAX_YAML_B
 from sengu.experiments.config_files.base.contents import is_stream, read_bytes, size_error
 from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.config_files.base.formats.mappings import is_yaml
-from sengu.sim.encoding import decode_text
+from sengu.sim.encoding import NUL_CAUSE, decode_text
 
 MAX_BYTES: Final = 10_000_000
 _UNPRINTABLE: Final = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x84\x86-\x9f\ufffe\uffff]")
 _STREAMS: Final = ContextVar[tuple[str, ...]]("streams", default=())
+
+
+class BinaryFileError(SpecError):
+    """A file is not text."""
 
 
 @contextmanager
@@ -39,18 +42,14 @@ def allow_streams(words: Iterable[str]) -> Iterator[None]:
 
 
 def read_text(path: Path) -> str:
-    """Read a file in any encoding and normalise its newlines. Raises SpecError if that fails."""
+    """Read a file and normalise its newlines. Raises SpecError if that fails."""
     data = read_bytes(path, MAX_BYTES)
     if is_yaml(path.name) and len(data) > MAX_YAML_BYTES and b"\nkind:" not in data:
         raise size_error(str(path), f"the file has {len(data):,} bytes", MAX_YAML_BYTES)
 
-    if data[:2].count(b"\0") == 1:  # UTF-16 without a byte order mark
-        encoding = "utf-16-be" if data[0] == 0 else "utf-16-le"
-        data = data.decode(encoding, "replace").encode()
-    try:
-        text = decode_text(data)
-    except UnicodeDecodeError:
-        text = data.decode("cp1252", "replace")
+    text = decode_text(data, errors="replace")
+    if "\0" in text:
+        raise BinaryFileError(str(path), 0, 0, f"{NUL_CAUSE}; save a text file as UTF-8")
 
     text = text.replace("\r\n", "\n").replace("\r", "\n")
     return _UNPRINTABLE.sub("\ufffd", text)

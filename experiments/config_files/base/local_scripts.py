@@ -11,6 +11,7 @@ from typing import Final
 from sengu.experiments.config_files.base.contents import MAX_BYTES, read_bytes
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.errors import SpecError
+from sengu.sim.encoding import decode_text
 
 _COMMENT: Final = re.compile(r"(?m)^\s*#.*")
 _WORD: Final = re.compile(r"""[^\s"';&|()]+""")
@@ -78,7 +79,7 @@ def _read_script(path: Path) -> str:
     if not os.path.isfile(path):
         return ""
     try:
-        text = read_bytes(path, MAX_BYTES).decode("utf-8-sig", "replace")
+        text = decode_text(read_bytes(path, MAX_BYTES), errors="replace")
     except SpecError:
         return ""
 

@@ -10,7 +10,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from itertools import combinations
 from typing import Final, NamedTuple
-from unicodedata import east_asian_width
+
+from rich.cells import cell_len
 
 from sengu.experiments.figures.drawings.topology import Topology, process_address
 from sengu.models.base.system import PlacedProgram
@@ -82,11 +83,6 @@ class Layout(NamedTuple):
     columns: dict[str, int]
 
 
-def text_length(text: str) -> int:
-    """Return the width of a text in Latin letters; a CJK character counts as two."""
-    return sum(2 if east_asian_width(character) in "WF" else 1 for character in text)
-
-
 def program_name(program: PlacedProgram) -> str:
     """Return a program's label without its initial role, since the badge shows the current one."""
     return program.text.partition(", ")[0] if program.system.stores_data else program.text
@@ -140,18 +136,16 @@ def compute_layout(topology: Topology, spacing: Spacing = FULL) -> Layout:
 def _host_width(topology: Topology, spacing: Spacing) -> int:
     # In a small drawing, a long host name gets a smaller font before it widens the box.
     char_width = BOLD_CHAR_WIDTH if spacing.named else SMALL_CHAR_WIDTH
-    widths = [BADGE + 12.0, *(14 + char_width * text_length(host) for host in topology.programs)]
+    widths = [BADGE + 12.0, *(14 + char_width * cell_len(host) for host in topology.programs)]
     if spacing.named:
         widths += (
-            42
-            + CHAR_WIDTH * text_length(program_name(program))
-            + BADGE * program.system.stores_data
+            42 + CHAR_WIDTH * cell_len(program_name(program)) + BADGE * program.system.stores_data
             for programs in topology.programs.values()
             for program in programs
         )
     else:
         servers = (server for store in topology.stores.values() for server in store)
-        widths += (16 + SMALL_CHAR_WIDTH * text_length(program_name(server)) for server in servers)
+        widths += (16 + SMALL_CHAR_WIDTH * cell_len(program_name(server)) for server in servers)
     return min(round(max(widths)), spacing.max_width)
 
 
@@ -238,8 +232,8 @@ def _link_boxes(sites: dict[str, Box]) -> Iterator[tuple[tuple[str, str], Box]]:
 def fit_text(text: str, width: float, char_width: float = CHAR_WIDTH) -> str:
     """Truncate a text with an ellipsis so that it fits into ``width`` pixels."""
     max_length = int(width / char_width + 0.5)
-    if text_length(text) <= max_length:
+    if cell_len(text) <= max_length:
         return text
-    while text and text_length(text) >= max_length:
+    while text and cell_len(text) >= max_length:
         text = text[:-1]
     return text + "…"

@@ -20,9 +20,9 @@ from sengu.models.assembly.faults.kinds import (
 from sengu.models.assembly.faults.operations import boot_time_ns
 from sengu.models.assembly.faults.options import FaultOptions
 from sengu.models.assembly.faults.targets import TargetNames, Targets, TargetType
-from sengu.models.base.spec.quantities import did_you_mean
 from sengu.sim.clock import YEAR_NS, format_duration, parse_duration
 from sengu.sim.faults import SCRIPT, FaultBoard, ScriptedFault
+from sengu.sim.suggestions import did_you_mean
 
 _EXAMPLE: Final[dict[TargetType, str]] = {
     "process": "redis@a01",

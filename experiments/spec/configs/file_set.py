@@ -46,7 +46,7 @@ from sengu.experiments.config_files.assembly.repository import (
     select_files,
 )
 from sengu.experiments.config_files.assembly.summary import describe_gaps
-from sengu.experiments.config_files.assembly.text import allow_streams, read_text
+from sengu.experiments.config_files.assembly.text import BinaryFileError, allow_streams, read_text
 from sengu.experiments.config_files.base.contents import is_stream
 from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.config_files.base.formats.mappings import is_yaml
@@ -375,7 +375,8 @@ def _read_file(
         is_intended = (
             is_named_after(source) or "compose" in source or not source.endswith(_GENERIC_SUFFIXES)
         )
-        if in_directory and not (_CONFIGURATION.search(source) and is_intended):
+        may_be_skipped = in_directory or isinstance(error, BinaryFileError)
+        if may_be_skipped and not (_CONFIGURATION.search(source) and is_intended):
             file_set.skipped.append(ForeignFileError(*error.args))
         else:
             file_set.errors.append(error)

@@ -16,9 +16,9 @@ from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.infrastructure import PUBLIC
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
-from sengu.models.base.spec.quantities import did_you_mean
 from sengu.models.base.stores.replication_faults import get_replication_faults
 from sengu.sim.network import Network, Path
+from sengu.sim.suggestions import did_you_mean
 
 TargetType = Literal["process", "host", "site", "pair", "store", "group"]
 

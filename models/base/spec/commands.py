@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from functools import lru_cache
 from typing import Any, Generic, NamedTuple, TypeVar
 
-from sengu.models.base.spec.quantities import did_you_mean
+from sengu.sim.suggestions import did_you_mean
 
 S = TypeVar("S")
 R = TypeVar("R")

@@ -7,10 +7,9 @@ message for the user. Numbers from Python code are already in the field's unit. 
 
 from __future__ import annotations
 
-import difflib
 import math
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, TypeGuard, cast
 
@@ -190,20 +189,3 @@ def read_name(value: object) -> str:
         allowed = "letters, digits and _ . - (a letter or digit first)"
         raise ValueError(f"{format_value(value)} is not a valid name; use only {allowed}")
     return value
-
-
-def nearest(word: str, known: Sequence[str]) -> str | None:
-    """Return the closest match for `word` among `known`, or None if none is close."""
-    # Truncate the word: difflib is quadratic, and would take minutes on a megabyte.
-    folded = {name.lower().replace("_", "-"): name for name in known}
-    word = word[:80].lower().replace("_", "-")
-    near = difflib.get_close_matches(word, list(folded), n=3)
-    # Prefer transposed letters, the most common typo, which difflib scores low.
-    near.sort(key=lambda name: sorted(name) != sorted(word))
-    return folded[near[0]] if near else None
-
-
-def did_you_mean(word: str, known: Sequence[str]) -> str:
-    """Return a hint such as `; did you mean 'quorum'?`, or an empty string if nothing is close."""
-    near = nearest(word, known)
-    return f"; did you mean {format_value(near)}?" if near else ""

@@ -105,7 +105,7 @@ def test_shrinking_names_the_faults(study: Path, capsys: pytest.CaptureFixture[s
     [
         (["incidents", "NOWHERE"], "no incidents.parquet: this is not a results directory"),
         (["incidents", "STUDY", "--sort", "downtme"], "cannot sort by 'downtme'; did you mean"),
-        (["incidents", "STUDY", "--design", "deck-redys"], "did you mean deck-redis?"),
+        (["incidents", "STUDY", "--design", "deck-redys"], "did you mean 'deck-redis'?"),
         (["incidents", "STUDY", "--min-downtime", "5"], "--min-downtime: "),
         (["replay", "STUDY", "deck-redis/cloud-2015/9/9"], "no incident"),
         (["replay", "STUDY", "deck-redis/cloud-2015/0/1", "--timeline", "x.gif"], ".png or .svg"),

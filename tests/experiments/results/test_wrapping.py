@@ -3,10 +3,11 @@
 from collections.abc import Callable
 
 import pytest
+from rich.cells import cell_len
 
 from sengu.experiments.api.display import render_text
 from sengu.experiments.figures.labels import wrap_title
-from sengu.experiments.results.wrapping import count_columns, fill
+from sengu.experiments.results.wrapping import fill
 
 WRAPPERS: list[Callable[[str, int], str]] = [
     fill,
@@ -30,6 +31,6 @@ def test_japanese_breaks_at_legal_places(width: int) -> None:
     lines = fill(text, width).splitlines()
     assert "".join(lines) == text
     for line in lines:
-        assert count_columns(line) <= width
+        assert cell_len(line) <= width
         assert line[0] not in "、。ェー」%\uff09秒" and line[-1] not in "「\uff08"
     assert width < 16 or any("フェイルオーバー" in line for line in lines)

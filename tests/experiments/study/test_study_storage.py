@@ -34,7 +34,7 @@ from sengu.experiments.study.spec_json import (
     study_from_document,
     study_to_document,
 )
-from sengu.experiments.study.storage import begin_study, lock_directory, read_document, reopen
+from sengu.experiments.study.storage import LOCK, begin_study, lock_directory, read_document, reopen
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.base import StrictModel
 from sengu.sim.distributions import (
@@ -225,6 +225,21 @@ def test_two_processes_never_share_a_study(tmp_path: Path) -> None:
         pytest.raises(StudyRefused, match="is in use by another sengu process"),
     ):
         resume_study(tmp_path, Execution())
+
+
+def test_the_lock_file_of_a_killed_process_does_no_harm(tmp_path: Path) -> None:
+    """If this fails, a directory would need --force, or a finished study would keep the file."""
+    (tmp_path / LOCK).touch()
+    claim_directory(tmp_path, study=study())
+    run_study(study(), directory=tmp_path)
+    assert not (tmp_path / LOCK).exists()
+
+
+def test_resuming_creates_no_directory(tmp_path: Path) -> None:
+    """If this fails, a typo in a study's name would leave an empty directory behind."""
+    with pytest.raises(StudyRefused, match="no such directory"):
+        resume_study(tmp_path / "typo", Execution())
+    assert not (tmp_path / "typo").exists()
 
 
 def test_an_unfinished_study_is_not_overwritten(tmp_path: Path) -> None:

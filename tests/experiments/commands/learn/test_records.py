@@ -416,6 +416,14 @@ def test_an_outage_over_midnight_ends_the_next_day(tmp_path: Path, zone: str) ->
     assert outage.lasted_s == 1200
 
 
+@pytest.mark.parametrize(
+    ("zone", "hour", "minute"), [("CET", 11, 0), ("JST", 3, 0), ("AEST", 2, 0), ("ACST", 2, 30)]
+)
+def test_a_time_with_a_zone_is_converted_to_utc(zone: str, hour: int, minute: int) -> None:
+    """If this fails, an outage that starts in JST and ends in UTC would be nine hours too short."""
+    assert read_date(f"2026-01-14 12:00 {zone}") == datetime(2026, 1, 14, hour, minute)
+
+
 def test_times_with_and_without_a_year() -> None:
     """If this fails, a date without a year would be assumed to be in the current year."""
     assert read_date("Wed Jan 14 2026 11:20:00 GMT+0100 (CET)") == datetime(2026, 1, 14, 10, 20)
