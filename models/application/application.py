@@ -31,6 +31,7 @@ class Application(Entity):
     ``by_store`` holds the pools of each store. A store has either a single pool, or one pool per
     shard; the shards get equal shares of the requests. ``balancer`` is None without a readiness
     check. ``weight`` is the number of interchangeable instances that this one stands for.
+    ``is_worker`` marks an internal instance that needs no caller, such as a background job.
     """
 
     name: Final[str]
@@ -42,6 +43,7 @@ class Application(Entity):
     callers: tuple[Call, ...] = state(())
     balancer: Balancer | None = state(None)
     weight: int = state(1)
+    is_worker: bool = state(False)
 
     def __init__(
         self,
@@ -97,6 +99,35 @@ class Application(Entity):
             return sum(call.rate_to(self) for call in self.callers)
 
         return float(self.weight) if self.is_reachable else 0.0
+
+    @computed
+    def load_factor(self) -> float:
+        """The multiple of ``write-rate`` that the instance sends; 0 if no request reaches it."""
+        if self._own_load:
+            return self._own_load
+        return float(self._is_called())
+
+    @property
+    def _own_load(self) -> float:
+        """The `load_factor` from the instance's users, or from its own work."""
+        if self.balancer is not None:
+            return self.balancer.load_factor(self)
+
+        has_work = self.to_users is not None or self.is_worker
+        return float(self.weight) if has_work and self.is_reachable else 0.0
+
+    def _is_called(self) -> bool:
+        """Return whether a chain of calls leads here from an instance with a load of its own."""
+        callees = [self]
+        for callee in callees:
+            for call in callee.callers:
+                caller = call.caller
+                if caller in callees or not call.load_on(callee):
+                    continue
+                if caller._own_load:
+                    return True
+                callees.append(caller)
+        return False
 
     @computed
     def success_share(self) -> float:

@@ -6,7 +6,6 @@ check`` in ``doc/configuration.txt``. Measurements: ``tests/fidelity/data/readin
 
 from __future__ import annotations
 
-from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.application.spec import ReadinessCheckSpec
@@ -112,8 +111,6 @@ class Balancer(Entity):
 
         for instance in instances:
             instance.balancer = self
-            for pool in instance.pools:
-                pool.load_factor = partial(self._load_factor, instance)
 
     @computed
     def reachable(self) -> tuple[Application, ...]:
@@ -129,8 +126,8 @@ class Balancer(Entity):
             return self.reachable
         return targets
 
-    def _load_factor(self, instance: Application) -> float:
+    def load_factor(self, instance: Application) -> float:
         """Return an instance's write rate, as a multiple of its rate without the check."""
         if instance in self.targets:
             return len(self.reachable) / len(self.targets)
-        return 0.0 if instance in self.reachable else 1.0
+        return 0.0

@@ -37,6 +37,7 @@ class Call(Entity):
     if the client uses them.
     """
 
+    caller: Final[Application]
     process: Final[Process]
     callee: Final[str]
     spec: Final[CallSpec]
@@ -49,14 +50,16 @@ class Call(Entity):
     def __init__(
         self,
         kernel: Kernel,
-        process: Process,
+        caller: Application,
         callee: str,
         spec: CallSpec,
         network: Network,
         resolve: Callable[[], tuple[BackendShare, ...]],
         backends: Sequence[Application] = (),
     ) -> None:
+        process = caller.process
         super().__init__(kernel, f"{process.path}/{callee}")
+        self.caller = caller
         self.process = process
         self.callee = callee
         self.spec = spec

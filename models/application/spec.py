@@ -548,7 +548,8 @@ class ApplicationSpec(StrictModel):
     traffic: Literal["public", "internal"] = "public"
     """The source of the requests. A `public` instance gets an equal share of the requests while its
     host can reach the public network. An `internal` instance gets the requests that its callers
-    send to it.
+    send to it; without callers, it is a background job. An instance without requests writes
+    nothing.
     """
     stores: dict[Name, StoreUseSpec] = Field(default={})
     """The data stores that the application writes to. Every request needs all of them."""

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
-from functools import partial
 from itertools import chain
 from typing import Final, NamedTuple
 
@@ -64,7 +63,7 @@ class Weights(Entity):
                 host = instance.process.host.name
                 if host in numbers:
                     hosts, weights = blocks[numbers[host]]
-                    _set_weight(instance, weights[host])
+                    instance.weight = weights[host]
                     has_omitted_hosts = len(hosts) > len(weights)
                     if has_omitted_hosts:
                         key = numbers[host]
@@ -140,13 +139,6 @@ def _may_use_two_masters(pools: Iterable[Pool]) -> bool:
             if server.accepts_writes:
                 masters.add(pool.co_writers(server))
     return len(masters) > 1
-
-
-def _set_weight(instance: Application, weight: int) -> None:
-    if weight != instance.weight:
-        instance.weight = weight
-        for pool in instance.pools:
-            pool.load_factor = partial(float, weight)
 
 
 def _success_share(groups: Iterable[Twins], examples: Iterable[Application]) -> float:

@@ -46,7 +46,7 @@ class CallWorld:
         )
         self.call = Call(
             self.kernel,
-            self.front.process,
+            self.front,
             "back",
             call_spec,
             self.network,
@@ -197,7 +197,7 @@ def test_a_call_cycle_is_followed_once() -> None:
     world.spread(1.0)
     back, call_spec = world.backs[0], world.call.spec
     to_front = (BackendShare(world.front, 1.0),)
-    call = Call(world.kernel, back.process, "front", call_spec, world.network, lambda: to_front)
+    call = Call(world.kernel, back, "front", call_spec, world.network, lambda: to_front)
     back.calls = (call,)
     world.kernel.settle()
     assert world.front.success_share == back.success_share == 1.0
