@@ -44,6 +44,7 @@ class MySqlServer(Transactions):
             restarts.
         sql_running: ``Slave_SQL_Running``; meaningless on a master.
         has_sql_error: whether a fault, and not a statement, has stopped the SQL thread.
+        has_bad_event: whether its master has logged an event that it cannot apply.
         attempted_per_s: the rate of incoming writes, whether or not they are accepted.
     """
 
@@ -60,6 +61,7 @@ class MySqlServer(Transactions):
     failover_console: str = hidden("")
     sql_running: bool = state(True)
     has_sql_error: bool = hidden(False)
+    has_bad_event: bool = hidden(False)
     attempted_per_s: float = state(0.0)
 
     def __init__(
@@ -240,7 +242,7 @@ class MySqlServer(Transactions):
             self.io_thread.start()
 
     def _start_sql_thread(self) -> None:
-        self.has_sql_error = self.replication_faults.applier > 0
+        self.has_sql_error = self._is_applier_broken
         self.sql_running = not self.has_sql_error
         self.semisync.stall_if_applying()
         self.set_applying(self.sql_running and not self.semisync.is_stalled)
@@ -249,6 +251,16 @@ class MySqlServer(Transactions):
         """Stop the SQL thread with an error. The relay log grows until START SLAVE."""
         self.set_applying(False)
         self.sql_running = False
+
+    def stop_at_bad_event(self, error: str) -> None:
+        """Fail at an event of the master, and again after each start, until the server is moved."""
+        self.has_bad_event = True
+        self.record("Last_SQL_Error", error=error)
+        self._on_replication_fault()
+
+    @property
+    def _is_applier_broken(self) -> bool:
+        return self.has_bad_event or self.replication_faults.applier > 0
 
     def start_receiving(self) -> None:
         """Start receiving. The first transaction may stall the SQL thread."""
@@ -260,7 +272,7 @@ class MySqlServer(Transactions):
         if not self.process.alive or self.recovery.running:
             return
 
-        is_broken = self.replication_faults.applier > 0
+        is_broken = self._is_applier_broken
         must_stop = is_broken and self.sql_running
         may_resume = not is_broken and self.has_sql_error
         if must_stop or may_resume:
@@ -283,6 +295,7 @@ class MySqlServer(Transactions):
 
         self.stop_slave()
         self.purge_relay_log()
+        self.has_bad_event = False
         was_master = self.master is None
         self.master = master
 
@@ -320,6 +333,10 @@ class MySqlServer(Transactions):
             self.replication_faults.loss_cause = Cause(
                 text, (self.process.host.name,), key="relay-log-not-applied"
             )
+
+        if self.has_bad_event:
+            self.has_bad_event = False
+            self.replication_faults.blame_stopped_replication()
 
         self.replication_faults.on_promotion()
         self.purge_relay_log()

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from typing import ClassVar, Final
 
 from sengu.models.base.fencing.actions import Fencing
@@ -10,7 +10,7 @@ from sengu.models.base.fencing.names import MAKE_WRITABLE
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.cause import NO_CAUSE, Cause
-from sengu.models.base.stores.failover import ManagerOf
+from sengu.models.base.stores.failover import MaintenanceCommands, ManagerOf
 from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters
 from sengu.models.base.system import Lane
@@ -19,6 +19,11 @@ from sengu.models.consul.spec import HooksSpec
 from sengu.models.mysql.semisync import describe_blocked_replica
 from sengu.models.mysql.store import MySqlStore
 from sengu.models.mysqlfailover.hooks import ActionScript, ConsulScripts, Hooks, MasterQuery
+from sengu.models.mysqlfailover.restart import (
+    list_final_commands,
+    list_stop_commands,
+    start_command,
+)
 from sengu.models.mysqlfailover.spec import MonitorSpec
 from sengu.models.mysqlfailover.tool import MysqlFailover
 from sengu.sim.network import Network
@@ -164,34 +169,56 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
             self.fencing.has_aborted = False
             self.fencing.place_addresses(master)
 
-        servers = self.store.on_hosts
         for tool in self.programs:
-            slaves = tuple(host for host in _list_hosts(tool) if servers[host].master is master)
+            slaves = _list_slaves(tool, master)
             if slaves and self._can_reach(tool, master):
                 tool.restart_with(master.process.host.name, slaves)
 
     def restart_commands(self, master: Server) -> tuple[str, ...]:
-        """Return the shell commands that correspond to `restart`.
-
-        They must remove the new master from --slaves. Otherwise the tool fails with "The master and
-        one of the slaves are the same host and port" (``scripts/mysqlfailover.py`` of MySQL
-        Utilities 1.5.3).
-        """
-        new = master.process.host.name
-
-        commands = []
+        """Return the shell commands that correspond to `restart`."""
+        commands: list[str] = []
         for tool in self.programs:
-            slaves = ",".join(name for name in _list_hosts(tool) if name != new)
-            options = f"--master={new} --slaves={slaves}"
-            instruction = f"set {options}, and remove {new} from --candidates"
-
             host = tool.process.host.name
-            commands += [
-                f"ssh {host} systemctl stop mysqlfailover",
-                f"ssh -t {host} systemctl edit --full mysqlfailover   # {instruction}",
-                f"ssh {host} systemctl start mysqlfailover",
-            ]
+            commands += list_stop_commands(host, tool.spec, _describe_roles(tool, master))
+            commands.append(start_command(host))
+            commands += list_final_commands(host, tool.spec)
         return tuple(commands)
+
+    def prepare_maintenance(self, targets: Collection[str]) -> MaintenanceCommands:
+        """Kill the monitors that the work would send SIGTERM, and force their next start."""
+        master = self.store.authoritative
+        before: list[str] = []
+        after: list[str] = []
+        for tool in self.programs:
+            host = tool.process.host.name
+            if host not in targets and tool.process.path not in targets:
+                continue
+
+            tool.kill_for_restart()
+            new_roles = ""
+            if master is not None and master.process.host.name != tool.command_line.master:
+                new_roles = _describe_roles(tool, master)
+                tool.set_roles(master.process.host.name, _list_slaves(tool, master))
+
+            before += list_stop_commands(host, tool.spec, new_roles)
+            after += list_final_commands(host, tool.spec)
+        return MaintenanceCommands(tuple(before), tuple(after))
+
+
+def _describe_roles(tool: MysqlFailover, master: Server) -> str:
+    """Return the changes to the command line for a new master.
+
+    It must leave --slaves. Otherwise the tool fails with "The master and one of the slaves are the
+    same host and port" (``scripts/mysqlfailover.py`` of MySQL Utilities 1.5.3).
+    """
+    new = master.process.host.name
+    slaves = ",".join(name for name in _list_hosts(tool) if name != new)
+    return f"set --master={new} --slaves={slaves}, and remove {new} from --candidates"
+
+
+def _list_slaves(tool: MysqlFailover, master: Server) -> tuple[str, ...]:
+    """Return the hosts that replicate from ``master``, in their configured order."""
+    return tuple(host for host in _list_hosts(tool) if tool.servers[host].master is master)
 
 
 def _list_hosts(tool: MysqlFailover) -> list[str]:

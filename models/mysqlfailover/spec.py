@@ -98,8 +98,10 @@ class MysqlFailoverSpec(StrictModel):
 
     version: Version = "1.5.3"
     """The version of MySQL Utilities. 1.5.3 was current at the time of the talk."""
-    daemon: YesNo = False
-    """Run as a daemon (`--daemon`) instead of a console."""
+    daemon: YesNo | Literal["nodetach"] = False
+    """Run as a daemon instead of a console: `yes` is `--daemon=start`, and `nodetach` stays in the
+    foreground. In 1.6.5, SIGTERM to a detached daemon can stop replication.
+    """
     master: Name
     """The master given on the command line."""
     slaves: tuple[Name, ...] = ()
@@ -205,9 +207,14 @@ class MysqlFailoverSpec(StrictModel):
         return self.version == "1.6.5"
 
     @property
-    def reconnects_to_unregister(self) -> bool:
-        """Whether a clean exit reconnects to the master to remove its registration."""
-        return self.version == "1.6.5"
+    def is_detached(self) -> bool:
+        """Whether the tool forks into the background, and writes a pid file."""
+        return self.daemon is True
+
+    @property
+    def deletes_row_at_exit(self) -> bool:
+        """Whether an exit reconnects to delete the registration (``daemonize``, ``daemon.py``)."""
+        return self.is_detached and self.version == "1.6.5"
 
 
 class MonitorSpec(MysqlFailoverSpec):

@@ -24,9 +24,6 @@ TIMES: Final = ("promoted_s", *OUTAGES)
 KNOWN_DIFFERENCES: Final = {
     # The predicted outages are longer than the six measured ones.
     "routed-silent": OUTAGES,
-    # The model leaves out how a daemon handles SIGTERM.
-    "term-foreground": ("last_promoted", "monitor_alive", *OUTAGES),
-    "term-detached": ("lost",),
     # The lab's machine was overloaded, which delayed the tool by several seconds.
     "absent-first-replica": TIMES,
     "restart-with-force": TIMES,

@@ -287,6 +287,11 @@ class Round:
             ]
 
         step_targets = self._step_targets(target)
+        if self.policy.waits != "answers":
+            for _, manager in sorted(self.world.managers.items()):
+                before, after = manager.prepare_maintenance(step_targets)
+                commands = [*before, *commands, *after]
+
         masters = self.find_affected_masters(target)
         self._add_step(kind, " and ".join(step_targets), masters, typed=tuple(commands))
         if kind != "reboot":

@@ -7,7 +7,17 @@ several stores, such as the shards of a cluster, has a manager object for each.
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping
-from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, Self, TypeAlias, TypeVar
+from typing import (
+    TYPE_CHECKING,
+    Any,
+    ClassVar,
+    Final,
+    Generic,
+    NamedTuple,
+    Self,
+    TypeAlias,
+    TypeVar,
+)
 
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
@@ -30,6 +40,13 @@ if TYPE_CHECKING:
     from sengu.models.base.stores.runbook import Runbook
 
 D_co = TypeVar("D_co", bound=Store, covariant=True)
+
+
+class MaintenanceCommands(NamedTuple):
+    """The commands that a manager needs before and after a reboot or an upgrade."""
+
+    before: tuple[str, ...] = ()
+    after: tuple[str, ...] = ()
 
 
 class ManagerOf(Entity, Generic[D_co]):
@@ -275,6 +292,10 @@ class ManagerOf(Entity, Generic[D_co]):
     def restart_commands(self, master: Server) -> tuple[str, ...]:
         """Return the commands that an operator runs for :meth:`restart`."""
         return ()
+
+    def prepare_maintenance(self, targets: Collection[str]) -> MaintenanceCommands:
+        """Stop the programs that need special care before work on these hosts or processes."""
+        return MaintenanceCommands()
 
     def assign_operators(self, infra: Infrastructure, on_call: OnCall | None) -> Iterable[Operator]:
         """Set up manual maintenance, and return the operators who act without being paged."""

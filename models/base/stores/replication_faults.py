@@ -63,12 +63,16 @@ class ReplicationFaults(Entity):
     def on_promotion(self) -> None:
         """End all faults, and record them as the cause of the writes that the server lacks."""
         if self.is_active:
-            text = "{} is promoted although its replication had stopped"
-            self.loss_cause = Cause(
-                text, (self.server.process.host.name,), key="broken-replica-promoted"
-            )
+            self.blame_stopped_replication()
         self.receiver = self.applier = 0
         self.promotions += 1
+
+    def blame_stopped_replication(self) -> None:
+        """Record that the server lacks writes because its replication had stopped."""
+        text = "{} is promoted although its replication had stopped"
+        self.loss_cause = Cause(
+            text, (self.server.process.host.name,), key="broken-replica-promoted"
+        )
 
 
 def get_replication_faults(program: object) -> ReplicationFaults | None:

@@ -85,14 +85,14 @@ def test_a_candidate_that_is_down_keeps_the_tool_from_starting() -> None:
 
 
 @pytest.mark.parametrize(
-    ("version", "at_s", "row"), [("1.5.3", 10.0, ROW), ("1.5.3", 1.0, ""), ("1.6.5", 10.0, "")]
+    ("version", "at_s", "row"), [("1.5.3", 10.0, ROW), ("1.5.3", 1.0, ""), ("1.6.5", 10.0, ROW)]
 )
 def test_a_normal_stop_leaves_the_row_while_the_tool_sleeps(
     version: str, at_s: float, row: str
 ) -> None:
-    """Before 1.6.5, unregistering works only while the tool has a connection."""
+    """A console can unregister only while it has a connection."""
     world = FailoverWorld(version=version)
-    world.at(at_s, world.tool.process.stop)
+    world.at(at_s, world.tool.process.terminate)
     world.run(20)
     assert world.servers["db01"].failover_console == row
 

@@ -125,6 +125,8 @@ def predict(name: str) -> Samples:
     """Simulate a scenario with `SEEDS` seeds."""
     scenario = SCENARIOS[name]
     sets = [f"{key}={value}" for key, value in scenario.get("set", {}).items()]
+    if scenario.get("detach"):
+        sets.append("mysqlfailover.monitor.daemon=yes")
     design = load_design(scenario["design"], sets)
     script, until_ns = parse_script(design, scenario["faults"]), from_seconds(scenario["until"])
     rows = [_simulate(TrialConfig(design, script, until_ns, 0, seed)) for seed in range(SEEDS)]

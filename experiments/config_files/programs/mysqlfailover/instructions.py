@@ -25,6 +25,7 @@ from sengu.experiments.config_files.base.instructions import (
     warn_of_side_effect,
 )
 from sengu.models.base.fencing.names import POWER_OFF
+from sengu.models.mysqlfailover.restart import FORCE, INSTRUCTION, SIGNAL
 
 _SOURCE: Final = "https://github.com/mysql/mysql-utilities/blob/release-1.6.5"
 _HOOKS: Final = ("exec-before", "exec-after", "exec-post-failover")
@@ -42,18 +43,13 @@ _WITH_VALUE: Final[Mapping[str, object]] = {
 
 class _MysqlFailoverRenderer(Renderer):
     file = "the command of mysqlfailover"
-    # After SIGTERM, a detached daemon stops the replicas with error 1146 (``cleanup`` in
-    # ``failover_daemon.py``), and one in the foreground stays registered (``daemon.py``).
-    activation = (
-        "needs a restart: end it with SIGKILL, and start it once with --force and the current "
-        "master as --master"
-    )
+    activation = f"needs a restart: {INSTRUCTION}"
     flags = ("force", "pedantic", *_WITH_VALUE)
     members = ("host",)
     joining = "mysqlfailover runs on {hosts}, and its accounts are valid from there"
     leaving = (
-        "it was ended with SIGKILL on {hosts}, and the new instance was started once with --force, "
-        "or it is in fail mode"
+        f"it was ended with {SIGNAL} on {{hosts}}, and the new instance was started once with "
+        f"{FORCE}, or it is in fail mode"
     )
     advice: ClassVar = {
         "slaves": "mysqlfailover runs with all replicas in --slaves",
@@ -106,7 +102,7 @@ class _MysqlFailoverRenderer(Renderer):
     def format_lines(self, change: BlockChange) -> tuple[str, ...]:
         flags = []
         for path, setting in change.values.items():
-            value = _WITH_VALUE.get(path[-1], setting)
+            value = _WITH_VALUE.get(path[-1], True) if setting is True else setting
             if value is True:
                 flags.append(self.name(path))
             else:

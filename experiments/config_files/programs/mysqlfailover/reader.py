@@ -57,7 +57,7 @@ MONITOR: Final = Options(
         "pings",
         "ping_wait",
     ),
-    daemon=lambda _: "yes",
+    daemon=lambda line: "nodetach" if line.value == "nodetach" else "yes",
 )
 
 

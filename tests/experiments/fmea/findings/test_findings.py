@@ -330,11 +330,12 @@ def test_the_verdict_says_if_a_loss_ends_in_a_split_brain():
 
 def test_the_worst_case_is_the_largest_loss_whatever_its_rate():
     """If this fails, the verdict would name a frequent fault although a rare one is far worse."""
-    outcomes = survey(REDIS, "cut east-west", "isolate a")
-    (finding,) = ranked(REDIS, outcomes)
+    with_jobs = Design.of(REDIS, ["applications.web.traffic=internal"])
+    outcomes = survey(with_jobs, "cut east-west", "isolate a")
+    (finding,) = ranked(with_jobs, outcomes)
     (trial,) = finding.outcome.trials
     mild = replace(finding.outcome, trials=(replace(trial, writes_lost=5000.0),))
-    verdict = design_verdict(REDIS.spec, outcomes, [finding._replace(outcome=mild)])
+    verdict = design_verdict(with_jobs.spec, outcomes, [finding._replace(outcome=mild)])
     assert verdict.worst_flaw.fault.name == "isolate a"
 
 

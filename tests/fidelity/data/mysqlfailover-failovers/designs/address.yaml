@@ -21,7 +21,7 @@ mysqlfailover:
     of: db
     host: mon
     version: "1.6.5"
-    daemon: yes
+    daemon: nodetach
     restart: null
     master: db1
     slaves: [db2]
