@@ -120,9 +120,6 @@ class Metric(NamedTuple):
         return bool(self.column) and not self.unit
 
 
-LONG_FAULT_S: Final = 6 * 3600.0
-"""Heuristic: the intervals of whole years allow for unseen overlaps with faults this long."""
-
 LONG_SPLIT_BRAIN_S: Final = 60.0
 """The duration above which a split brain counts as long (a design choice).
 

@@ -7,6 +7,7 @@ twenty million incidents take about 300 MB.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property
 from typing import Any, Final
@@ -18,7 +19,6 @@ from sengu.experiments.results.metrics import (
     COUNTERS,
     DOWNTIME,
     FAILOVER_COUNTERS,
-    LONG_FAULT_S,
     STATE_DURATIONS,
     WRITES_LOST,
 )
@@ -29,7 +29,11 @@ from sengu.experiments.results.statistics.compound_poisson import rare_event_mea
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.statistics.rates import proportion
-from sengu.experiments.results.unseen_overlaps import LongFault, UnseenOverlaps
+from sengu.experiments.results.unseen_overlaps import (
+    FaultClass,
+    UnseenOverlaps,
+    count_fault_classes,
+)
 from sengu.sim.clock import YEAR_S
 
 Floats = NDArray[np.float64]
@@ -57,7 +61,7 @@ NEEDED: Final = {
         "failovers_true",
         "failovers_false",
         "longest_split_s",
-        *LongFault._fields,
+        *FaultClass._fields,
     ),
     "causes": ("replication", "cause", "downtime_s", "unserved_s"),
     "stores": ("replication", "store", "cause", "split_brain_s", "writes_lost"),
@@ -83,7 +87,7 @@ class Sample:
         stores: the same as ``causes``, for each data store; empty unless every run recorded
             per-store data.
         longest_incident_s: the longest time from a fault to full recovery.
-        long_faults: those of at least `LONG_FAULT_S`; none in a study that did not record them.
+        faults: the number of faults of each class; none in a study that did not record them.
         episodes_s: the longest split brain of each incident that had one, by the incident's cause;
             empty in a study that did not record them.
     """
@@ -97,7 +101,7 @@ class Sample:
         stores: dict[str, Causes] | None = None,
         longest_incident_s: float = 0.0,
         *,
-        long_faults: Sequence[LongFault] = (),
+        faults: Counter[FaultClass] | None = None,
         episodes_s: Mapping[str, Sequence[float]] | None = None,
     ) -> None:
         self.failed = failed
@@ -106,7 +110,7 @@ class Sample:
         self.causes = causes
         self.stores = stores or {}
         self.longest_incident_s = longest_incident_s
-        self.long_faults = long_faults
+        self.faults = faults or Counter()
         self.episodes_s = episodes_s or {}
 
     @property
@@ -139,14 +143,21 @@ class Sample:
 
     @cached_property
     def longest_s(self) -> float | None:
-        """The longest time that any run spent outside the class "good", or None if no run did.
-
-        When few outages were observed, this serves as their assumed length: had redundancy failed,
-        the outage would have lasted until full recovery.
-        """
+        """The longest time that any run spent outside the class "good", or None if no run did."""
         not_good_s = self.columns["horizon_s"] - self.columns["good_s"]
         # Summing a year of seconds leaves a rounding error of up to a millisecond.
         return float(not_good_s.max()) if not_good_s.max() >= 1e-3 else None
+
+    @cached_property
+    def longest_outage_s(self) -> float | None:
+        """The assumed length of an outage if few were observed; None if no run left "good".
+
+        Had redundancy failed, the outage would have lasted until full recovery. A design without a
+        replica is never "good", so the longest incident limits that time.
+        """
+        if self.longest_s is None:
+            return None
+        return min(self.longest_s, self.longest_incident_s or self.longest_s)
 
     @cached_property
     def annual_factor(self) -> float:
@@ -157,7 +168,7 @@ class Sample:
     def unseen_overlaps(self) -> UnseenOverlaps:
         """The allowance for pairs of faults that the runs may have missed."""
         failovers, fault_s = self.outages.tally("failover_fault_s")
-        return UnseenOverlaps(self.long_faults, float(self.years.sum()), failovers, fault_s)
+        return UnseenOverlaps(self.faults, float(self.years.sum()), failovers, fault_s)
 
     def per_year(self, column: str) -> Floats:
         """Return a column scaled to a year; shape (runs,)."""
@@ -179,7 +190,7 @@ class Sample:
         interval = rare_event_mean(
             values,
             self.outages.parts(values, *columns),
-            longest=self._scaled_longest(per_s),
+            longest=_scale(self.longest_outage_s, per_s),
             largest=largest,
             period=self.period,
             unseen_floor=unseen_s * per_s,
@@ -197,7 +208,7 @@ class Sample:
         if is_common:
             interval = mean(values, largest=largest, period=self.period)
         else:
-            longest = None if per_s is None else self._scaled_longest(per_s)
+            longest = _scale(self.longest_s, per_s)
             interval = rare_event_mean(values, longest=longest, largest=largest, period=self.period)
         return widen_for_clustering(interval, values, self.runs_per_life, (0.0, largest))
 
@@ -207,9 +218,6 @@ class Sample:
         return widen_for_clustering(
             interval, occurred.astype(np.float64), self.runs_per_life, (0.0, 1.0)
         )
-
-    def _scaled_longest(self, per_s: float) -> float | None:
-        return None if self.longest_s is None else self.longest_s * per_s
 
     @classmethod
     def concatenate(cls, pieces: Sequence[Sample]) -> Sample:
@@ -227,8 +235,12 @@ class Sample:
             outages=Outages.concatenate([piece.outages for piece in pieces]),
             causes=causes,
             longest_incident_s=max(piece.longest_incident_s for piece in pieces),
-            long_faults=[fault for piece in pieces for fault in piece.long_faults],
+            faults=sum((piece.faults for piece in pieces), Counter()),
         )
+
+
+def _scale(seconds: float | None, per_s: float | None) -> float | None:
+    return None if seconds is None or per_s is None else seconds * per_s
 
 
 def _concatenate_causes(pieces: Sequence[Sample], column: str) -> dict[str, Floats]:
@@ -262,12 +274,12 @@ def read_sample(
     }
 
     longest_s = 0.0
-    long_faults: list[LongFault] = []
+    faults = Counter[FaultClass]()
     episodes_s: dict[str, list[float]] = {}
     for batch in incidents:
         _add_episodes(episodes_s, batch, outages)
         outages.add(_to_numpy(batch["replication"], np.int64), _read_seconds(batch))
-        long_faults += _read_long_faults(batch)
+        faults.update(count_fault_classes(batch))
         longest_s = _to_numpy(batch["duration_s"], np.float64).max(initial=longest_s)
         for column in ATTRIBUTED_COLUMNS:
             harmful = batch.filter(compute.greater(batch[column], 0))
@@ -286,7 +298,7 @@ def read_sample(
         causes=attributed,
         stores=_read_stores(stores, outages),
         longest_incident_s=float(longest_s),
-        long_faults=long_faults,
+        faults=faults,
         episodes_s=episodes_s,
     )
 
@@ -321,14 +333,6 @@ def _read_seconds(incidents: Any) -> dict[str, Floats]:
     columns["failover_fault_s"] = compute.if_else(compute.greater(failovers, 0), fault_s, 0.0)
 
     return {name: _to_numpy(column, np.float64) for name, column in columns.items()}
-
-
-def _read_long_faults(incidents: Any) -> list[LongFault]:
-    from pyarrow import compute
-
-    is_long = compute.greater_equal(incidents["longest_fault_s"], LONG_FAULT_S)
-    rows = incidents.select(LongFault._fields).filter(is_long).to_pylist()
-    return [LongFault(**row) for row in rows]
 
 
 def _fill_unserved(batch: Any) -> Any:

@@ -211,12 +211,12 @@ INCIDENTS = (
         "longest split-brain episode of one data store; splits under 15 min apart are summed",
     ),
     _seconds("longest_fault_s", "duration of the longest fault that ended during the incident"),
-    _seconds("stale_s", "longest fault of 6 h or more that left a running replica behind"),
+    _seconds("stale_s", "longest fault that left a running replica behind"),
     Column(
         "writes_missed",
         "number",
         "writes",
-        "writes that a stale or dead replica missed during a fault of 6 h or more",
+        "writes that a stale or dead replica missed during a fault",
     ),
 )
 

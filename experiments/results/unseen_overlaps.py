@@ -3,18 +3,23 @@
 A replica that is broken for three days a year meets one failover in 120. A hundred years often have
 no such pair, though it causes nearly all lost writes. They do show how often each of its two faults
 occurs, and so how much harm such pairs could do.
+
+Each pair of targets is judged alone: a hundred harmless overlaps of web hosts say nothing about an
+overlap of the two database hosts.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections import Counter
+from collections.abc import Mapping
 from dataclasses import replace
 from math import hypot, inf
-from typing import Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
 
+from sengu.experiments.results.statistics.coincidence import p_three_or_more
 from sengu.experiments.results.statistics.interval import (
     UNDERSAMPLED_CAUSES,
     UNSEEN_OVERLAPS,
@@ -36,9 +41,12 @@ _MARGIN: Final = 2.0
 _MATERIAL: Final = 0.25
 """Heuristic: an interval is widened if the pairs could add this share of its upper bound."""
 
+_STEPS_PER_DOUBLING: Final = 4
+"""The resolution of a `FaultClass`; rounding changes a value by at most 9 %."""
 
-class LongFault(NamedTuple):
-    """The columns of ``incidents`` that describe a fault of at least `LONG_FAULT_S`."""
+
+class FaultClass(NamedTuple):
+    """Similar faults of one target. The fields are columns of ``incidents``, rounded."""
 
     target: str
     longest_fault_s: float
@@ -46,63 +54,133 @@ class LongFault(NamedTuple):
     writes_missed: float
 
 
-class _Pairs(NamedTuple):
-    """For each long fault, the expected number of second faults, and the mean harm of one."""
+def count_fault_classes(incidents: Any) -> Counter[FaultClass]:
+    """Count the faults of an Arrow table of incidents; millions of them fit into few classes."""
+    import pyarrow as pa
+    from pyarrow import compute
 
-    counts: Floats
-    harms: Floats
+    lasting = incidents.filter(compute.greater(incidents["longest_fault_s"], 0))
+    target, *amounts = FaultClass._fields
+    columns = {target: lasting[target]}
+    for name in amounts:
+        columns[name] = _round_to_steps(lasting[name].fill_null(0).to_numpy())
+
+    groups = pa.table(columns).group_by(list(columns), use_threads=False)
+    counts = Counter[FaultClass]()
+    for row in groups.aggregate([(target, "count")]).to_pylist():
+        count = row.pop(f"{target}_count")
+        counts[FaultClass(**row)] = count
+    return counts
+
+
+def _round_to_steps(amounts: Floats) -> Floats:
+    """Round positive amounts on a logarithmic scale; 0 stays 0."""
+    steps = np.round(_STEPS_PER_DOUBLING * np.log2(np.where(amounts > 0, amounts, 1.0)))
+    return np.where(amounts > 0, np.exp2(steps / _STEPS_PER_DOUBLING), 0.0)
+
+
+class _Overlaps(NamedTuple):
+    """The expected harm of some overlaps in the whole sample, and the sum of its squares.
+
+    Each element is a group, such as a pair of targets, whose overlaps probably end alike.
+    """
+
+    harm: Floats
+    squares: Floats
+
+    def select_rare(self) -> _Overlaps:
+        """Return the groups of which the sample should have too few to show their harm."""
+        is_rare = self.harm**2 < _ENOUGH_PAIRS * self.squares
+        return _Overlaps(harm=self.harm[is_rare], squares=self.squares[is_rare])
+
+    @property
+    def typical(self) -> float:
+        """The mean harm of one overlap, weighted by that harm."""
+        return float(self.squares.sum() / (self.harm.sum() or 1.0))
 
 
 class UnseenOverlaps:
-    """The pairs that the long faults of a sample could form with failovers, and with each other.
+    """The overlaps that the faults of a sample could form with failovers, and with each other.
 
-    ``failovers`` is the number of incidents with a failover in those ``years``, and
-    ``failover_fault_s`` the total duration of their faults.
+    ``faults`` counts the faults of those ``years``. ``failovers`` is the number of incidents with a
+    failover, and ``failover_fault_s`` the total duration of their faults.
     """
 
     def __init__(
-        self, faults: Sequence[LongFault], years: float, failovers: int, failover_fault_s: float
+        self,
+        faults: Mapping[FaultClass, int],
+        years: float,
+        failovers: int,
+        failover_fault_s: float,
     ) -> None:
-        self._faults = faults
         self._years = years
-        self._failovers_per_s = failovers / (years * YEAR_S)
-        self._master_fault_s = failover_fault_s / max(1, failovers)
+        self._total_s = years * YEAR_S
+        self._failovers_per_s = failovers / self._total_s
 
-        self._lasts_s = np.array([fault.longest_fault_s for fault in faults])
-        self._stale_s = np.array([fault.stale_s for fault in faults])
-        self._backlogs = np.array([fault.writes_missed for fault in faults])
+        classes = sorted(faults)
+        self._counts = np.array([faults[fault] for fault in classes], np.float64)
+        _, self._targets = np.unique([fault.target for fault in classes], return_inverse=True)
+        self._lasts_s = np.array([fault.longest_fault_s for fault in classes])
+        self._stale_s = np.array([fault.stale_s for fault in classes])
+        self._backlogs = np.array([fault.writes_missed for fault in classes])
+
+        master_fault_s = failover_fault_s / max(1, failovers)
+        self._with_master_s = np.minimum(self._lasts_s, master_fault_s)
 
     def widen_downtime(self, minutes: Interval) -> Interval:
-        """Allow for outages while a long fault and a master's, or two long ones, are active."""
-        both_s = np.minimum(self._lasts_s, self._master_fault_s)
-        with_masters = _Pairs(counts=self._failovers_per_s * self._lasts_s, harms=both_s / 60)
-
-        long_overlaps = self._rate_other_long_faults() * self._lasts_s
-        with_long = _Pairs(counts=long_overlaps, harms=self._lasts_s / 2 / 60)
-        return self._widen(minutes, with_masters, with_long, largest=YEAR_S / 60)
+        """Allow for outages while a fault and a master's, or any two or three, are active."""
+        with_masters = self._meet_failovers(self._lasts_s, harms=self._with_master_s)
+        pairs = self._pair_targets()
+        unseen_s = max(_bound_rare(with_masters), _bound_rare(pairs), self._bound_triples(pairs))
+        return self._widen(minutes, unseen_s / 60, largest=YEAR_S / 60)
 
     def widen_split_brain(self, seconds: Interval) -> Interval:
         """Allow for a split brain from a stale replica's promotion until the end of its fault."""
-        promotions = _Pairs(counts=self._failovers_per_s * self._stale_s, harms=self._stale_s / 2)
-        return self._widen(seconds, promotions, largest=YEAR_S)
+        promotions = self._meet_failovers(self._stale_s, harms=self._stale_s / 2)
+        return self._widen(seconds, _bound_rare(promotions), largest=YEAR_S)
 
     def widen_lost_writes(self, writes: Interval) -> Interval:
         """Allow for promoting a stale replica, or one that returns while the master is down."""
-        stale = _Pairs(counts=self._failovers_per_s * self._stale_s, harms=self._backlogs / 2)
+        stale = self._meet_failovers(self._stale_s, harms=self._backlogs / 2)
+        returning = self._meet_failovers(self._with_master_s, harms=self._backlogs)
+        return self._widen(writes, max(_bound_rare(stale), _bound_rare(returning)))
 
-        both_s = np.minimum(self._lasts_s, self._master_fault_s)
-        returning = _Pairs(counts=self._failovers_per_s * both_s, harms=self._backlogs)
-        return self._widen(writes, stale, returning)
+    def _sum_by_target(self, values: Floats) -> Floats:
+        """Add up a value of each class over the faults of each target."""
+        return np.bincount(self._targets, weights=self._counts * values).astype(np.float64)
 
-    def _rate_other_long_faults(self) -> Floats:
-        """Return, for each long fault, how many begin on other targets in a second."""
-        targets = [fault.target for fault in self._faults]
-        _, places, counts = np.unique(targets, return_inverse=True, return_counts=True)
-        rates: Floats = (len(targets) - counts[places]) / (self._years * YEAR_S)
-        return rates
+    def _meet_failovers(self, windows_s: Floats, harms: Floats) -> _Overlaps:
+        """Return, by target, the failovers within a window of each fault, and their harm."""
+        overlaps = self._failovers_per_s * windows_s
+        return _Overlaps(
+            harm=self._sum_by_target(overlaps * harms),
+            squares=self._sum_by_target(overlaps * harms**2),
+        )
 
-    def _widen(self, mean: Interval, *kinds: _Pairs, largest: float = inf) -> Interval:
-        unseen = max(map(_bound_unseen_harm, kinds)) / self._years
+    def _pair_targets(self) -> _Overlaps:
+        """Return, for each pair of targets, the seconds in which both have a fault."""
+        durations_s, columns = np.unique(self._lasts_s, return_inverse=True)
+        active_s = self._sum_by_target(self._lasts_s)
+        counts = np.zeros((active_s.size, durations_s.size))
+        np.add.at(counts, (self._targets, columns), self._counts)
+
+        # As one fault slides past another, their overlap grows to the shorter duration, stays,
+        # and shrinks again. These are the integrals of that overlap, and of its square.
+        shorter_s = np.minimum.outer(durations_s, durations_s)
+        longer_s = np.maximum.outer(durations_s, durations_s)
+        harm = np.outer(active_s, active_s)
+        squares = counts @ (shorter_s**2 * (longer_s - shorter_s / 3)) @ counts.T
+
+        distinct = np.triu_indices(active_s.size, k=1)
+        return _Overlaps(harm[distinct] / self._total_s, squares[distinct] / self._total_s)
+
+    def _bound_triples(self, pairs: _Overlaps) -> float:
+        """Return the seconds with three faults that the sample may lack; none outlasts a pair."""
+        p_active = np.minimum(1.0, self._sum_by_target(self._lasts_s) / self._total_s)
+        return _bound(self._total_s * p_three_or_more(p_active), pairs.typical)
+
+    def _widen(self, mean: Interval, unseen_total: float, largest: float = inf) -> Interval:
+        unseen = unseen_total / self._years
         if mean.high is None or unseen <= _MATERIAL * mean.high:
             return mean
 
@@ -111,13 +189,12 @@ class UnseenOverlaps:
         return replace(mean, high=high, thin=True, method=method)
 
 
-def _bound_unseen_harm(pairs: _Pairs) -> float:
-    """Return the harm that the whole sample may lack."""
-    possible = float(pairs.counts @ pairs.harms)
-    if not possible:
-        return 0.0
+def _bound_rare(overlaps: _Overlaps) -> float:
+    """Return the harm of the rare groups that the whole sample may lack."""
+    rare = overlaps.select_rare()
+    return _bound(float(rare.harm.sum()), rare.typical)
 
-    typical = float(pairs.counts @ pairs.harms**2) / possible
-    if possible > _ENOUGH_PAIRS * typical:
-        return 0.0
+
+def _bound(possible: float, typical: float) -> float:
+    """Return the harm that a sample may lack: all that is ``possible``, or a few events of it."""
     return min(_MARGIN * possible, _MISSED * typical)

@@ -163,23 +163,6 @@ def estimate_study(
     return StudyResult.from_years(years, context, fallback=reason)
 
 
-def read_former_estimates(study: Study, directory: Path) -> dict[tuple[str, str], YearlyTotal]:
-    """Return the estimates that a study had before it was extended to more whole years.
-
-    They are keyed by design and profile, and come only from its stored tables.
-    """
-    totals = {}
-    for group in group_points(study.points):
-        points = [study.points[index] for index in group]
-        stored = _load(directory, group[0], points, is_extended=True)
-        if stored is None or stored.fallback:
-            continue
-        for point, table, sources in zip(points, stored.tables, stored.sources, strict=True):
-            year = summarise_table(table, sources, study.seed)
-            totals[point.design_name, point.profile_name] = year
-    return totals
-
-
 def _describe_wrongly_shared(study: Study, groups: Iterable[Sequence[int]]) -> Iterator[str]:
     """Yield a warning for each stored table that serves designs with different orders of hosts."""
     for group in groups:
@@ -356,18 +339,13 @@ def _path_of(directory: Path, first: int) -> Path:
     return directory / ANNUAL / f"{first}.json.gz"
 
 
-def _load(
-    directory: Path | None, first: int, points: Sequence[StudyPoint], *, is_extended: bool = False
-) -> Tabulation | None:
-    """Read a table; None if it is missing, damaged or foreign, since it can be simulated again.
-
-    An extended study has another label. Its tables are its own, as a new study deletes the old.
-    """
+def _load(directory: Path | None, first: int, points: Sequence[StudyPoint]) -> Tabulation | None:
+    """Read a table; None if it is missing, damaged or foreign, since it can be simulated again."""
     if directory is None:
         return None
     try:
         document = json.loads(gzip.decompress(_path_of(directory, first).read_bytes()))
-        if not is_extended and not _belongs(document, directory, first, points[0]):
+        if not _belongs(document, directory, first, points[0]):
             return None
         if document["fallback"]:
             return Tabulation(fallback=document["fallback"])

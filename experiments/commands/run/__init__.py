@@ -4,7 +4,6 @@ question.py         `sengu.run`, `sengu.adjust`, `sengu.compare` and their comma
 answer.py           `Results`: estimates, tables and figures
 summary.py          `Summary` and `Overview`: tables of all metrics
 headline.py         the table of the main metrics
-missed_overlaps.py  the note on overlapping faults that whole years can miss
 promises.py         SLO compliance
 data_frames.py      tables with plain NumPy types
 callable_risk.py    the split-brain risk, which is both an estimate and a released method

@@ -11,6 +11,7 @@
     quantiles.py         percentiles
     control_variates.py  variance reduction by control variates
     clustering.py        correlation between the years of a service life
+    coincidence.py       the probability of three faults at once
     markov_chain.py      the time that a Markov chain spends in each state
     stopping.py          the sequential stopping rule for a target precision
     decision.py          the sequential test between two designs

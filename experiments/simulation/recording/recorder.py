@@ -8,7 +8,6 @@ from functools import partial
 from itertools import chain
 from typing import NamedTuple
 
-from sengu.experiments.results.metrics import LONG_FAULT_S
 from sengu.experiments.simulation.recording.failovers import FailoverCounter
 from sengu.experiments.simulation.recording.redundancy import read_redundancy
 from sengu.experiments.simulation.recording.split_episodes import SplitEpisode
@@ -372,8 +371,6 @@ class Recorder:
         start_ns = max(fault.start_ns, incident.start_ns)
         lasts_s = to_seconds(self.world.kernel.now - start_ns)
         incident.longest_fault_s = max(incident.longest_fault_s, lasts_s)
-        if lasts_s < LONG_FAULT_S:
-            return
 
         backlog = 0.0
         for store in read_redundancy(self.world):

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-import numpy as np
-
 from sengu.experiments.annual.bounds import NEVER_SEEN, WIDE_RISK_BOUND
 from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.results.formatting import format_percent, format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, LONG_SPLIT_BRAIN_S
+from sengu.experiments.results.statistics.coincidence import p_three_or_more
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
@@ -20,14 +19,7 @@ if TYPE_CHECKING:
 
 def compute_three_faults_s(year: YearlyTotal) -> float:
     """Return the seconds a year with three or more active faults, if they are independent."""
-    # The probabilities of 0, 1, 2, and 3 or more active faults, among those added so far.
-    p_counts = np.array([1.0, 0.0, 0.0, 0.0])
-    for fault in year.faults:
-        # While this fault is active, each count rises by one.
-        p_one_more = p_counts[:-1] * fault.source.p_active
-        p_counts[:-1] -= p_one_more
-        p_counts[1:] += p_one_more
-    return float(p_counts[-1]) * YEAR_S
+    return YEAR_S * p_three_or_more(fault.source.p_active for fault in year.faults)
 
 
 def describe_three_faults(year: YearlyTotal) -> str:

@@ -190,6 +190,6 @@ class WholeYears(AnnualEstimates):
         means = (mean for summary in self.summaries for mean in summary.numbers.values())
         if any(mean.allows_for_unseen_overlaps for mean in means):
             yield (
-                "These years are too few to show what a second fault does during a long one; "
+                "These years are too few to show what overlapping faults do; "
                 f"the upper bounds allow for that. {self.advice}"
             )
