@@ -16,8 +16,7 @@ inject                  inject faults at given times; returns Trials
 faults                  the effect of each single fault on a design; returns Faults
 improve                 propose and rank changes to a design; returns Improvements
 tune                    recommend timeouts; returns Tuning
-learn                   fit a Profile to your outage history: exports, lists, logs
-explain                 root cause of a real outage, from its logs; returns Explanation
+learn                   fit a Profile to your outage history: exports, lists, boot records
 board                   an interactive web page for a design, until Ctrl-C; returns Board
 plan                    order reboots and upgrades for the least downtime; returns Plan
 check                   lint configuration files, such as sentinel.conf; returns Findings

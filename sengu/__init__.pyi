@@ -16,8 +16,6 @@ from sengu.experiments.commands.board.answer import Board as Board
 from sengu.experiments.commands.board.question import board as board
 from sengu.experiments.commands.check.question import check as check
 from sengu.experiments.commands.compare.answer import Comparison as Comparison
-from sengu.experiments.commands.explain.answer import Explanation as Explanation
-from sengu.experiments.commands.explain.question import explain as explain
 from sengu.experiments.commands.faults.answer import FaultChanges as FaultChanges
 from sengu.experiments.commands.faults.answer import Faults as Faults
 from sengu.experiments.commands.faults.question import faults as faults

@@ -34,14 +34,12 @@ class Role(Enum):
 class Output(Enum):
     """The kind of an output path.
 
-    A ``PICTURE`` takes its format from its suffix. A ``FOLDER`` may already contain other files; a
-    ``GENERATED_FOLDER`` may contain only files that sengu wrote.
+    A ``PICTURE`` takes its format from its suffix. A ``FOLDER`` may already contain other files.
     """
 
     FILE = auto()
     PICTURE = auto()
     FOLDER = auto()
-    GENERATED_FOLDER = auto()
 
 
 DesignLike = Annotated["str | Path | Mapping[str, Any] | Design", Role.DESIGN]

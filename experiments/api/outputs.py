@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-import json
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, suppress
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
 
@@ -15,15 +14,12 @@ from sengu.experiments.results.atomic_write import (
     require_unprotected,
     temporary_path,
 )
-from sengu.experiments.results.checksums import checksum
 from sengu.experiments.results.open_streams import require_open
 from sengu.experiments.results.paths import path_exists
 from sengu.models.base.overwrite_guard import InputIsOutput, declare_outputs
 
 PICTURE_SUFFIXES: Final = (".png", ".svg", ".pdf")
 
-MANIFEST: Final = ".sengu-files.json"
-"""The file in a generated directory that lists the SHA-256 of each generated file."""
 
 Target = tuple[str, Path, Output]
 """The name of an argument, its path, and the kind of output."""
@@ -50,9 +46,7 @@ def guard_outputs(targets: Sequence[Target]) -> Iterator[None]:
 
 
 def _require_writable(argument: str, path: Path, kind: Output) -> None:
-    if kind is Output.GENERATED_FOLDER:
-        _list_generated(argument, path)
-    if kind in (Output.FOLDER, Output.GENERATED_FOLDER):
+    if kind is Output.FOLDER:
         path.mkdir(parents=True, exist_ok=True)
         return
     if kind is Output.PICTURE and path.suffix.lower() not in PICTURE_SUFFIXES:
@@ -89,59 +83,3 @@ def require_replaceable(argument: str, path: Path, header: str) -> None:
     """Raise ArgumentError if the file exists and does not start with sengu's header."""
     if path.is_file() and not path.read_bytes().startswith(header.encode()):
         raise ArgumentError(argument, f"{path} was not written by sengu; choose another directory")
-
-
-def generate_directory(
-    argument: str, directory: Path, write: Callable[[Path], list[Path]]
-) -> list[Path]:
-    """Fill a directory by calling ``write``, replacing the files that sengu generated earlier.
-
-    Returns the files. Raises ArgumentError if the directory contains any other file, or a generated
-    file that was edited, because real and simulated logs must never be mixed.
-    """
-    for stale in _list_generated(argument, directory):
-        stale.unlink()
-        with suppress(OSError):  # Also remove parent directories that are now empty.
-            for parent in stale.relative_to(directory).parents[:-1]:
-                (directory / parent).rmdir()
-    directory.mkdir(parents=True, exist_ok=True)
-    try:
-        return write(directory)
-    finally:
-        # Write the manifest even after an interruption, so that the command can be repeated.
-        digests = {
-            _get_relative_name(file, directory): checksum(file) for file in _list_files(directory)
-        }
-        (directory / MANIFEST).write_text(json.dumps(digests, indent=1) + "\n", encoding="utf-8")
-
-
-def _list_generated(argument: str, directory: Path) -> list[Path]:
-    """Return the files in a directory; raise ArgumentError unless sengu generated them all."""
-    try:
-        digests = dict(json.loads((directory / MANIFEST).read_bytes()))
-    except (OSError, ValueError, TypeError):
-        digests = {}
-    files = []
-    for file in _list_files(directory):
-        name = _get_relative_name(file, directory)
-        if name not in digests or not file.is_file() or digests[name] != checksum(file):
-            raise ArgumentError(
-                argument,
-                f"{directory} contains {name}, which sengu did not write or which was edited; "
-                "choose a new or empty directory",
-            )
-        with report_write_errors(argument, file):
-            require_unprotected(file)
-        files.append(file)
-    return files
-
-
-def _list_files(directory: Path) -> Iterator[Path]:
-    """Yield all files in a directory, recursively, except the manifest; links count as files."""
-    for path in directory.rglob("*"):
-        if (path.is_symlink() or not path.is_dir()) and path != directory / MANIFEST:
-            yield path
-
-
-def _get_relative_name(file: Path, directory: Path) -> str:
-    return file.relative_to(directory).as_posix()

@@ -38,7 +38,7 @@ PANELS: Final[Mapping[str, Sequence[str]]] = {
 
 OTHER_COMMANDS: Final[Mapping[str, Sequence[str]]] = {
     "Change a design": ("improve", "tune", "sensitivity", "board", "plan"),
-    "Analyse real outages": ("explain", "learn"),
+    "Estimate your failure rates": ("learn",),
     "Inspect stored results": ("resume", "incidents", "replay", "shrink"),
     "Advanced": ("adjust", "schema", "validate"),
 }

@@ -44,7 +44,6 @@ from sengu.experiments.cli.shared_options import REQUIRED_COMPANIONS, SHARED
 from sengu.experiments.commands.board.question import board
 from sengu.experiments.commands.check.question import check
 from sengu.experiments.commands.draft.question import design
-from sengu.experiments.commands.explain.question import explain
 from sengu.experiments.commands.faults.question import faults
 from sengu.experiments.commands.improve.question import improve
 from sengu.experiments.commands.incidents.question import incidents, replay, shrink
@@ -68,7 +67,7 @@ if TYPE_CHECKING:
 QUESTIONS: Final[tuple[Question, ...]] = tuple(
     vars(function)["question"]
     for function in (
-        *(look, faults, improve, tune, compare, plan, board, review, explain, learn, check, design),
+        *(look, faults, improve, tune, compare, plan, board, review, learn, check, design),
         *(run, sweep, sensitivity, inject, resume, adjust, incidents, replay, shrink, plot),
     )
 )
@@ -326,7 +325,7 @@ def _write_file(answer: Answer, file: FileOption, path: Path) -> None:
     from sengu.experiments.results.atomic_write import atomic_write
 
     member = getattr(answer, file.attribute)
-    if file.kind in (Output.FOLDER, Output.GENERATED_FOLDER):
+    if file.kind is Output.FOLDER:
         member(path)
         return
     content = member() if callable(member) else member

@@ -16,7 +16,6 @@ from sengu.models.application.driver_options import (
     find_role_option,
     find_timeout_option,
 )
-from sengu.models.application.log_lines import APPLICATION_LOG
 from sengu.models.base.changes import (
     describe_location,
     new_host,
@@ -296,7 +295,6 @@ APPLICATION: Final = System(
         "load": {"none": "idle", "some": "nominal", "all": "nominal", "overloaded": "failed"},
     },
     observer_lanes={"application": "application", "load": "load"},
-    log=APPLICATION_LOG,
     facts=(
         "traffic",
         "calls",

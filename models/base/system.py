@@ -1,4 +1,4 @@
-"""The system record: a simulated program's labels, lanes, log patterns and proposed changes.
+"""The system record: a simulated program's labels, lanes and proposed changes.
 
 Each system's package has a ``system.py`` with its :class:`System`. ``models/assembly/systems.py``
 registers them all. Checks, faults, drawings, timelines and tables use that list, so they need no
@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.models.base.evidence import Evidence
 from sengu.models.base.fault_coverage import FaultCoverage
-from sengu.models.base.log_lines import ProgramLog
 from sengu.models.base.override import Override, parse_override
 
 if TYPE_CHECKING:
@@ -219,7 +218,6 @@ class System:
         observer_lanes: the lanes that show an observer's view, with their titles.
         marks: the log events that are marked on the timeline, each with its label function.
         milestones: the columns of a table of trials, each with the event whose time it shows.
-        log: the patterns of the messages that the real program logs during an outage.
         changes: the changes that are tried as fixes (see ``models/base/changes.py``).
         facts: the keys that describe its environment, or that the real program does not have. They
             are never proposed as fixes; all other options may be.
@@ -258,7 +256,6 @@ class System:
     observer_lanes: Mapping[str, str] = field(default_factory=dict)
     marks: Mapping[str, Label] = field(default_factory=dict)
     milestones: Mapping[str, str] = field(default_factory=dict)
-    log: ProgramLog | None = None
     changes: tuple[Changes, ...] = ()
     facts: tuple[str, ...] = ()
     option_releases: Mapping[str, Since] = field(default_factory=dict)

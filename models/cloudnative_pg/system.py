@@ -10,7 +10,6 @@ from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.override import format_names
 from sengu.models.base.system import HALTED, ChangeKind, ProposedChange, System, label_by_name
-from sengu.models.cloudnative_pg.log_lines import CLOUDNATIVE_PG_LOG
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -136,7 +135,6 @@ CLOUDNATIVE_PG: Final = System(
         "failing-over": label_by_name,
         "setting-myself-as-primary": label_by_name,
     },
-    log=CLOUDNATIVE_PG_LOG,
     changes=(
         propose_synchronous_commit,
         propose_shorter_delays,

@@ -9,7 +9,6 @@ from sengu.models.base.changes import propose_more_voters, propose_supervisor, p
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import ChangeKind, ProposedChange, System
-from sengu.models.consul.log_lines import CONSUL_LOG
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -55,7 +54,6 @@ CONSUL: Final = System(
     ),
     lanes={"consul": {"leader": "nominal", "members failed": "recovering", "no leader": "failed"}},
     observer_lanes={"consul": "Consul"},
-    log=CONSUL_LOG,
     facts=("latency", "script-run-time", "commit-time", "recursors"),
     changes=(propose_voter_move, propose_more_voters, propose_stale_reads, propose_supervisor),
 )

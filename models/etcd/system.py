@@ -8,7 +8,6 @@ from sengu.models.base.changes import propose_more_voters, propose_supervisor, p
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import System
-from sengu.models.etcd.log_lines import ETCD_LOG
 
 ETCD: Final = System(
     singular="etcd member",
@@ -38,6 +37,5 @@ ETCD: Final = System(
         "`etcd:` instead of `etcd3:` needs that API, or else all writes stop."
     ),
     lanes={"etcd": {"leader": "nominal", "members missing": "recovering", "no leader": "failed"}},
-    log=ETCD_LOG,
     changes=(propose_voter_move, propose_more_voters, propose_supervisor),
 )

@@ -20,7 +20,6 @@ from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.override import format_names
 from sengu.models.base.system import HALTED, ChangeKind, ProposedChange, System, label_by_name
-from sengu.models.galera.log_lines import GALERA_LOG
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -125,7 +124,6 @@ GALERA: Final = System(
     },
     marks={"suspects": label_by_name, "view": label_by_name},
     milestones={"suspected": "suspects", "removed": "view"},
-    log=GALERA_LOG,
     changes=(
         propose_equal_weights,
         propose_rejoining,

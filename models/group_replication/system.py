@@ -9,7 +9,6 @@ from sengu.models.base.changes import propose_more_voters, propose_supervisor, p
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import HALTED, ChangeKind, Fields, ProposedChange, System
-from sengu.models.group_replication.log_lines import GROUP_LOG
 from sengu.models.mysql.versions import MAJOR_UPGRADE_WARNING
 
 if TYPE_CHECKING:
@@ -107,7 +106,6 @@ GROUP_REPLICATION: Final = System(
         "primary-elected": _label_member_event,
     },
     milestones={"expelled": "expelled", "elected": "primary-elected"},
-    log=GROUP_LOG,
     changes=(
         propose_voter_move,
         propose_more_voters,

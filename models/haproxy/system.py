@@ -9,7 +9,6 @@ from sengu.models.base.changes import propose_local_proxies, propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import HALTED, ChangeKind, Fields, ProposedChange, System
-from sengu.models.haproxy.log_lines import HAPROXY_LOG
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -134,7 +133,6 @@ HAPROXY: Final = System(
         }
     },
     marks={"UP": _label_server_state, "DOWN": _label_server_state},
-    log=HAPROXY_LOG,
     changes=(
         propose_writer_check,
         propose_http_check,

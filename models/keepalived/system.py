@@ -9,7 +9,6 @@ from sengu.models.base.changes import propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import HALTED, ChangeKind, Fields, ProposedChange, System
-from sengu.models.keepalived.log_lines import KEEPALIVED_LOG
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -115,6 +114,5 @@ KEEPALIVED: Final = System(
     },
     observer_lanes={"keepalived": "keepalived"},
     marks={f"Entering {role} STATE": _label_state for role in ("MASTER", "BACKUP", "FAULT")},
-    log=KEEPALIVED_LOG,
     changes=(propose_track_script, propose_probe, propose_reannouncement, propose_supervisor),
 )

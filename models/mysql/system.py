@@ -16,7 +16,6 @@ from sengu.models.base.changes import (
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import HALTED, ChangeKind, ProposedChange, System
-from sengu.models.mysql.log_lines import MYSQL_LOG
 from sengu.models.mysql.versions import MAJOR_UPGRADE_WARNING, command_for_version
 
 if TYPE_CHECKING:
@@ -210,5 +209,4 @@ MYSQL: Final = System(
         propose_durable_logs,
         propose_supervisor,
     ),
-    log=MYSQL_LOG,
 )

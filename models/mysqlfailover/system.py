@@ -24,7 +24,6 @@ from sengu.models.base.fencing.names import ACTIONS, MAKE_WRITABLE, MOVE_ADDRESS
 from sengu.models.base.override import quote_name
 from sengu.models.base.system import ChangeKind, Fields, ProposedChange, System, label_by_name
 from sengu.models.mysqlfailover.client_advice import has_static_clients, propose_master_name
-from sengu.models.mysqlfailover.log_lines import MYSQLFAILOVER_LOG
 from sengu.models.mysqlfailover.registration_advice import (
     list_missing_retry,
     list_retry_settings,
@@ -269,5 +268,4 @@ MYSQLFAILOVER: Final = System(
         propose_host_move,
         propose_forced_restart,
     ),
-    log=MYSQLFAILOVER_LOG,
 )

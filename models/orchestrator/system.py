@@ -22,7 +22,6 @@ from sengu.models.base.fencing.names import ACTIONS, POWER_OFF, list_actions
 from sengu.models.base.override import format_names
 from sengu.models.base.system import HALTED, ChangeKind, ProposedChange, System, label_by_name
 from sengu.models.mysql.system import FAST_DETECTION
-from sengu.models.orchestrator.log_lines import ORCHESTRATOR_LOG
 from sengu.sim.clock import from_seconds
 
 if TYPE_CHECKING:
@@ -164,7 +163,6 @@ ORCHESTRATOR: Final = System(
         ),
         label_by_name,
     ),
-    log=ORCHESTRATOR_LOG,
     facts=("fencing", "fences-takeovers", "fences-non-writeable-master"),
     changes=(
         propose_advised_settings,

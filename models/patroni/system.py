@@ -23,7 +23,6 @@ from sengu.models.base.system import (
 )
 from sengu.models.consul.system import CONSUL
 from sengu.models.etcd.system import ETCD
-from sengu.models.patroni.log_lines import PATRONI_LOG
 from sengu.models.patroni.versions import HAS_QUORUM_COMMIT, KNOWS_LAST_TIMELINE, RELEASES
 from sengu.sim.clock import NS_PER_S
 
@@ -181,7 +180,6 @@ PATRONI: Final = System(
         "key_taken": "acquired-lock",
         "promoted": "promoted",
     },
-    log=PATRONI_LOG,
     # Source: Patroni's docs/releases.rst, "Version 3.0.0".
     option_releases={"failsafe-mode": RELEASES.since("3.0.0")},
     changes=(

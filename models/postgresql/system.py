@@ -9,7 +9,6 @@ from sengu.models.base.changes import propose_fewer_replicas, propose_replica, p
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import HALTED, ProposedChange, System, label_lost_writes
-from sengu.models.postgresql.log_lines import POSTGRESQL_LOG
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -72,7 +71,6 @@ POSTGRESQL: Final = System(
         }
     },
     marks={"writes-lost": label_lost_writes},
-    log=POSTGRESQL_LOG,
     facts=("wal-per-write",),
     changes=(propose_replica, propose_fewer_replicas, propose_restart_without_patroni),
 )

@@ -22,7 +22,6 @@ from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.override import format_name_table, format_names
 from sengu.models.base.system import HALTED, ChangeKind, ProposedChange, System, label_lost_writes
-from sengu.models.redis.log_lines import REDIS_LOG
 from sengu.models.redis.versions import option_for_version
 
 if TYPE_CHECKING:
@@ -242,7 +241,6 @@ REDIS: Final = System(
         }
     },
     marks={"writes-lost": label_lost_writes},
-    log=REDIS_LOG,
     facts=("dataset",),
     changes=(
         propose_sentinels,

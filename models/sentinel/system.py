@@ -17,7 +17,6 @@ from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.override import quote_name
 from sengu.models.base.system import ChangeKind, Fields, ProposedChange, System, label_by_name
 from sengu.models.redis.versions import PINGS_BESIDE_INFO
-from sengu.models.sentinel.log_lines import SENTINEL_LOG
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -168,7 +167,6 @@ SENTINEL: Final = System(
         "-failover-abort-no-good-slave": label_by_name,
         "-failover-abort-slave-timeout": label_by_name,
     },
-    log=SENTINEL_LOG,
     facts=("started-apart", "started-ago"),
     changes=(
         propose_majority_quorum,

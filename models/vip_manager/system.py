@@ -10,7 +10,6 @@ from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.override import format_names
 from sengu.models.base.system import HALTED, ChangeKind, Fields, ProposedChange, System
-from sengu.models.vip_manager.log_lines import VIP_MANAGER_LOG
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -66,5 +65,4 @@ VIP_MANAGER: Final = System(
     observer_lanes={"vip-manager": "vip-manager"},
     marks={"Configuring address": _label_acquired, "Removing address": _label_released},
     changes=(propose_all_endpoints, propose_supervisor),
-    log=VIP_MANAGER_LOG,
 )

@@ -18,13 +18,11 @@ if TYPE_CHECKING:
         'sengu inject deck-redis --fault "kill redis@a01 at 60s"',
         'sengu inject deck-redis --fault "cut east-west at 60s for 45s" --timeline cut.png',
         'sengu inject sentinel-3-hosts --fault "kill redis@a at 60s" --repeat 500 --csv trials.csv',
-        'sengu inject patroni-haproxy --fault "down a at 60s for 5min" --logs drill/',
     ),
     typed={
         "faults": "--fault 'VERB TARGET at TIME'",
         "until": "--until TIME",
         "profile": "--profile PROFILE",
-        "form": "--form FORM",
     },
     prints=(ViewOption("--all", "Print every event; with --repeat, every column.", "details"),),
     writes=(
@@ -33,12 +31,6 @@ if TYPE_CHECKING:
             "Draw the first trial: .png, .svg or .pdf.",
             "figure",
             Output.PICTURE,
-        ),
-        FileOption(
-            "--logs DIR",
-            "Write the first trial's simulated logs into a new or empty directory.",
-            "logs",
-            Output.GENERATED_FOLDER,
         ),
         FileOption("--csv FILE", "Write a table with one row for each trial.", "csv"),
     ),
@@ -53,7 +45,6 @@ def inject(
     workers: int = 0,
     profile: ProfileLike | None = None,
     settings: Sequence[str] = (),
-    form: str = "syslog",
 ) -> Trials:
     """Inject faults at given times, and show what happens second by second.
 
@@ -75,13 +66,11 @@ def inject(
         profile: use this profile's on-call response times, but not its random faults. Default: no
             operator.
         settings: overrides, each as ``path=value``.
-        form: the format of ``--logs``: syslog, journal, docker, kubectl or cri.
 
     Raises SpecError for an invalid design or profile, and ValueError for any other invalid input.
     """
-    from sengu.experiments.api.arguments import read_choice, read_workers
+    from sengu.experiments.api.arguments import read_workers
     from sengu.experiments.commands.inject.answer import Trials, plan_trials
-    from sengu.experiments.simulation.logs.formats import FORMS
 
     loaded, configs = plan_trials(
         design,
@@ -92,6 +81,4 @@ def inject(
         settings=settings,
         profile=profile,
     )
-    return Trials(
-        loaded, configs, workers=read_workers(workers), form=read_choice("form", form, FORMS)
-    )
+    return Trials(loaded, configs, workers=read_workers(workers))

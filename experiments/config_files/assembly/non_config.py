@@ -61,7 +61,6 @@ POSTGRESQL_HINT: Final = (
     "a replica's postgresql.auto.conf"
 )
 _EXPECTED_INPUT: Final = "sengu reads configuration files"
-_EXPLAIN_HINT: Final = "to see what happened: sengu explain FILES"
 
 
 def describe_non_config(text: str, name: str) -> str:
@@ -92,7 +91,7 @@ def _describe_log(lines: list[str]) -> str:
 
     likeliest = max(counts, key=lambda program: counts[program])
     suffix = f" of {likeliest}" if counts[likeliest] else ""
-    return f"this is a log{suffix}; {_EXPECTED_INPUT}; {_EXPLAIN_HINT}"
+    return f"this is a log{suffix}; {_EXPECTED_INPUT}"
 
 
 def is_postgresql_file(text: str) -> bool:

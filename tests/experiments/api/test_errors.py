@@ -56,7 +56,7 @@ def test_outputs_are_declared_as_their_help_describes_them() -> None:
     """
     for question in QUESTIONS:
         for option in question.writes:
-            is_directory = option.kind in (Output.FOLDER, Output.GENERATED_FOLDER)
+            is_directory = option.kind is Output.FOLDER
             assert is_directory == option.typed.endswith(" DIR"), option
             assert (option.kind is Output.PICTURE) == (".png" in option.help_text), option
         files = {argument.name for argument in question.arguments if argument.metavar == "FILE"}

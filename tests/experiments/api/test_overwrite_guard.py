@@ -19,7 +19,7 @@ QUICK = "--years 1 --horizon 1d --workers 1"
 
 @pytest.fixture(autouse=True)
 def workdir(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A working directory with a design, profiles, configuration files and a real log."""
+    """A working directory with a design, profiles and configuration files."""
     monkeypatch.chdir(tmp_path)
     files = {
         "shop.yaml": sengu.design("sentinel-3-hosts").text,
@@ -29,7 +29,6 @@ def workdir(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
         "repairs.csv": "60\n90\n",
         "conf/sentinel.conf": "include timers.conf\n",
         "conf/timers.conf": "sentinel monitor shop 10.0.0.1 6379 2\n",
-        "logs/a/syslog": "2026-01-02T03:04:05.000000+00:00 a sshd[7]: Accepted publickey\n",
         "hook.py": "def hook(host):\n    yield host.timeout(1)\n",
     }
     for name, text in files.items():
@@ -59,18 +58,13 @@ def _snapshot() -> dict[Path, bytes]:
         ("faults deck-redis --against shop.yaml --csv shop.yaml", "is also an input"),
         ("review shop.yaml --profile ours.yaml --out base.yaml", "is also an input"),
         ("faults shop.yaml --profile ours.yaml --csv repairs.csv", "is also an input"),
-        ("explain logs --out logs/a/syslog", "is also an input"),
-        ("explain logs --out both --csv both", "is used for two outputs"),
         (f"inject shop.yaml --fault '{FAULT}' --csv shop.yaml", "is also an input"),
-        (f"inject shop.yaml --fault '{FAULT}' --logs logs", "contains a/syslog"),
     ],
 )
 def test_a_command_refuses_before_starting_work(
     words: str, reason: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """If this fails, one mistyped option would destroy a configuration file, a design or real
-    logs.
-    """
+    """If this fails, one mistyped option would destroy a configuration file or a design."""
     before = _snapshot()
     assert main(shlex.split(words)) == 2
     printed = capsys.readouterr()
@@ -85,22 +79,7 @@ def test_python_is_guarded_too() -> None:
     for design in ("shop.yaml", sengu.design("shop.yaml")):
         with pytest.raises(sengu.ArgumentError, match=r"out: shop\.yaml is also an input"):
             sengu.review(design, out="shop.yaml")
-    with pytest.raises(sengu.ArgumentError, match="contains a/syslog"):
-        sengu.inject("shop.yaml", FAULT).logs("logs")
     assert _snapshot() == before
-
-
-def test_simulated_logs_replace_only_simulated_logs() -> None:
-    """If this fails, a drill could not be repeated, two drills would be mixed, or an edit would be
-    lost.
-    """
-    sengu.inject("sentinel-3-hosts", FAULT).logs("drill")
-    files = sengu.inject("sentinel-2-hosts", FAULT).logs("drill")
-    assert {path for path in Path("drill").glob("*/**/*") if path.is_file()} == {*files}
-    assert not Path("drill/c").exists()
-    files[0].write_text("my notes\n")
-    with pytest.raises(sengu.ArgumentError, match="was edited"):
-        sengu.inject("sentinel-2-hosts", FAULT).logs("drill")
 
 
 def test_report_in_an_input_directory_can_be_rewritten() -> None:

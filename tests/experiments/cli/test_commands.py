@@ -36,7 +36,7 @@ def test_help_imports_nothing_heavy() -> None:
         [sys.executable, "-c", code], capture_output=True, text=True, check=False
     )
     assert (process.returncode, process.stderr) == (0, "")
-    for command in ("list", "show", "check", "run", "resume", "inject", "faults", "explain"):
+    for command in ("list", "show", "check", "run", "resume", "inject", "faults", "learn"):
         assert command in process.stdout.replace(",", " ").split()
 
 

@@ -53,7 +53,6 @@ RUNS = {
     "tune": (f"tune pair.yaml {STUDY} --vary down-after-milliseconds=5s,30s", "down-after"),
     "sensitivity": (f"sensitivity near.yaml {STUDY} --years 2 --vary hosts.a.boot=1min,1h", "boot"),
     "plan": ("plan pair.yaml --host b --repeat 1", "reboot"),
-    "explain": (f"explain {OUTAGES}/logs {OUTAGES}/patroni.yml", "db1"),
     "learn": (
         f"learn {OUTAGES}/outages.csv --count hosts=5 --count sites=2"
         " --cause 'core switch=zone-network'",

@@ -18,7 +18,7 @@ _STUDY: Final = "--profile profile.yaml --workers 1"
 _QUICK: Final = (
     "check design.yaml",
     "show design.yaml",
-    "inject design.yaml --fault 'down {host} at 60s for 5min' --logs logs --workers 1",
+    "inject design.yaml --fault 'down {host} at 60s for 5min' --timeline trial.png --workers 1",
 )
 _SLOW: Final = (
     f"design.yaml {_STUDY}",

@@ -170,7 +170,7 @@ def test_a_sentence_has_the_values_of_its_lines() -> None:
     ],
 )
 def test_an_option_is_spelled_for_its_program(path: str, value: str, spelled: str) -> None:
-    """If this fails, `tune` and `explain` would print a value that the program misreads."""
+    """If this fails, `tune` would print a value that the program misreads."""
     assert spell_option(path.split("."), value) == spelled
 
 
