@@ -6,8 +6,6 @@ design, profile         load a built-in one by name, or a YAML file
 parse_design, parse_profile   the same from text
 designs, profiles       list the built-in names
 run, compare, sweep     estimate annual downtime and risk; return Results, Comparison, Sweep
-incident_mode           a rare metric's mean, from many incidents; returns IncidentMeans
-splitting               the same by multilevel splitting; returns SplitMeans
 review                  write a page for a design review
 open_study              the Results of a study saved on disk
 resume                  continue an interrupted study

@@ -41,10 +41,6 @@ from sengu.experiments.commands.review.question import review as review
 from sengu.experiments.commands.run.answer import Results as Results
 from sengu.experiments.commands.run.question import compare as compare
 from sengu.experiments.commands.run.question import run as run
-from sengu.experiments.commands.run.rare_events import IncidentMeans as IncidentMeans
-from sengu.experiments.commands.run.rare_events import SplitMeans as SplitMeans
-from sengu.experiments.commands.run.rare_events import incident_mode as incident_mode
-from sengu.experiments.commands.run.rare_events import splitting as splitting
 from sengu.experiments.commands.run.summary import Overview as Overview
 from sengu.experiments.commands.run.summary import Summary as Summary
 from sengu.experiments.commands.sensitivity.answer import Sensitivity as Sensitivity

@@ -29,7 +29,6 @@ from simpy.core import EmptySchedule, SimTime
 from simpy.events import NORMAL, EventPriority
 
 from sengu.sim.checkpoint import AppendOnly
-from sengu.sim.control_variates import Controls
 from sengu.sim.state import Rechecked, _Cell, enforce_rules, recheck
 from sengu.sim.streams import Streams
 
@@ -145,7 +144,6 @@ class Kernel(simpy.Environment):
         self.streams = Streams(seed, replication)
         # Shortcut: ``kernel.stream(entity, purpose)``.
         self.stream = self.streams.stream
-        self.controls = Controls()
         self.events = 0
         self.saved_events = 0
         self.instant = -1
@@ -154,7 +152,6 @@ class Kernel(simpy.Environment):
         self.stale_cells: list[_Cell[Any]] = []
         self.cells: list[_Cell[Any]] = []
         self.sleepers: dict[Sleeper, None] = {}
-        self.redraws: list[Callable[[], object]] = []
         self._claimed = {}
         # Models use plain calls, because SimPy processes are 1.2 to 1.4 times slower and need an
         # interrupt to be cancelled. SimPy events stay in SimPy's queue, which orders them; a call
@@ -169,17 +166,6 @@ class Kernel(simpy.Environment):
         if self._claimed.setdefault(rank, path) != path:
             raise ValueError(f"{path} and {self._claimed[rank]} have the same rank; rename one")
         return rank
-
-    def branch(self, number: int) -> None:
-        """Switch to different random numbers, so that the run continues differently from here.
-
-        Pending faults (``redraws``) are redrawn, conditional on not having occurred yet. Durations
-        already drawn and indexed draws, such as tick jitter, are unchanged. Branches are
-        identically distributed but not independent.
-        """
-        self.streams.branch(number)
-        for redraw in self.redraws:
-            redraw()
 
     def call_at(self, at_ns: int, rank: int, call: Callable[[], object]) -> ScheduledCall:
         """Schedule ``call`` at the absolute time ``at_ns``; ``rank`` orders simultaneous calls.

@@ -21,19 +21,12 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final
 
-from sengu.sim.control_variates import Arrivals
 from sengu.sim.distributions import Distribution, Fixed, Replay
 from sengu.sim.engine import Kernel
 from sengu.sim.faults import Effect, FaultBoard, FaultOccurrence
 from sengu.sim.repair import Crew
 from sengu.sim.streams import Stream
 from sengu.sim.timer import Timer
-
-_MAX_REDRAWS: Final = 100
-"""The number of attempts to draw a new uptime that exceeds the elapsed time.
-
-If all attempts fail, the original draw is used.
-"""
 
 
 def source_path(cause: str, target: str) -> str:
@@ -135,12 +128,7 @@ class _Lifecycle:
         if source is None:
             return 0
         distribution, stream = source
-        lasts_ns = distribution.sample_ns(stream)
-        known_in_advance = self.effect.on_duration is not None or self.threshold_ns > 0
-        self.kernel.controls.add_duration(
-            f"lasts/{self.cause}", distribution, lasts_ns, known_in_advance=known_in_advance
-        )
-        return lasts_ns
+        return distribution.sample_ns(stream)
 
 
 class FaultSource:
@@ -173,7 +161,6 @@ class FaultSource:
         "path",
     )
 
-    _arrivals: Final[Arrivals | None]
     _lifecycles: Final[tuple[_Lifecycle, ...]]
     _next_fault: Final[Timer]
     every: Final[Distribution]
@@ -213,14 +200,8 @@ class FaultSource:
         )
         self._down = 0
         self._next_fault = Timer(kernel, path)
-        self._arrivals = None if driven else kernel.controls.arrivals(f"every/{cause}", every)
-        self._life_ns: Callable[[Stream], int] = every.first_residual_ns
-        self._since_ns = kernel.now
         if not driven:
             self._schedule_next(every.first_residual_ns)
-            # A replayed trace cannot be redrawn.
-            if not isinstance(every, Replay):
-                kernel.redraws.append(self._redraw)
 
     @property
     def targets(self) -> tuple[str, ...]:
@@ -260,29 +241,8 @@ class FaultSource:
             lifecycle.begin(self._on_recovered)
 
     def _schedule_next(self, life_ns: Callable[[Stream], int]) -> None:
-        if self._arrivals is not None:
-            self._arrivals.start_exposure(self.kernel.now)
-        self._life_ns, self._since_ns = life_ns, self.kernel.now
-        self._schedule_after(life_ns(self.kernel.stream(self.path, "every")))
-
-    def _schedule_after(self, life_ns: int) -> None:
-        self._next_fault.set(self._since_ns + life_ns, self._on_due)
-
-    def _redraw(self) -> None:
-        """Redraw the time of the next fault, conditional on its not having occurred yet."""
-        if self.is_active:
-            return
-        elapsed_ns = self.kernel.now - self._since_ns
-        stream = self.kernel.stream(self.path, "every")
-        lives_ns = (self._life_ns(stream) for _ in range(_MAX_REDRAWS))
-        life_ns = next((drawn_ns for drawn_ns in lives_ns if drawn_ns > elapsed_ns), None)
-        if life_ns is not None:
-            self._schedule_after(life_ns)
-
-    def _on_due(self) -> None:
-        if self._arrivals is not None:
-            self._arrivals.record_arrival(self.kernel.now)
-        self.trigger()
+        due_ns = self.kernel.now + life_ns(self.kernel.stream(self.path, "every"))
+        self._next_fault.set(due_ns, self.trigger)
 
     def _on_recovered(self) -> None:
         self._down -= 1

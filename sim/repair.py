@@ -153,9 +153,6 @@ class Crew(Entity):
     ) -> ScheduledCall:
         name = f"{self.path}/{job.name}"
         wait_ns = distribution.sample_ns(self.kernel.stream(name, purpose))
-        self.kernel.controls.add_duration(
-            f"{self.path}/{job_kind(job.name)}/{purpose}", distribution, wait_ns
-        )
         return self.kernel.call_at(self.kernel.now + wait_ns, self.kernel.claim_rank(name), call)
 
     def _record(self, event: str, job: _Job) -> None:

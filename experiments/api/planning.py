@@ -74,13 +74,11 @@ class AdvancedOptions(NamedTuple):
         engine: "naive" and "audit" give the same results slowly, to check sengu itself.
         on_error: whether a failed run is recorded or aborts the study.
         chunk_runs: the runs per unit of work; by default about a second of CPU time.
-        only_years: use whole years, and neither the annual model nor incident mode.
     """
 
     engine: Engine = "fast"
     on_error: OnError = "record"
     chunk_runs: int | None = None
-    only_years: bool = False
 
 
 _DEFAULT_OPTIONS: Final = AdvancedOptions()
@@ -116,7 +114,7 @@ class StudyRequest:
         options = ADVANCED_OPTIONS.get()
         has_default_length = isinstance(self.years, DefaultYears | None)
         has_default_length &= isinstance(self.horizon, DefaultHorizon)
-        needs_years = self.fresh_start or self.precision or self.decide or options.only_years
+        needs_years = self.fresh_start or self.precision or self.decide
         is_annual = has_default_length and not needs_years and options.engine == "fast"
         return replace(self, method="annual" if is_annual else "years")
 
@@ -173,7 +171,7 @@ def build_study(
         # horizons, or to user scripts, for which quiescence cannot be detected.
         can_detect_quiescence = not any(design.spec.scripts for design in loaded)
         by_year = horizon_ns == YEAR_NS and options.engine == "fast"
-        goal = replace(goal, incidents=can_detect_quiescence and by_year and not options.only_years)
+        goal = replace(goal, incidents=can_detect_quiescence and by_year)
     life_runs = 1 if request.fresh_start or horizon_ns != YEAR_NS else SERVICE_LIFE_YEARS
     return Study(
         points, replications, seed, horizon_ns, options.engine, goal, life_runs, request.method

@@ -40,7 +40,7 @@ OTHER_COMMANDS: Final[Mapping[str, Sequence[str]]] = {
     "Change a design": ("improve", "tune", "sensitivity", "board", "plan"),
     "Estimate your failure rates": ("learn",),
     "Inspect stored results": ("resume", "incidents", "replay", "shrink"),
-    "Advanced": ("adjust", "schema", "validate"),
+    "Advanced": ("schema", "validate"),
 }
 """The groups of commands that it only names."""
 

@@ -18,7 +18,7 @@ from sengu.experiments.api.argument_types import Output, Role
 from sengu.experiments.api.progress import emit
 from sengu.experiments.api.provenance import add_provenance, collect_provenance
 from sengu.experiments.api.question import Argument, FileOption, Question, ViewOption, get_usage
-from sengu.experiments.cli.advanced_options import add_estimator_options, add_execution_options
+from sengu.experiments.cli.advanced_options import add_engine_option, add_execution_options
 from sengu.experiments.cli.cache_option import add_cache_option
 from sengu.experiments.cli.completion import complete_design, complete_profile
 from sengu.experiments.cli.config_options import (
@@ -54,7 +54,7 @@ from sengu.experiments.commands.plan.question import plan
 from sengu.experiments.commands.plot.question import plot
 from sengu.experiments.commands.resume.question import resume
 from sengu.experiments.commands.review.question import review
-from sengu.experiments.commands.run.question import adjust, compare, run
+from sengu.experiments.commands.run.question import compare, run
 from sengu.experiments.commands.sensitivity.question import sensitivity
 from sengu.experiments.commands.sweep.question import sweep
 from sengu.experiments.commands.tune.question import tune
@@ -68,12 +68,12 @@ QUESTIONS: Final[tuple[Question, ...]] = tuple(
     vars(function)["question"]
     for function in (
         *(look, faults, improve, tune, compare, plan, board, review, learn, check, design),
-        *(run, sweep, sensitivity, inject, resume, adjust, incidents, replay, shrink, plot),
+        *(run, sweep, sensitivity, inject, resume, incidents, replay, shrink, plot),
     )
 )
 
 _EXTRA_OPTIONS: Final[Mapping[str, Sequence[Callable[..., Callable[..., None]]]]] = {
-    "run": (add_estimator_options, add_execution_options),
+    "run": (add_engine_option, add_execution_options),
     "resume": (add_execution_options,),
 }
 """Decorators that add command-line options which the public function does not have."""

@@ -10,7 +10,6 @@ and the second as a key of a row.
 
 from __future__ import annotations
 
-from collections.abc import Collection
 from typing import Final, NamedTuple
 
 from sengu.experiments.results.formatting import format_seconds, short_number
@@ -66,10 +65,6 @@ class Metric(NamedTuple):
             frame_key=f"{self.frame_column}:{store}",
             heading="",
         )
-
-    def with_label(self, label: str) -> Metric:
-        """Return the same metric with another label in JSON output, and the same title."""
-        return self._replace(label=label, heading=self.title)
 
     @property
     def total(self) -> Metric:
@@ -252,7 +247,7 @@ FAILOVERS_TRUE: Final = Metric(
     column="failovers_true",
     label="failovers/year, true",
     number="failovers_true_per_year",
-    word="failovers-true",
+    word="true-failovers",
     name="true failovers",
     harm="failovers_true",
     meaning="the old master accepted no writes",
@@ -261,7 +256,7 @@ FAILOVERS_FALSE: Final = Metric(
     column="failovers_false",
     label="failovers/year, false",
     number="failovers_false_per_year",
-    word="failovers-false",
+    word="false-failovers",
     name="false failovers",
     harm="failovers_false",
     meaning="the old master still accepted writes",
@@ -270,7 +265,7 @@ FAILOVERS_MISSED: Final = Metric(
     column="failovers_missed",
     label="failovers/year, missed",
     number="failovers_missed_per_year",
-    word="failovers-missed",
+    word="missed-failovers",
     name="missed failovers",
     harm="failovers_missed",
     meaning="the master had failed, and no replica was promoted in time",
@@ -279,7 +274,7 @@ FAILOVERS_NEEDLESS: Final = Metric(
     column="failovers_needless",
     label="failovers/year, needless",
     number="failovers_needless_per_year",
-    word="failovers-needless",
+    word="needless-failovers",
     name="needless failovers",
     harm="needless_failovers",
     row_key="needless_failovers",
@@ -414,7 +409,7 @@ MODELLED: Final = (
 """The columns of ``runs`` that the annual model estimates, in the order of its summary."""
 
 ESTIMATED: Final = (*HARM, *FAILOVER_COUNTERS, PAGES)
-"""The metrics that incident mode and splitting can estimate; the first is the default."""
+"""The metrics that incident mode can estimate; the first is the default."""
 
 COMPARED: Final = (
     DOWNTIME,
@@ -427,28 +422,10 @@ COMPARED: Final = (
 )
 """The metrics by which designs are ranked."""
 
-ADJUSTED: Final = (
-    *COMPARED,
-    FAILOVERS_TRUE,
-    FAILOVERS_FALSE.with_label("  false"),
-    NAME_EMPTY,
-    NAME_WRONG,
-    RECOVERY_DEBT._replace(unit=""),  # A plain number, like the two above.
-)
-"""The metrics that ``sengu adjust`` reports."""
-
-
-def canonical_spelling(word: str, known: Collection[str]) -> str:
-    """Return the spelling in ``known``, accepting ``false-failovers`` for ``failovers-false``."""
-    first, _, second = word.partition("-")
-    swapped = f"{second}-{first}"
-    return swapped if swapped in known else word
-
 
 def parse_metric(word: str) -> Metric:
     """Return the metric with this command-line name; raises ValueError if there is none."""
     metrics = {metric.word: metric for metric in ESTIMATED}
-    word = canonical_spelling(word, metrics)
     if word not in metrics:
         hint = did_you_mean(word, list(metrics))
         raise ValueError(f"expected one of {', '.join(metrics)}; got '{word[:60]}'{hint}")

@@ -1,4 +1,4 @@
-"""Terminal tables of estimates, for comparisons, sweeps and estimators."""
+"""Terminal tables of estimates, for comparisons and sweeps."""
 
 from __future__ import annotations
 

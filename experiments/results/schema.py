@@ -263,10 +263,13 @@ ROWS: Final = {
     "causes": "one per cause of downtime or split brain in a run",
     "loads": "one per called backend in a run",
     "stages": "one per outage stage in an incident",
-    "controls": "one per control variate in a run",
+    "controls": "one per control variate in a run, only in studies of 0.17.0 or earlier",
     "stores": "one per data store and cause in a run; an unaffected store has one row",
 }
 """A description of the rows of each table."""
+
+RETIRED_TABLES: Final = ("controls",)
+"""The tables that only older studies have rows of."""
 
 ADDED_TABLES: Final = ("stores",)
 """The tables that older studies lack. For such a study, these tables are read as empty."""

@@ -85,13 +85,19 @@ def read_context(directory: Path) -> StudyContext:
     return StudyContext(
         long_split_brain_s=values["long_split_brain_s"],
         current=values["current"],
-        metrics=tuple(values["metrics"]),
+        metrics=tuple(map(_migrate_metric, values["metrics"])),
         needs_outages=values["needs_outages"],
         outages=_read_outages(values["outages"]),
         base=values.get("base", ""),
         paths=tuple(values.get("paths", ())),
         caption=values.get("caption", ""),
     )
+
+
+def _migrate_metric(word: str) -> str:
+    """Return today's name of a stored metric: 0.17.0 wrote ``failovers-false``, for example."""
+    kind = word.removeprefix("failovers-")
+    return word if kind == word else f"{kind}-failovers"
 
 
 def _write_outages(outages: FailoverOutages) -> dict[str, Any]:

@@ -18,7 +18,7 @@ from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, ESTIMATED, M
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.study.decision import Decision
-from sengu.experiments.study.estimators.incident_mode import (
+from sengu.experiments.study.incident_mode import (
     IncidentConfig,
     IncidentStudy,
     estimate_excess,
@@ -111,12 +111,10 @@ class IncidentChecks:
         return mean._replace(best=best.design, excess=excess.scaled(1 / metric.scale))
 
     def _mean(self, wanted: PointMetric, metric: Metric) -> Interval:
-        return estimate_metric(self._year(wanted), metric).interval.scaled(1 / metric.scale)
+        return estimate_metric(self._year(wanted), metric).scaled(1 / metric.scale)
 
     def _year(self, wanted: PointMetric) -> YearlyTotal:
-        year = self.samples[wanted[:2]].year
-        assert year is not None
-        return year
+        return self.samples[wanted[:2]].year
 
     def _cost_per_incident(self, point: _Point, costs: Costs) -> float:
         sample = self.samples.get(point)
@@ -128,7 +126,7 @@ class IncidentChecks:
         configs = [
             IncidentConfig(
                 *(point.design_name, point.design, point.profile_name, point.profile),
-                *(size, DOWNTIME, seed, life_years),
+                *(size, seed, life_years),
             )
             for point in map(self.points.__getitem__, points)
         ]

@@ -7,7 +7,6 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from tests.validation.advice.suite import validate_advice
-from tests.validation.consistency.adjusted import validate_adjusted
 from tests.validation.consistency.engines import validate_engines
 from tests.validation.consistency.improvements import validate_improvements
 from tests.validation.consistency.incident_mode import validate_incident_mode
@@ -15,7 +14,6 @@ from tests.validation.consistency.interruptions import TRIALS as INTERRUPTIONS
 from tests.validation.consistency.interruptions import validate_interruptions
 from tests.validation.consistency.longest_years import YEARS, validate_longest_years
 from tests.validation.consistency.random_designs import DESIGNS, validate_random_designs
-from tests.validation.consistency.splitting import validate_splitting
 from tests.validation.consistency.stages import validate_stages
 from tests.validation.exact.suite import validate_exact
 from tests.validation.real_programs.client_advice import validate_client_advice
@@ -139,17 +137,9 @@ VALIDATIONS: Final[dict[str, Validation]] = {
         "Outage stages against total downtime",
         lambda settings: validate_stages(workers=settings.workers),
     ),
-    "adjusted": Validation(
-        "Adjusted means against an independent sample",
-        lambda settings: validate_adjusted(workers=settings.workers),
-    ),
     "incident-mode": Validation(
         "Incident mode against whole years",
         lambda settings: validate_incident_mode(workers=settings.workers),
-    ),
-    "splitting": Validation(
-        "Splitting against plain runs",
-        lambda settings: validate_splitting(workers=settings.workers),
     ),
     "improvements": Validation(
         "The top proposals of sengu improve against an exhaustive search",

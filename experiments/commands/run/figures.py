@@ -43,7 +43,6 @@ from sengu.experiments.results.metrics import (
     WORST_YEAR,
     WRITES_LOST,
     Metric,
-    canonical_spelling,
 )
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.results.statistics.interval import NONE_SEEN
@@ -77,9 +76,9 @@ METRICS: Final[Mapping[str, Mapping[str, str]]] = {
     "heat": {
         **{metric.word: metric.number for metric in (*HARM, PAGES)},
         WORST_YEAR.word: WORST_YEAR.number,
-        "false-failovers": FAILOVERS_FALSE.number,
-        "missed-failovers": FAILOVERS_MISSED.number,
-        "needless-failovers": FAILOVERS_NEEDLESS.number,
+        FAILOVERS_FALSE.word: FAILOVERS_FALSE.number,
+        FAILOVERS_MISSED.word: FAILOVERS_MISSED.number,
+        FAILOVERS_NEEDLESS.word: FAILOVERS_NEEDLESS.number,
     },
     "paired": HARM_COLUMNS,
     "waterfall": {metric.word: metric.column for metric in WATERFALL_METRICS},
@@ -139,7 +138,7 @@ def draw_figure(kind: str, result: StudyResult, options: PlotOptions, target: Pl
 def _resolve_metric(study: StoredStudy, kind: str) -> str:
     """Return the entry of `METRICS` for the chosen metric; by default for downtime."""
     known = METRICS[kind]
-    name = canonical_spelling(study.choice.metric or DOWNTIME.word, known)
+    name = study.choice.metric or DOWNTIME.word
     return known[read_choice("metric", name, list(known))]
 
 

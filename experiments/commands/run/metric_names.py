@@ -11,7 +11,6 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN_RISK,
     STORE_METRICS,
     Metric,
-    canonical_spelling,
 )
 from sengu.experiments.results.wording import METRICS
 from sengu.experiments.study.analysis.sweep.metrics import SWEPT
@@ -62,7 +61,7 @@ def _find_total(name: str, numbers: Collection[str]) -> Metric:
         )
 
     known = {metric.word: metric for metric in SWEPT}
-    return known[read_choice("metric", canonical_spelling(name, known), list(known))]
+    return known[read_choice("metric", name, list(known))]
 
 
 def require_stores(metrics: Sequence[Metric], stores: Iterable[str], *, has_model: bool) -> None:

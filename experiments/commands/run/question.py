@@ -1,4 +1,4 @@
-"""`sengu.run`, `sengu.adjust` and `sengu.compare`, and their commands."""
+"""`sengu.run` and `sengu.compare`, and their commands."""
 
 from __future__ import annotations
 
@@ -13,7 +13,6 @@ from sengu.experiments.api.question import FileOption, ViewOption, question
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
     from sengu.experiments.commands.compare.answer import Comparison
-    from sengu.experiments.commands.run.adjusted import Adjusted
     from sengu.experiments.commands.run.answer import Results
 
 
@@ -93,22 +92,6 @@ def run(
         max_years=max_years,
     )
     return run_designs(designs, profile, request, execution, slo=target, out=out, force=force)
-
-
-@question(examples=("sengu adjust results",), typed={"directory": "DIR"})
-def adjust(directory: Path | str) -> Adjusted:
-    """Narrow the confidence intervals of a study without simulating more years.
-
-    By chance, some simulated years have more or longer faults than expected. That deviation is
-    known, so its effect can be subtracted (control variates). This helps most for split brain, and
-    little for downtime. Percentiles and the worst years are unchanged.
-
-    Args:
-        directory: a results directory, written by ``--out``.
-    """
-    from sengu.experiments.commands.run.adjusted import Adjusted
-
-    return Adjusted(Path(directory))
 
 
 @question(

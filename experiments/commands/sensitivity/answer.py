@@ -26,7 +26,7 @@ from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.formatting import short_number
-from sengu.experiments.results.metrics import DOWNTIME, Metric, canonical_spelling
+from sengu.experiments.results.metrics import DOWNTIME, Metric
 from sengu.experiments.results.number_table import (
     ROUGH_NOTE,
     difference_cell,
@@ -143,7 +143,7 @@ def analyse_sensitivity(
     force: bool,
 ) -> Sensitivity:
     """Simulate the ends of each range, or a joint sample; see also `build_varied_study`."""
-    metric = read_choice("metric", canonical_spelling(metric, MEASURES), tuple(MEASURES))
+    metric = read_choice("metric", metric, tuple(MEASURES))
     read_choice("method", method, METHODS)
     try:
         ranges = [range_of(variation) for variation in read_variations(vary)]

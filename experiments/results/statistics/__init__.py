@@ -9,7 +9,6 @@
     differences.py       paired differences between two designs
     means.py             other means
     quantiles.py         percentiles
-    control_variates.py  variance reduction by control variates
     clustering.py        correlation between the years of a service life
     coincidence.py       the probability of three faults at once
     markov_chain.py      the time that a Markov chain spends in each state

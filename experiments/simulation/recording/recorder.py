@@ -227,7 +227,6 @@ class Recorder:
         self.start_ns = kernel.now
         self.earlier_runs = 0
         self._baseline: dict[str, float] = {}
-        self._earlier_controls: dict[str, float] = {}
 
     def keep_only_harms(self) -> None:
         """Stop the meters that the annual model does not read."""
@@ -245,7 +244,6 @@ class Recorder:
         kernel = self.world.kernel
         self.start_ns = kernel.now
         self._baseline = self._counters()
-        self._earlier_controls = kernel.controls.values(kernel.now)
         self.earlier_runs += 1
         self._episodes = {name: SplitEpisode() for name in self._episodes}
 
@@ -269,11 +267,6 @@ class Recorder:
             name: max(0, count - self._baseline.get(name, 0))
             for name, count in self._counters().items()
         }
-
-    def controls(self) -> dict[str, float]:
-        """Return the control variates of this run, by name."""
-        values = self.world.kernel.controls.values(self.world.kernel.now)
-        return {name: value - self._earlier_controls.get(name, 0) for name, value in values.items()}
 
     def _counters(self) -> dict[str, float]:
         """Return the counters since the world was built; most are named after their column."""

@@ -160,12 +160,6 @@ def _empty_store_row(point: Point, store: str, cause: str) -> Row:
     return {**key, "split_brain_s": 0.0, "writes_lost": 0.0}
 
 
-def control_rows(point: Point, recorder: Recorder) -> list[Row]:
-    """Return the rows of ``controls``, by name."""
-    values = recorder.controls()
-    return [{**point.columns(), "control": name, "value": value} for name, value in values.items()]
-
-
 def stage_rows(point: Point, recorder: Recorder) -> list[Row]:
     """Return the rows of ``stages``: the downtime of each incident, by stage.
 

@@ -12,7 +12,6 @@ from sengu.experiments.simulation.recording.rows import (
     Point,
     Row,
     cause_rows,
-    control_rows,
     incident_rows,
     load_rows,
     run_row,
@@ -50,7 +49,7 @@ def simulate(
         "causes": cause_rows(point, recorder),
         "loads": load_rows(point, recorder),
         "stages": stage_rows(point, recorder),
-        "controls": control_rows(point, recorder),
+        "controls": [],
         "stores": store_rows(point, recorder),
     }
     return RunRecord(rows, world.trace.records)

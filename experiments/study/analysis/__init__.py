@@ -24,5 +24,4 @@ whole_years_slo.py     that verdict from whole years
 annual_slo.py          the same from the annual model's drawn months
 verdict.py             two designs compared by one metric, in the sentences that all commands use
 difference_sources.py  the faults that a difference between two designs comes from
-adjusted_means.py      means adjusted by control variates: `sengu adjust`
 """

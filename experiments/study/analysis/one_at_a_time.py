@@ -21,7 +21,6 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
-    Metric,
 )
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.results.statistics.differences import difference_of_means
@@ -38,15 +37,18 @@ BASELINE: Final = "as it is"
 SENSITIVITY: Final = "sensitivity.csv"
 """The name of the table's file in the study directory."""
 
-MEASURES: Final[dict[str, Metric]] = {
-    "downtime": DOWNTIME,
-    "split-brain": SPLIT_BRAIN,
-    "split-brain-risk": SPLIT_BRAIN_RISK,
-    "writes-lost": WRITES_LOST,
-    "false-failovers": FAILOVERS_FALSE,
-    "missed-failovers": FAILOVERS_MISSED,
-    "needless-failovers": FAILOVERS_NEEDLESS,
-    "pages": PAGES,
+MEASURES: Final = {
+    metric.word: metric
+    for metric in (
+        DOWNTIME,
+        SPLIT_BRAIN,
+        SPLIT_BRAIN_RISK,
+        WRITES_LOST,
+        FAILOVERS_FALSE,
+        FAILOVERS_MISSED,
+        FAILOVERS_NEEDLESS,
+        PAGES,
+    )
 }
 """Metrics by command-line name."""
 

@@ -169,7 +169,6 @@ class Operator(Entity):
 
         self.cancel()
         wait_ns = delay.sample_ns(self.kernel.stream(self.path, "delay"))
-        self.kernel.controls.add_duration(f"{self.path}/delay", delay, wait_ns)
         rank = self.kernel.claim_rank(f"{self.path}/acts")
         self.pending_action = self.kernel.call_at(self.kernel.now + wait_ns, rank, perform)
 

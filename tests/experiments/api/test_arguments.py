@@ -43,10 +43,10 @@ def test_warning_is_raised_once_at_the_calling_line(tmp_path: Path) -> None:
 
 def test_a_metric_has_the_same_name_everywhere(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, a metric name that one command accepts would be an error in another."""
-    assert parse_metric("false-failovers") == parse_metric("failovers-false")
+    assert parse_metric("false-failovers").column == "failovers_false"
     words = ["sensitivity", "sentinel-2-hosts", "--profile", "no-faults", "--workers", "1"]
     words += ["--vary", "sentinel.foo.quorum=1,2", "--years", "1", "--horizon", "1d"]
-    assert main([*words, "--metric", "failovers-false"]) == 0
+    assert main([*words, "--metric", "false-failovers"]) == 0
     assert "false-failovers a year" in capsys.readouterr().out
 
 

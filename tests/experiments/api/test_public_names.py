@@ -118,8 +118,6 @@ def test_notes_are_shown_with_the_numbers() -> None:
         lambda **profile: sengu.sensitivity(
             "deck-redis", vary={"sentinel.foo.quorum": [1, 2]}, **profile
         ),
-        lambda **profile: sengu.incident_mode("deck-redis", **profile),
-        lambda **profile: sengu.splitting("deck-redis", **profile),
     ],
 )
 def test_profile_argument_accepts_its_old_names(call: Callable[..., object]) -> None:

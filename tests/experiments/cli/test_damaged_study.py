@@ -14,10 +14,10 @@ from sengu.experiments.cli import main
 
 INCIDENT = "deck-redis/cloud-2015/0/0"
 READERS = {
-    "runs": [["plot", "ccdf"], ["plot", "nines"], ["adjust"], ["resume"]],
+    "runs": [["plot", "ccdf"], ["plot", "nines"], ["resume"]],
     "incidents": [["plot", "convergence"], ["incidents"], ["replay"], ["shrink"], ["resume"]],
     "causes": [["plot", "waterfall"], ["resume"]],
-    "controls": [["adjust"]],
+    "controls": [["resume"]],
 }
 CASES = [(table, arguments) for table, commands in READERS.items() for arguments in commands]
 
@@ -80,7 +80,7 @@ def test_a_damaged_table_is_reported(
     assert not list(Path().glob("*.png"))
 
 
-@pytest.mark.parametrize("arguments", [["plot", "ccdf"], ["adjust"], ["resume"]])
+@pytest.mark.parametrize("arguments", [["plot", "ccdf"], ["resume"]])
 def test_mixed_files_of_two_studies_are_reported(
     arguments: list[str], study: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

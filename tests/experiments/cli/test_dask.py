@@ -27,10 +27,6 @@ SHORT = ["--profile", "cloud-2015", "--horizon", "5d"]
 VARIED = ["deck-redis", *SHORT, "--years", "2", "--vary", "sentinel.foo.quorum=1,2"]
 COMMANDS = {
     "run": ["run", "deck-redis", *SHORT, "--years", "2"],
-    "split years": [
-        *("run", "deck-redis", *SHORT, "--years", "2"),
-        *("--estimator", "splitting", "--splits", "1,2"),
-    ],
     "compare": ["compare", *DESIGNS, *SHORT, "--years", "2"],
     "sweep": ["sweep", *VARIED],
     "sensitivity": ["sensitivity", *VARIED],
@@ -83,8 +79,6 @@ def test_python_functions_can_use_dask(monkeypatch: pytest.MonkeyPatch) -> None:
         lambda: sensitivity(design, profile, vary, dask=unreachable),
         lambda: sengu.faults(design, dask=unreachable),
         lambda: sengu.review(design, profile, dask=unreachable),
-        lambda: sengu.incident_mode(design, "cloud-2015", dask=unreachable),
-        lambda: sengu.splitting(design, profile, dask=unreachable),
     ):
         with pytest.raises(
             sengu.StudyError, match=r"tcp://127\.0\.0\.1:1: cannot reach the scheduler"

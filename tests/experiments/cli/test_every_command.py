@@ -62,7 +62,6 @@ RUNS = {
     "incidents": ("incidents study", "lone/crashes/"),
     "replay": (f"replay study {INCIDENT}", "crash"),
     "shrink": (f"shrink study {INCIDENT}", r"down \w for "),
-    "adjust": ("adjust study", "downtime"),
     "schema": ("schema design", '"properties"'),
     "validate": ("validate source-rules", r"\d+ functions compared.* \d+ left out$"),
 }

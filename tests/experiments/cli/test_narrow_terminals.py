@@ -20,7 +20,6 @@ STUDY = STORED_STUDIES / "0.1.0a-run-two-designs"
         ["resume", STUDY.name],
         ["resume", STUDY.name, "--all"],
         ["incidents", STUDY.name],
-        ["adjust", STUDY.name],
         ["list"],
     ],
     ids=" ".join,

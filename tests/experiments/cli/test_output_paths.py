@@ -70,7 +70,6 @@ def test_directory_is_rejected_as_an_output_file(
         ["review", *STUDY, "--study", LONG],
         ["incidents", LONG],
         ["replay", LONG, "x/y/0/0"],
-        ["adjust", LONG],
         ["resume", LONG],
         ["plot", "ccdf", LONG],
         ["check", f"{LONG}.yaml"],

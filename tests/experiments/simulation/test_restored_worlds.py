@@ -144,7 +144,7 @@ def test_each_cause_of_a_profile(name: str) -> None:
     numbers = {source.cause: number for number, source in enumerate(build().world.sources)}
 
     def trial(number: int, run: DrivenWorld) -> object:
-        run.kernel.branch(number)
+        run.kernel.streams.branch(number)
         run.trigger(number, 0.7)
         return outcome(config, run)
 

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import numpy as np
 import pytest
 
 import sengu
 from sengu.experiments.api.planning import (
-    ADVANCED_OPTIONS,
-    AdvancedOptions,
     StudyRequest,
     build_study,
 )
@@ -68,9 +68,8 @@ def test_a_study_warns_about_a_cause_it_may_have_missed() -> None:
 def test_a_comparison_waits_for_the_rare_causes() -> None:
     """If this fails, ten years would decide on short failovers alone, before any zone outage."""
     designs = ["patroni-2-sites", "patroni-3-sites"]
-    before = ADVANCED_OPTIONS.set(AdvancedOptions(only_years=True))
     study = build_study(designs, "cloud-2026", StudyRequest(10, decide="downtime", max_years=10))
-    ADVANCED_OPTIONS.reset(before)
+    study = replace(study, precision=replace(study.precision, incidents=False))
     results = Results(run_study(study))
     assert results.decisions[0].startswith("Not decided after 10 years")
     assert results.tables.runs["downtime_s"].gt(0).all()

@@ -207,7 +207,7 @@ def test_all_tables_of_a_sweep_can_be_joined(by_model) -> None:
     key = "down-after-milliseconds"
     tables = [by_model.by_store, by_model.breakdown(), by_model.years, by_model.by("year")]
     tables += [by_model.exceeds("1s"), by_model.check_slo(0.9).frame, by_model.summary().frame]
-    tables += [by_model.adjusted(), by_model.split_brain_risk(), *by_model.tables]
+    tables += [*by_model.tables]
     for table in tables:
         assert len(frame.merge(table, on=["design", f"{key}_s"])) == len(table)
     assert set(frame[key]) == {"5s", "30s"}

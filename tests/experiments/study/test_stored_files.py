@@ -231,7 +231,7 @@ def test_a_missing_completion_marker_is_named(
 ) -> None:
     """If this fails, the error would not say which file is missing."""
     (stored / "complete.json").unlink()
-    for words in (["resume"], ["adjust"], ["run", *SHORT, "--out"]):
+    for words in (["resume"], ["run", *SHORT, "--out"]):
         assert main([*words, str(stored)]) == 2
         assert "complete.json" in capsys.readouterr().err
 

@@ -86,7 +86,7 @@ def _check_incidents(case: Case, design: DesignSpec, profile: ProfileSpec) -> in
     numbers = order if case.thorough else [*network[:_PARTITIONS], *others[:_OTHER_INCIDENTS]]
 
     def simulate(run: DrivenWorld, number: int) -> DrivenWorld:
-        run.kernel.branch(case.seed + number)
+        run.kernel.streams.branch(case.seed + number)
         run.kernel.run_until(run.kernel.now + DAY_NS)
         run.trigger(number, _LONG_FAULT)
         run.kernel.run_until(run.kernel.now + DAY_NS)

@@ -7,13 +7,13 @@ from typing import Final, NamedTuple
 from sengu.experiments.results.metrics import parse_metric
 from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
-from sengu.experiments.study.estimators.incident_mode import (
+from sengu.experiments.study.execution import Execution, run_study
+from sengu.experiments.study.incident_mode import (
     IncidentConfig,
     IncidentStudy,
     estimate_metric,
     run_incident_study,
 )
-from sengu.experiments.study.execution import Execution, run_study
 from sengu.experiments.study.plan import Study, StudyPoint
 from tests.support.shipped_specs import design_of, profile_of
 from tests.validation.report import Fact, Report
@@ -34,7 +34,7 @@ CASES: Final = (
     Case("deck-full", "clean-lab", 10_000),
 )
 
-METRICS: Final = ("downtime", "split-brain", "writes-lost", "failovers-missed", "pages")
+METRICS: Final = ("downtime", "split-brain", "writes-lost", "missed-failovers", "pages")
 INCIDENTS: Final = 12_000
 
 CONFIDENCE: Final = 0.997
@@ -50,13 +50,13 @@ def _make_report(case: Case, share: float, workers: int) -> Report:
     names = case.design, design_of(case.design), case.profile, profile_of(case.profile)
     title, years = f"{case.design} under {case.profile}", max(30, round(share * case.years))
     sample = run_incident_study(IncidentConfig(*names, max(1, round(share * INCIDENTS)), seed=2))
-    if not isinstance(sample, IncidentStudy) or sample.year is None:
+    if not isinstance(sample, IncidentStudy):
         return Report(title, facts=[Fact(f"the annual model does not apply: {sample}", False)])
     study = Study((StudyPoint(*names),), years, seed=1, life_runs=SERVICE_LIFE_YEARS)
     result = run_study(study, Execution(workers))
     (summary,), facts = result.summaries(), []
     for metric in map(parse_metric, METRICS):
-        by_incidents = estimate_metric(sample.year, metric).interval.scaled(1 / metric.scale)
+        by_incidents = estimate_metric(sample.year, metric).scaled(1 / metric.scale)
         by_years = summary.numbers[metric.number]
         gap = difference_of_means(by_incidents, by_years, confidence=CONFIDENCE)
         text = f"{by_years.text(brief=True)} by years, {by_incidents.text(brief=True)} by incidents"

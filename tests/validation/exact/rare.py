@@ -1,6 +1,6 @@
 """Three types of two units each; the system fails when both units of a type are down.
 
-This is a benchmark for rare-event estimators. A regenerative cycle starts and ends with all units
+This is a rare-event benchmark. A regenerative cycle starts and ends with all units
 up, and crude simulation can barely resolve its probability of a system failure. At a thousand times
 these rates, the same exact solution is checked to about 1 %.
 """

@@ -18,7 +18,6 @@ from tests.validation.exact import (
     raft,
     rare,
     renewal,
-    splitting,
     standby,
     two_state,
     workstation_cluster,
@@ -116,7 +115,6 @@ FAMILIES: Final[dict[str, Family]] = {
     "workstation-cluster": workstation_cluster.FAMILY,
     "embedded-control": embedded_control.FAMILY,
     "rare": rare.FAMILY,
-    "splitting": splitting.FAMILY,
 }
 """All families, in the order of the report."""
 

@@ -49,7 +49,6 @@ def extract_page_text(page: str) -> str:
 @pytest.mark.slow
 def test_the_mean_of_a_design_has_one_interval(study: sengu.Results) -> None:
     """If this fails, two pages of one study would give different numbers for the same quantity."""
-    adjusted = study.adjusted()
     ranking = study.compare().rankings[0]
     text = extract_page_text(study._repr_html_())
     whole = [extract_figure_text(study.figure("waterfall", by=by)) for by in ("cause", "stage")]
@@ -60,14 +59,6 @@ def test_the_mean_of_a_design_has_one_interval(study: sengu.Results) -> None:
             standing for standing in ranking.standings if standing.design == summary.design
         )
         assert standing.value == mean
-        (row,) = adjusted[
-            (adjusted["design"] == summary.design)
-            & (adjusted["less"] == "")
-            & (adjusted["metric"] == "downtime, min/year")
-        ].to_dict("records")
-        assert (row["plain"], row["plain_low"], row["plain_high"]) == (
-            *(mean.estimate, mean.low, mean.high),
-        )
         assert mean.ci(format_minutes, brief=True) in text
         unit = PanelUnit.fit(metrics.DOWNTIME, [mean.estimate])
         expected = f"{unit.estimate(mean)} {unit.bounds(mean)}"
@@ -102,14 +93,6 @@ def test_the_difference_of_two_designs_has_one_interval(study: sengu.Results) ->
     best, other = ranking.standings
     more = other.difference
     assert more is not None and more.low is not None and more.high is not None
-    adjusted = study.adjusted()
-    (row,) = adjusted[
-        (adjusted["less"] != "") & (adjusted["metric"] == "downtime, min/year")
-    ].to_dict("records")
-    sign = 1 if row["design"] == other.design else -1
-    ends = sorted([sign * row["plain_low"], sign * row["plain_high"]])
-    # With the designs swapped, the last digit of a difference may change.
-    assert ends == pytest.approx([more.low, more.high], rel=1e-12)
     picture = study.figure("paired", designs=[other.design, best.design])
     unit = PanelUnit.fit(metrics.DOWNTIME, [other.value.estimate])
     assert (more.text(unit.text) in extract_figure_text(picture)) == other.sure
