@@ -18,7 +18,7 @@ from typing import Annotated, Final
 import typer
 
 from sengu.experiments.api.question import FILES
-from sengu.experiments.cli import demo, design_commands, questions, validate
+from sengu.experiments.cli import demo, design_commands, questions
 from sengu.experiments.cli.command_group import Command, CommandGroup
 from sengu.experiments.cli.errors import (
     flush_stderr,
@@ -40,7 +40,7 @@ OTHER_COMMANDS: Final[Mapping[str, Sequence[str]]] = {
     "Change a design": ("improve", "tune", "sensitivity", "board", "plan"),
     "Estimate your failure rates": ("learn",),
     "Inspect stored results": ("resume", "incidents", "replay", "shrink"),
-    "Advanced": ("schema", "validate"),
+    "Advanced": ("schema",),
 }
 """The groups of commands that it only names."""
 
@@ -63,7 +63,7 @@ def application(only: str = "") -> typer.Typer:
     app.callback()(sengu)
     selected = [question for question in questions.QUESTIONS if question.name == only]
     questions.register(app, selected or questions.QUESTIONS)
-    for module in () if selected else (demo, design_commands, validate):
+    for module in () if selected else (demo, design_commands):
         module.register(app)
     panels = {name: panel for panel, names in PANELS.items() for name in names}
     for command in app.registered_commands:

@@ -1,6 +1,6 @@
 """Test the mysqlfailover model against the real tool's detection times and false failovers.
 
-`sengu validate mysqlfailover` makes the same comparison with twenty times as many phases.
+`make validate` makes the same comparison with twenty times as many phases.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from sengu.experiments.cli import main
+from tests.validation.__main__ import main
 from tests.validation.real_programs.mysqlfailover import ROWS, Row, compare, validate_mysqlfailover
 from tests.validation.real_programs.mysqlfailover_bench import (
     FaultKind,
@@ -91,8 +91,8 @@ def test_a_trial_starts_at_the_given_phase_of_the_loop(fraction: float, exits: b
 
 @pytest.mark.slow
 def test_the_command_prints_the_table(capsys: pytest.CaptureFixture[str]) -> None:
-    """If this fails, `sengu validate mysqlfailover` prints nothing, or the wrong model."""
-    assert main(["validate", "mysqlfailover", "--trials", "20", "--workers", "1"]) in (0, 1)
+    """If this fails, the validation prints nothing, or the wrong model."""
+    assert main(["mysqlfailover", "--trials", "20", "--workers", "1"]) in (0, 1)
     out = capsys.readouterr().out
     for row in ROWS:
         assert row.title in out
@@ -104,5 +104,6 @@ def test_an_option_that_a_validation_does_not_read_is_refused(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     """If this fails, a user may believe that another seed has confirmed a result."""
-    assert main(["validate", "mysqlfailover", "--seed", "3"]) == 2
+    with pytest.raises(SystemExit, match="2"):
+        main(["mysqlfailover", "--seed", "3"])
     assert "--seed has no effect" in capsys.readouterr().err

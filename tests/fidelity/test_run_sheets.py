@@ -27,7 +27,7 @@ def extract_commands(runbook: str) -> set[str]:
 
 @pytest.mark.parametrize("name", one_in(3, ROUNDS))
 def test_each_command_was_run_on_a_real_server(name: str) -> None:
-    """If this fails, a runbook has untested commands; run `sengu validate run-sheets`."""
+    """If this fails, a runbook has untested commands; run the validation `run-sheets`."""
     followed = (DATA / f"{name}.md").read_text(encoding="utf-8")
     assert extract_commands(ROUNDS[name].plan(trials=1).sheet()) == extract_commands(followed)
 

@@ -1,4 +1,4 @@
-"""The validations that ``make validate`` runs and ``sengu validate`` offers by name."""
+"""The validations that ``make validate`` runs, by name."""
 
 from __future__ import annotations
 
@@ -47,10 +47,6 @@ class Validation(NamedTuple):
     title: str
     execute: Callable[[Settings], list[Report]]
     reads: tuple[str, ...] = ()
-
-    def run(self, workers: int) -> list[Report]:
-        """Run the validation with its default settings."""
-        return self.execute(Settings(workers=workers))
 
     def ignored_settings(self, settings: Settings) -> tuple[str, ...]:
         """Return the names of the settings that were passed but have no effect."""

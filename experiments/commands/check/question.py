@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 @question(
     examples=("sengu check sentinel.conf redis.conf", "sengu check patroni.yml haproxy.cfg"),
-    also=("lint", "verify"),
+    also=("lint", "verify", "validate"),
     typed={"ignore": "--ignore RULE"},
     prints=(
         ViewOption("--github", "Print the findings as GitHub Actions annotations.", "for_github"),

@@ -17,7 +17,6 @@ from sengu.experiments.spec.resolved import resolved_yaml
 from sengu.experiments.spec.shipped import shipped
 from sengu.models.assembly.design.design import DesignSpec
 from tests.support.parameters import one_in
-from tests.validation.registry import VALIDATIONS
 
 PROFILE = ["--profile", "cloud-2015"]
 SHORT = [*PROFILE, "--years", "3", "--horizon", "20d", "--workers", "1"]
@@ -76,13 +75,6 @@ def test_list_shows_all_shipped_names(capsys: pytest.CaptureFixture[str]) -> Non
     listed = capsys.readouterr().out
     for name in (*shipped("design"), *shipped("profile")):
         assert f"  {name} " in listed
-
-
-def test_help_names_every_validation(capsys: pytest.CaptureFixture[str]) -> None:
-    """If this fails, a validation could be discovered only by reading the source."""
-    assert main(["validate", "--help"]) == 0
-    help_text = capsys.readouterr().out
-    assert [name for name in VALIDATIONS if f"{name}:" not in help_text] == []
 
 
 def test_version(capsys: pytest.CaptureFixture[str]) -> None:
@@ -404,3 +396,12 @@ def test_show_warns_of_an_invalid_profile(
     assert main(["show", str(path)]) == 0
     out, err = capsys.readouterr()
     assert out == path.read_text() and "this profile is invalid" in err
+
+
+@pytest.mark.parametrize("word", ["explain", "adjust", "validate"])
+def test_an_unknown_word_before_a_path_is_no_design(
+    word: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """If this fails, the path would be read as a profile, and the error would blame that."""
+    assert main([word, str(tmp_path)]) == 2
+    assert f"command '{word}'" in capsys.readouterr().err

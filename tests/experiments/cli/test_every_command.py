@@ -63,7 +63,6 @@ RUNS = {
     "replay": (f"replay study {INCIDENT}", "crash"),
     "shrink": (f"shrink study {INCIDENT}", r"down \w for "),
     "schema": ("schema design", '"properties"'),
-    "validate": ("validate source-rules", r"\d+ functions compared.* \d+ left out$"),
 }
 """Each command's arguments, and a pattern in its output. `board` has a test of its own."""
 

@@ -1,4 +1,4 @@
-"""The commands ``sengu inject`` and ``sengu validate``."""
+"""The command ``sengu inject``."""
 
 from __future__ import annotations
 
@@ -203,9 +203,6 @@ def test_a_picture_is_drawn(tmp_path: Path) -> None:
         ([*KILL, "--set", "sentinel.foo.quorum=9"], "quorum 9"),
         ([*KILL, "--timeline", "a.gif"], ".png or .svg"),
         ([*KILL, "--csv", "/nowhere/at/all.csv"], "/nowhere/at/all.csv"),
-        (["validate", "my-design.yaml"], "run: sengu check my-design.yaml"),
-        (["validate", "mysql"], "unknown validation 'mysql'"),
-        (["validate", "redis-sentinel", "--data", "/nowhere"], "no measurements at /nowhere"),
     ],
 )
 def test_errors_are_one_line(

@@ -16,14 +16,12 @@ from tests.support.notes import DECK_REDIS_NOTE
 STUDY = ["deck-redis", "--profile", "cloud-2015", "--workers", "2"]
 VARIED = ["--vary", "sentinel.foo.quorum=1,2"]
 YEARS = ["run", *STUDY, "--years", "100000"]
-EXACT = ["validate", "exact", "--workers", "2"]
 LONG = [
     pytest.param(["sweep", *STUDY, *VARIED, "--years", "100000"], marks=pytest.mark.slow),
     YEARS,
-    pytest.param(EXACT, marks=pytest.mark.slow),
     ["inject", "deck-redis", "--fault", "kill redis@a01 at 60s", "--repeat", "100000"],
 ]
-NAMES = ["sweep", "run", "validate", "inject"]
+NAMES = ["sweep", "run", "inject"]
 TIMEOUT_S = 60.0
 
 Start = Callable[..., subprocess.Popen[str]]
@@ -57,10 +55,9 @@ def start_and_wait(words: list[str], in_terminal: Start) -> subprocess.Popen[str
 
 @pytest.mark.slow
 @pytest.mark.skipif(not Path("/proc/self/task").exists(), reason="looks for workers in /proc")
-@pytest.mark.parametrize("words", [YEARS, EXACT])
-def test_killed_worker_is_reported_in_one_line(words: list[str], in_terminal: Start) -> None:
+def test_killed_worker_is_reported_in_one_line(in_terminal: Start) -> None:
     """If this fails, an out-of-memory kill would print a long traceback."""
-    process = start_and_wait(words, in_terminal)
+    process = start_and_wait(YEARS, in_terminal)
     for child in list_descendants(process.pid):
         if "spawn_main" in Path(f"/proc/{child}/cmdline").read_text():
             os.kill(child, signal.SIGKILL)

@@ -15,7 +15,7 @@ DESIGNS, BATCH_SIZE = 60, 2
 
 @pytest.mark.parametrize("first", seeds_by_tier(range(0, DESIGNS, BATCH_SIZE), merge=1, nightly=5))
 def test_random_designs_keep_the_invariants(first: int) -> None:
-    """If this fails, a valid design would crash or misbehave; `sengu validate random-designs` tries
+    """If this fails, a valid design would crash or misbehave; `make validate` tries
     more.
     """
     outcomes = [trial(seed, days=0.2) for seed in range(first, first + BATCH_SIZE)]

@@ -27,7 +27,7 @@ def require_own_network() -> None:
     """Exit unless this is an empty network namespace, then set up the hosts' addresses."""
     names = {name for _, name in socket.if_nameindex()}
     if names - {"lo"}:
-        raise SystemExit("this starts servers; run it with `sengu validate advice`")
+        raise SystemExit("this starts servers; run it with `python -m tests.validation advice`")
     run("ip", "link", "set", "lo", "up")
     for host in HOSTS:
         run("ip", "address", "add", f"{host}/32", "dev", "lo")

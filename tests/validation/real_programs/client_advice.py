@@ -295,7 +295,8 @@ def check_recovery(key: str) -> Fact:
     advice = " + ".join(case.takes)
     if row.get("advice") != advice:
         return Fact(
-            f"{key} was not tried with {advice}: run sengu validate client-advice", holds=False
+            f"{key} was not tried with {advice}: validate client-advice again",
+            holds=False,
         )
     limits = {
         "silent_one_s": MAX_SILENT_RECOVERY_S,

@@ -97,7 +97,7 @@ def test_the_current_fixes_were_tried_with_real_programs() -> None:
     advice = {name: trial.breaches(trial.files) for name, trial in TRIALS.items()}
     current = {name: recorded[name.partition(",")[0]].instead for name, recorded in advice.items()}
     current |= dict.fromkeys(UNTRIED)  # these must have no row
-    assert {name: tried.get(name) for name in current} == current, "run `sengu validate advice`"
+    assert {name: tried.get(name) for name in current} == current, "validate the advice again"
 
 
 def test_the_reference_lists_each_untried_fix() -> None:

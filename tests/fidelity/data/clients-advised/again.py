@@ -3,7 +3,7 @@
     python again.py ADVICE WORK
 
 Requires root on Debian 12, and Node.js 20. ADVICE is a JSON file with the recommended settings of each client, written
-by `sengu validate client-advice`. WORK is a directory outside the repository that the user postgres can access. Missing
+by `python -m tests.validation client-advice`. WORK is a directory outside the repository that the user postgres can access. Missing
 dependencies are installed there, or from Debian packages. Each trial runs in its own network namespace, with only the
 loopback interface; see ../clients-real/lab.py.
 """

@@ -1,34 +1,34 @@
-"""``sengu validate`` in a checkout, and in an installed package."""
+"""``python -m tests.validation``: its list of validations, and its verdict."""
 
 from __future__ import annotations
 
-import sys
+import re
 from types import SimpleNamespace
 
 import pytest
 
-from sengu.experiments.cli import main
-from sengu.experiments.cli.validate import NAMES
+from tests.support.paths import TESTS
+from tests.validation.__main__ import main
 from tests.validation.real_programs import consul
 from tests.validation.registry import VALIDATIONS
 
 
-def test_the_command_lists_every_validation() -> None:
-    """If this fails, the command's list of validations would differ from the registry."""
-    assert list(VALIDATIONS) == list(NAMES)
+def test_every_validation_is_described() -> None:
+    """If this fails, a validation could be discovered only by reading the source."""
+    text = (TESTS / "validation/README.md").read_text(encoding="utf-8")
+    assert [name for name in VALIDATIONS if f"\n| `{name}` |" not in text] == []
 
 
-def test_a_missing_checkout_is_explained(
-    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
-    """If this fails, a user without a checkout would get a traceback instead of an explanation."""
-    monkeypatch.setitem(sys.modules, "tests.validation.registry", None)
-    assert main(["validate", "exact"]) == 2
-    assert capsys.readouterr().err == (
-        "sengu: validate exact needs a checkout of sengu's repository, because "
-        "tests/validation is not installed\n"
-    )
-    assert main(["validate", "no-such"]) == 2
+def test_the_quickest_validation_runs(capsys: pytest.CaptureFixture[str]) -> None:
+    """If this fails, `make validate` would end at its start."""
+    assert main(["source-rules"]) == 0
+    assert re.search(r"\d+ functions compared", capsys.readouterr().out)
+
+
+def test_an_unknown_name_is_refused(capsys: pytest.CaptureFixture[str]) -> None:
+    """If this fails, a typo would validate nothing, and pass."""
+    with pytest.raises(SystemExit, match="2"):
+        main(["mysql"])
     assert "choose from redis-sentinel, mysqlfailover" in capsys.readouterr().err
 
 
@@ -55,7 +55,7 @@ def test_known_differences_are_counted_separately(
     monkeypatch.setattr(consul, "SCENARIOS", {"failover": {}})
     monkeypatch.setattr(consul, "KNOWN_MISSES", {("failover", "listed")})
     monkeypatch.setattr(consul, "compare", lambda name, trials: quantities)
-    assert main(["validate", "consul"]) == exit_code
+    assert main(["consul"]) == exit_code
     lines = capsys.readouterr().out.splitlines()
     assert summary in lines
     assert any(line.startswith("  known listed:") for line in lines) == ("listed" in misses)
