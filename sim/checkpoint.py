@@ -159,7 +159,7 @@ class Checkpoint:
         return references
 
     def _save_frozen(self, objects: list[object]) -> Iterable[object]:
-        cls = type(objects[0])
+        cls: Any = type(objects[0])
         references = _list_contents(objects) if issubclass(cls, _IMMUTABLE_CONTAINERS) else []
         for name in _name_frozen_attributes(cls):
             references += map(getattr, objects, repeat(name), repeat(None))

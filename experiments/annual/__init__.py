@@ -25,7 +25,7 @@ annual downtime is 0.2 * 0.5 * 10 s + 0.8 * 0.5 * 7,300 s, or 49 minutes.
 ``study/annual_tables.py`` runs the model, and ``docs/validation.md`` has its accuracy.
 
 estimator.py     simulates a table of incidents, and summarises it
-estimate.py      its result; bounds.py: the confidence intervals; released.py: members of 0.5.0
+estimate.py      its result; bounds.py: the confidence intervals
 summary.py       the result in the form that tables and figures of studies take
 harm.py          the harms that are measured
 sources.py       the recurring faults of a design under a profile

@@ -104,7 +104,7 @@ NEGLIGIBLE: Final = {DOWNTIME: 6.0, SPLIT_BRAIN: 1.0, WRITES_LOST: 1.0}
 
 
 def name_of(harm: Metric | str) -> str:
-    """Return the name of a metric in a harm vector. Released methods also take that name."""
+    """Return the name of an entry of a harm vector; stages, for example, have no metric."""
     return harm if isinstance(harm, str) else harm.harm
 
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.experiments.api.display import Renderable
-from sengu.models.base.aliases import unlisted
+from sengu.models.base.unlisted import unlisted
 
 if TYPE_CHECKING:
     import pandas as pd

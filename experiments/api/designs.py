@@ -41,13 +41,13 @@ from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.shipped import Kind, shipped
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base import local_shell
-from sengu.models.base.aliases import unlisted
 from sengu.models.base.attribute_hints import hint_attributes
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import printable
 from sengu.models.base.spec.remarks import user_stacklevel
 from sengu.models.base.spec.shapes import known_keys
 from sengu.models.base.tracebacks import shorten_refusals
+from sengu.models.base.unlisted import unlisted
 from sengu.models.script.code import Code, code_warnings, format_script_args, use_code
 from sengu.sim.distributions import distribution_from_mapping, distribution_to_text
 from sengu.sim.process_lock import Exclusive, exclusive

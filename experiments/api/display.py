@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Final, Self
 
 from sengu.experiments.api.hints import reword_hints
 from sengu.experiments.results.wrapping import fill
-from sengu.models.base.aliases import unlisted
+from sengu.models.base.unlisted import unlisted
 from sengu.sim.process_lock import Exclusive
 
 if TYPE_CHECKING:

@@ -101,7 +101,7 @@ def show(
     comments list each fault with its targets, its rate and the source of that rate.
 
     For a results directory, the command prints the designs and profiles that were run. For a
-    profile, it prints the profile's file, and warns of any errors in it.
+    profile, it prints the profile's file.
 
     Example: `sengu show deck-redis --profile cloud-2015 > my-design.yaml`
     """
@@ -141,19 +141,14 @@ def show(
 
 
 def _show_profile(word: str, document: Document, *, short: bool) -> None:
-    """Print a profile's file, and warn of any error in it."""
-    from sengu.experiments.cli.reporting import print_note
+    """Print a profile's file; raise SpecError if it is invalid."""
     from sengu.experiments.commands.check.documents import describe_document
-    from sengu.experiments.config_files.base.errors import SpecError
 
+    describe_document(word)
     if short:
         _print_file(document, relocate(document.text, document.folder))
     else:
         typer.echo(document.text.rstrip("\n"))
-    try:
-        describe_document(word)
-    except SpecError as error:
-        print_note(f"warning: this profile is invalid:\n{error}")
 
 
 def _format_study(directory: Path, profile: str) -> Iterator[str]:

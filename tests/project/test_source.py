@@ -33,7 +33,6 @@ METRIC_BY_NAME = re.compile(
     r"\.(mean_of|interval_of|estimate_of|rate_range_of|intervals_by_cause|reduction)"
     r"\((f?[\"']|[A-Z_]+\.harm)"
 )
-NAMED_METRICS = {"experiments/annual/released.py"}
 RANDOM_MODULE = "sim/streams.py"
 SIMULATED_TIME_PACKAGES = ("sim/", "models/")
 
@@ -411,9 +410,9 @@ def find_unread_options(sources: Sequence[Source]) -> Iterator[str]:
 
 
 def find_metrics_by_name(sources: Sequence[Source]) -> Iterator[str]:
-    """Released methods also take a metric's name, so mypy would not notice a wrong one."""
+    """Estimates also take a metric's name, so mypy would not notice a wrong one."""
     for source in sources:
-        if not source.path.startswith("experiments/") or source.path in NAMED_METRICS:
+        if not source.path.startswith("experiments/"):
             continue
         for line, match in source.matches(METRIC_BY_NAME):
             yield f"{source.path}:{line} {match[0]}: pass the Metric"

@@ -374,13 +374,3 @@ def test_distributions_load_without_heavy_imports() -> None:
     )
     result = subprocess.run([sys.executable, "-c", program], capture_output=True, check=True)
     assert result.stdout.strip() == b"[]"
-
-
-def test_the_earlier_module_name_still_works() -> None:
-    """If this fails, programs that import `sengu.sim.laws`, as earlier manuals showed,
-    would break.
-    """
-    laws = import_module("sengu.sim.laws")
-    distribution = laws.law_from_mapping({"law": "exponential", "mean": "4h"})
-    assert distribution == laws.Exponential(14400.0) == Exponential(14400.0)
-    assert laws.law_to_text(distribution) == "exponential(mean 4h)"

@@ -33,13 +33,13 @@ _CODE_SPAN: Final = re.compile(r"(?<!`)(`[^`\n]+`)(?!`)")
 def render_runbook(plan: Plan) -> str:
     """Render the prediction, the prerequisites, and each step with its rollback."""
     steps = (part for step in plan.steps for part in _render_step(step, plan.impact_phrase))
-    questions = [f"- {escape_markdown(question)}" for question in plan.beside.doubts]
+    questions = [f"- {escape_markdown(question)}" for question in plan.notes.doubts]
     last = ["## Open questions about your files\n", *questions, ""] if questions else []
     return "\n".join([*_render_head(plan), *steps, *last])
 
 
 def _render_head(plan: Plan) -> Iterator[str]:
-    yield f"# Runbook: {escape_markdown(plan.beside.title)}\n"
+    yield f"# Runbook: {escape_markdown(plan.notes.title)}\n"
     yield f"{plan.prediction}\n"
     if plan.note:
         yield f"{plan.note}\n"

@@ -6,7 +6,6 @@ summary.py          `Summary` and `Overview`: tables of all metrics
 headline.py         the table of the main metrics
 promises.py         SLO compliance
 data_frames.py      tables with plain NumPy types
-callable_risk.py    the split-brain risk, which is both an estimate and a released method
 figures.py          the kinds of figure, by name
 figure_options.py   which options each kind takes
 breakdown_table.py  each harm by cause or stage, as a data frame

@@ -75,12 +75,7 @@ class Change(NamedTuple):
     now: FaultOutcome | None
 
     @property
-    def columns(self) -> tuple[int, ...]:
-        """The direction of change in each column of the table, in the order of `Directions`."""
-        return tuple(self._directions)
-
-    @property
-    def _directions(self) -> Directions:
+    def columns(self) -> Directions:
         """The direction of change in each column of the table.
 
         A column is unchanged if the difference is small, may be due to chance, or is lost in
@@ -112,7 +107,7 @@ class Change(NamedTuple):
     @property
     def direction(self) -> int:
         """`WORSE` if any column is worse, else `BETTER` if any is better, else `UNCHANGED`."""
-        columns = self._directions
+        columns = self.columns
         if WORSE in columns:
             return WORSE
         return BETTER if BETTER in columns else UNCHANGED
@@ -120,20 +115,20 @@ class Change(NamedTuple):
     @property
     def mixed(self) -> bool:
         """Whether one column is worse and another is better."""
-        columns = self._directions
+        columns = self.columns
         return WORSE in columns and BETTER in columns
 
     @property
     def only_after(self) -> bool:
         """Whether the only change is that redundancy is not restored after the fault."""
-        columns = self._directions
+        columns = self.columns
         changed = [column for column in columns if column != UNCHANGED]
         return columns.needs_operator == WORSE and len(changed) == 1
 
     @property
     def worse_harms(self) -> list[HarmKind]:
         """The harms that have grown. An outage must grow in most trials, since one is chance."""
-        columns = self._directions
+        columns = self.columns
         harms: list[HarmKind] = []
         if columns.median_outage == WORSE and self._is_longer_in_most_trials():
             harms.append("outage")

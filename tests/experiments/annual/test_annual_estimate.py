@@ -31,7 +31,7 @@ def test_the_cost_of_a_fault_is_its_rate_times_its_duration() -> None:
         crash=fault("down", ["db"], "36.525d", "1h"), switch=fault("isolate", ["db"], "1y", "2h")
     )
     result = sengu.faults(ALONE, profile=rates, workers=1)
-    crash, switch = result.found
+    crash, switch = result.outcomes
     assert (crash.name, switch.name) == ("crash db", "switch db")
     # The host takes 2 minutes to boot.
     assert crash.mean_of("down_s") / 60 == pytest.approx(10 * 62, rel=0.02)
@@ -345,16 +345,6 @@ def test_needless_failovers_match_whole_years() -> None:
     assert down.low < year.mean_of("down_s") / 60 < down.high
     rates = profile(pause=fault("hang", ["a", "b"], "30d", "1h"))
     assert estimate(design, rates).mean_of("needless_failovers") == 0
-
-
-def test_released_names_keep_their_units() -> None:
-    """A program written for 0.5.0 would read seconds where it expects minutes."""
-    often, rarely = (
-        estimate(ALONE, profile(switch=fault("isolate", ["db"], every, "2h")))
-        for every in ("1y", "2y")
-    )
-    assert often.range_of("down_s").estimate == pytest.approx(120, rel=0.02)
-    assert rarely.less("down_s", often).estimate == pytest.approx(3600, rel=0.02)
 
 
 def test_the_risk_matches_the_exact_chain() -> None:

@@ -109,7 +109,6 @@ def test_a_total_loss_is_not_in_the_lower_bound_of_its_store() -> None:
     year = estimate(design, profile(crash=fault("kill", "stores", every)), rough=True)
     durable = year.interval_of("writes_lost:queue")
     assert durable == year.estimate_of("writes_lost:queue").interval(year.sample_size)
-    assert year.of_store("queue").interval_of("writes_lost").low == pytest.approx(durable.low)
     for harm in ("writes_lost", "writes_lost:cache"):
         by_cause = year.intervals_by_cause(harm)["crash"]
         for interval in (year.interval_of(harm), year.rate_range_of(harm), by_cause):

@@ -94,7 +94,7 @@ def test_trials_have_text_and_html_forms() -> None:
     assert "the old Redis master is demoted" in str(trials) and "<table>" in trials._repr_html_()
     assert len(trials.milestones) == 2
     assert {"time_s", "entity", "event", "words"} == set(trials.trace(1).columns)
-    assert trials.timeline().png().startswith(b"\x89PNG")
+    assert trials.figure().png().startswith(b"\x89PNG")
     with pytest.raises(ValueError, match="trial: must be from 0 to 1"):
         trials.trace(2)
 
@@ -120,11 +120,10 @@ def test_notes_are_shown_with_the_numbers() -> None:
         ),
     ],
 )
-def test_profile_argument_accepts_its_old_names(call: Callable[..., object]) -> None:
-    """If this fails, a program written for 0.1.0 would raise a TypeError."""
-    for name in ("profile", "profiles", "under"):
-        with pytest.raises(sengu.SpecError, match="did you mean 'cloud-2015'"):
-            call(**{name: "clod-2015"})
+def test_every_estimate_takes_a_profile_by_keyword(call: Callable[..., object]) -> None:
+    """If this fails, the argument would have another name in some function."""
+    with pytest.raises(sengu.SpecError, match="did you mean 'cloud-2015'"):
+        call(profile="clod-2015")
 
 
 def test_errors_name_arguments_and_not_options() -> None:

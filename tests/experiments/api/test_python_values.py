@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import inspect
 from collections.abc import Callable
 from datetime import timedelta
-from typing import Any
+from pathlib import Path
 
 import numpy as np
 import pandas as pd
@@ -12,7 +13,6 @@ import pytest
 
 import sengu
 from sengu.experiments.api.arguments import to_builtin
-from sengu.models.base.aliases import aliases
 
 TIMEOUT = "sentinel.foo.down-after-milliseconds"
 
@@ -62,27 +62,6 @@ def test_an_interval_converts_to_its_estimate() -> None:
     assert repr(risk) == "<Interval 27 % (95 % CI 25 to 29 %)>"
 
 
-def test_an_alias_follows_a_subclass_and_is_not_listed() -> None:
-    """If this fails, an old name would skip an override, or clutter tab completion."""
-
-    @aliases(told="describe", size="length")
-    class Base:
-        length = 1
-
-        def describe(self, prefix: str) -> str:
-            return f"{prefix} base"
-
-    class Derived(Base):
-        length = 2
-
-        def describe(self, prefix: str) -> str:
-            return f"{prefix} derived"
-
-    derived: Any = Derived()
-    assert (derived.told("a"), derived.size) == ("a derived", 2)
-    assert list_public(derived) == ["describe", "length"]
-
-
 def list_public(value: object) -> list[str]:
     """Return what tab completion offers."""
     return [name for name in dir(value) if not name.startswith("_")]
@@ -91,33 +70,21 @@ def list_public(value: object) -> list[str]:
 def test_completion_offers_no_internals() -> None:
     """If this fails, a user would have to tell the API from the command line's plumbing."""
     trials = sengu.inject("sentinel-2-hosts", "kill redis@a at 60s")
-    assert (
-        " ".join(list_public(trials)) == "csv design figure frame json logs milestones rows trace"
-    )
+    assert " ".join(list_public(trials)) == "csv design figure frame json milestones rows trace"
     offered = " ".join(list_public(trials.design))
     assert offered == (
         "assumptions figure file name named read_as set short_yaml spec text title yaml"
     )
 
 
-@pytest.mark.parametrize(
-    ("call", "old"),
-    [
-        (sengu.faults, "of"),
-        (sengu.improve, "of"),
-        (lambda **design: sengu.inject(faults="down a at 1s", **design), "into"),
-        (lambda **design: sengu.sweep(profile="no-faults", vary=["a=1,2"], **design), "base"),
-    ],
-)
-def test_design_argument_accepts_its_old_names(call: Callable[..., object], old: str) -> None:
-    """If this fails, a program written for 0.6.0 would raise a TypeError."""
-    for name in ("design", old):
-        with pytest.raises(sengu.SpecError, match="did you mean 'deck-redis'"):
-            call(**{name: "dek-redis"})
+@pytest.mark.parametrize("call", [sengu.faults, sengu.inject, sengu.sweep, sengu.sensitivity])
+def test_a_signature_names_the_design(call: Callable[..., object]) -> None:
+    """If this fails, `help` would show a keyword that the function does not accept."""
+    assert next(iter(inspect.signature(call).parameters)) == "design"
 
 
-def test_slo_argument_accepts_its_old_name() -> None:
-    """If this fails, `promise=` would raise a TypeError, or be ignored."""
-    for name in ("slo", "promise"):
-        with pytest.raises(sengu.ArgumentError, match="slo: "):
-            sengu.run("deck-redis", "no-faults", **{name: 99.9})
+def test_incidents_can_be_chosen_by_profile(tmp_path: Path) -> None:
+    """If this fails, the keyword in the signature would raise a TypeError."""
+    sengu.run("deck-redis", ["cloud-2015", "no-faults"], years=1, horizon="30d", out=tmp_path)
+    assert sengu.incidents(tmp_path, profiles=["cloud-2015"]).rows
+    assert not sengu.incidents(tmp_path, profiles=["no-faults"]).rows

@@ -388,14 +388,14 @@ def test_resolved_yaml_shows_defaults() -> None:
     assert "repl-timeout: 60s" in resolved_yaml(load_design("sentinel-3-hosts")[1])
 
 
-def test_show_warns_of_an_invalid_profile(
+def test_show_refuses_an_invalid_profile(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """If this fails, a profile with errors looks valid, or the released exit code has changed."""
+    """If this fails, a profile with errors would look valid."""
     (path := tmp_path / "rates.yaml").write_text("extends: own-rooms\npeople: {crew: many}\n")
-    assert main(["show", str(path)]) == 0
+    assert main(["show", str(path)]) == 2
     out, err = capsys.readouterr()
-    assert out == path.read_text() and "this profile is invalid" in err
+    assert not out and "rates.yaml:2" in err
 
 
 @pytest.mark.parametrize("word", ["explain", "adjust", "validate"])

@@ -35,7 +35,7 @@ HINTS = {
     "inject sentinel-3-hosts --fault crash|a|at|60s": "kill for a program, down for a host",
     "inject sentinel-3-hosts --fault down|primary|at|60s": "; available: a, b, c, ",
     "sweep sentinel-3-hosts --profile no-faults --vary sentinel.foo.quorum=1,x": "--vary sentinel",
-    "run sentinel-3-hosts --profile no-faults --promise 0": "--slo: expected a share",
+    "run sentinel-3-hosts --profile no-faults --slo 0": "--slo: expected a share",
 }
 
 

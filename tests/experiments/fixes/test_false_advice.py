@@ -19,6 +19,7 @@ from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.experiments.fmea.findings.harm_rules import harms_of
 from sengu.experiments.fmea.trials.failure_modes import STOP_ALL
 from sengu.experiments.fmea.verdict.verdict import design_verdict
+from sengu.experiments.results.metrics import DOWNTIME
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import (
     HOST_CRASHES,
@@ -142,13 +143,13 @@ def test_a_lost_quorum_is_the_cause(store, fault, words):
 def test_released_members_of_an_outcome_work():
     """A program that reads causes as text, or uses an old name, would fail."""
     (outcome,) = survey(MONITORED, "down db1")
-    assert outcome.ends_by_hand(what=lambda trial: "by a person")
-    assert outcome.cause_of("outage", hints=True) == outcome.trials[0].causes["outage"]
-    assert outcome.trials[0].causes["outage"].startswith(outcome.cause_of("outage"))
+    assert outcome.needs_operator(lambda trial: "by a person")
+    assert outcome.cause_of("outage", hints=True) == outcome.trials[0].reasons["outage"].text
+    assert outcome.trials[0].reasons["outage"].text.startswith(outcome.cause_of("outage"))
 
     effect = AnnualEffect(year_with(down_s=60), year_with(down_s=600))
     assert effect.may_lose
-    assert (effect.gains, effect.losses, effect.expected) == ([], ["down_s"], "")
+    assert (effect.better, effect.worse, effect.expected) == ([], [DOWNTIME], "")
 
 
 def test_a_stopped_cluster_needs_a_bootstrap():

@@ -104,8 +104,8 @@ def test_split_brain_risk_counts_years_with_a_long_one(study: Path) -> None:
     results = sengu.open_study(study)
     longest_s = results.tables.incidents.groupby("replication")["longest_split_s"].max()
     for threshold_s in (60, int(longest_s.median())):
-        (risk,) = results.split_brain_risk(f"{threshold_s}s").itertuples()
-        assert risk.chance == (longest_s > threshold_s).sum() / YEARS > 0
+        risk = sengu.resume(study, long_split_brain=f"{threshold_s}s").split_brain_risk
+        assert risk.estimate == (longest_s > threshold_s).sum() / YEARS > 0
     printed = render_text(sengu.resume(study, long_split_brain="1d").parts())
     assert "split-brain risk (over 86,400 s)" in printed
     assert f"none seen (at most {100 * (1 - 0.025 ** (1 / YEARS)):.0f} %)" in printed

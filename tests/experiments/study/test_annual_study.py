@@ -81,7 +81,7 @@ def test_comparisons_slos_and_sensitivities_need_no_whole_years() -> None:
     text = words(sengu.compare(designs, CRASHES, workers=1))
     assert "q2 is best. Compared with q2, q3 is" in text
     assert "Worse downtime from" in text
-    met, missed = sengu.run(designs, CRASHES, slo=0.9999, at_most=0.005, workers=1).promised
+    met, missed = sengu.run(designs, CRASHES, slo=0.9999, at_most=0.005, workers=1).slo_results
     assert (met.answer, missed.answer) == ("yes", "no")
     assert missed.rate.startswith("1 month in")
     analysis = sengu.sensitivity(SHOP, CRASHES, {QUORUM: [2, 3]}, workers=1)

@@ -61,7 +61,7 @@ def test_a_study_warns_about_a_cause_it_may_have_missed() -> None:
         assert mean.text() == "too few years (about 80 needed)"
     assert few.seconds_by_class["good"].needed == 80
     downtime = results.compare().frame.query("metric == 'downtime, min/year'")
-    assert not downtime["sure"].any()
+    assert not downtime["significant"].any()
 
 
 @pytest.mark.slow

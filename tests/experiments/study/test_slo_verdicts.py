@@ -157,13 +157,13 @@ def test_the_exit_code_distinguishes_yes_no_and_undecided(
 ) -> None:
     """If this fails, a pipeline could not distinguish an undecided SLO from a met or missed one."""
     few = ["run", "sentinel-2-hosts", "--profile", "cloud-2026", "--years", "1"]
-    assert main([*few, "--promise", "99.9%"]) == 3
+    assert main([*few, "--slo", "99.9%"]) == 3
     assert "under cloud-2026: not sure yet whether" in capsys.readouterr().out
     open_answer, worse = promise(0.12, 50), promise(0.9, 50)
     assert (open_answer.answer, worse.answer) == ("not sure yet", "no")
     assert derive_slo_exit_code([open_answer]) == 3
     assert derive_slo_exit_code([open_answer, worse]) == 1
     for invalid in ("150%", "0", "100%", "lots"):
-        assert main([*few, "--promise", invalid]) == 2
+        assert main([*few, "--slo", invalid]) == 2
         expected = "percentage" if invalid == "lots" else "share"
         assert f"--slo: expected a {expected}" in capsys.readouterr().err

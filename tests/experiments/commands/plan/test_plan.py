@@ -367,11 +367,9 @@ def test_a_helpful_setting_is_recommended_first() -> None:
     """If this fails, the setting would not be named, or would not have the predicted effect."""
     design, hosts = sengu.parse_design(PAIR), ["db1", "db2"]
     plan = sengu.plan(design, hosts=hosts, trials=1)
-    assert plan.beside.saving is not None
-    improved = sengu.plan(
-        design, hosts=hosts, trials=1, settings=plan.beside.saving.change.settings
-    )
-    assert improved.writes_stop_s < plan.writes_stop_s - 3 and improved.beside.saving is None
+    assert plan.notes.saving is not None
+    improved = sengu.plan(design, hosts=hosts, trials=1, settings=plan.notes.saving.change.settings)
+    assert improved.writes_stop_s < plan.writes_stop_s - 3 and improved.notes.saving is None
     effect = f"in each keepalived. Then users cannot write for {improved.writes_stop_s:g} s."
     assert f"- [ ] Recommended first: Set nopreempt and state BACKUP {effect}" in plan.sheet()
 

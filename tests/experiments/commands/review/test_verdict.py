@@ -186,7 +186,7 @@ def test_a_harm_without_a_rate_is_weighed(tmp_path: Path) -> None:
         for kind, every in {"disk-stall": "30d", "hang": "1y"}.items()
     }
     stalls = sengu.profile({"title": "Stalls", "faults": faults})
-    sengu.review([fast, safe], profiles=stalls, out=tmp_path / "page.html", workers=1)
+    sengu.review([fast, safe], profile=stalls, out=tmp_path / "page.html", workers=1)
     page = " ".join((tmp_path / "page.html").read_text(encoding="utf-8").split())
     assert "<h1>“fast” leads: “safe” raises downtime from " in page
     assert "acknowledged writes are lost. Not so in “safe”." in page

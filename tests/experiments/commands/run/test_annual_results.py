@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
 import pickle
 import re
 from collections.abc import Callable, Iterator
@@ -80,7 +79,6 @@ def test_every_result_gives_the_same_estimates(sweep: Any) -> None:
     outage = ["failover_outage_s", "failover_outage_s_low", "failover_outage_s_high"]
     outage += ["failover_host", "write_outage_s", "write_outage_s_low", "write_outage_s_high"]
     assert comparison.by_design.equals(sweep.frame.drop(columns=outage))
-    assert comparison.frame["difference"].equals(comparison.frame["more_than_best"])
     (advice,) = comparison.recommendations.values()
     for fact in (advice.headline, *advice.fields["Better"]):
         assert fact in comparison.conclusion and fact in " ".join(str(comparison).split())
@@ -99,13 +97,10 @@ def test_whole_years_have_the_same_shape_and_keep_their_methods() -> None:
     runs = results.tables.runs.query("profile == 'profile'")
     minutes = results.frame["downtime_min_per_year"][0]
     assert runs["total_downtime_s"].mean() / 60 == pytest.approx(minutes, rel=0.01)
-    assert results.split_brain_risk()["chance"].tolist() == [*results.split_brain_risk.estimate]
-    assert results.split_brain_risk(longer_than="1d")["seen"].tolist() == [0, 0]
     years = results.years.query("profile == 'profile' and method == 'simulated'")
     assert years["total_downtime_s"].tolist() == pytest.approx(runs["total_downtime_s"].tolist())
     annual = results.check_slo(0.9999999, per="year").frame.iloc[0]
     assert (annual["seen"], annual["periods"]) == ((runs["total_downtime_s"] > 3.156).sum(), 10)
-    assert results.promise(0.999) == results.check_slo(0.999)
     assert not {"promise", "promised", "parts", "ending", "every_number"} & {*dir(results)}
 
 
@@ -225,13 +220,6 @@ def test_unsaved_results_can_be_pickled(sweep: Any) -> None:
     assert pickle.loads(pickle.dumps(sweep)).frame.equals(sweep.frame)
 
 
-def test_released_signatures_still_bind() -> None:
-    """If this fails, a mock with autospec would reject calls that work."""
-    inspect.signature(sengu.sweep).bind(base=DESIGN, profile=PROFILE, vary={})
-    assert {"promise", "slo"} <= {*inspect.signature(sengu.review).parameters}
-    inspect.signature(sengu.Results.split_brain_risk).bind(None, longer_than="5min")
-
-
 def test_likely_mistakes_get_a_suggestion(sweep: Any) -> None:
     """If this fails, a typo or a percentage would send the user to the reference."""
     with pytest.raises(TypeError, match="did you mean 'years'"):
@@ -320,11 +308,7 @@ def test_equal_risks_in_whole_years_have_an_interval() -> None:
 def test_jupyter_shows_each_estimate_beside_its_own_bounds(sweep: Any) -> None:
     """If this fails, the bounds of a difference would seem to be those of the estimate."""
     frame = sweep.compare().frame
-    assert [*frame][4:9] == ["estimate", "more_than_best", "low", "high", "sure"]
-    for shown in (frame, frame.round(1).head(2), pickle.loads(pickle.dumps(frame))):
-        assert re.findall(r"<th>([a-z_]+)</th>", shown._repr_html_())[4:] == [
-            *("estimate", "estimate_low", "estimate_high"),
-            *("difference", "difference_low", "difference_high", "significant"),
-        ]
-    assert "<th>low</th>" in frame[["design", "low"]]._repr_html_()
-    assert frame.pivot_table(["low", "estimate"], "metric", "design")._repr_html_()
+    assert [*frame][4:] == [
+        *("estimate", "estimate_low", "estimate_high"),
+        *("difference", "difference_low", "difference_high", "significant"),
+    ]

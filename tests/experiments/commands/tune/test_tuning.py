@@ -17,6 +17,7 @@ from sengu.experiments.commands.tune.timeouts import (
 )
 from sengu.experiments.commands.tune.wording import describe_baseline
 from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.results.metrics import DOWNTIME
 
 TOY = {
     "hosts": {"a": "lan", "b": "lan", "c": "lan"},
@@ -218,11 +219,6 @@ def test_uncertain_rates_get_a_second_range() -> None:
     assert bounds == sorted(bounds)
     # With no event, the 97.5th percentile of the rate is five times its mean.
     assert bounds[3] >= 5 * row["unserved_s_per_year"]
-    assert "with uncertain rates" in str(tuning) and " to " in today.ranged("down_s")
-    assert today.bounds("down_s") == pytest.approx((bounds[0], bounds[3]), abs=1e-4)
-    assert today.ranged("down_s").startswith(today.told("down_s"))
-    assert today.years[0].down_s == today.mean_of("down_s")
-    assert today.faults[0].years[0].times(2).down_s == 2 * today.faults[0].mean_of("down_s")
-    assert today.silent_years[0].down_s == 0
-    lost = today.years[0].writes_lost_of["shop"]
-    assert today.of_store("shop").mean_of("writes_lost") == pytest.approx(lost)
+    assert "with uncertain rates" in str(tuning)
+    rate_range = today.rate_range_of(DOWNTIME)
+    assert (rate_range.low, rate_range.high) == pytest.approx((bounds[0], bounds[3]), abs=1e-4)

@@ -42,7 +42,7 @@ def test_equal_faults_have_the_same_consequences() -> None:
         seed=0,
         workers=1,
     )
-    by_fault = {outcome.fault: outcome for outcome in result.found}
+    by_fault = {outcome.fault: outcome for outcome in result.outcomes}
     one, other = by_fault["hang app1"], by_fault["hang app2"]
     assert one.down_worst_s == other.down_worst_s
     assert (one.orders, other.orders) == (
