@@ -121,11 +121,11 @@ def _wrap(source: StudyResult | StoredYears, years: StoredYears, slo: SloRequest
     """Return the results of a sweep, or those of any other study."""
     context = read_context(years.directory)
     if context.paths:
-        return ReopenedSweep(source, asked=slo, base=context.base, paths=context.paths)
+        return ReopenedSweep(source, slo=slo, base=context.base, paths=context.paths)
     # Before 0.11.0, only the names of its points marked a sweep.
     document = years.document
     keys = list_swept_keys([(point["design"], point["profile"]) for point in document["points"]])
     if not keys or has_same_source(document):
-        return Results(source, asked=slo)
+        return Results(source, slo=slo)
     paths = find_swept_paths(document, keys)
-    return ReopenedSweep(source, asked=slo, base="sweep", paths=[*paths.values()])
+    return ReopenedSweep(source, slo=slo, base="sweep", paths=[*paths.values()])

@@ -189,7 +189,7 @@ def run_review(
     return Review(
         plan=plan,
         stored=stored,
-        results=Results(stored, asked=plan.slo),
+        results=Results(stored, slo=plan.slo),
         years=years,
         designs=designs,
         annual=annual,

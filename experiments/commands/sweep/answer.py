@@ -185,15 +185,15 @@ class Sweep(Results):
         self,
         stored: StudyResult | StoredYears,
         notes: Sequence[str] = (),
-        asked: SloRequest | None = None,
-        lost: Sequence[str] = (),
+        slo: SloRequest | None = None,
+        site_losses: Sequence[str] = (),
         *,
         base: str = "",
         paths: Sequence[str] = (),
         profile_notes: Sequence[str] = (),
     ) -> None:
         """Wrap a study as `Results` does."""
-        super().__init__(stored, notes, asked, lost)
+        super().__init__(stored, notes, slo, site_losses)
         self.base = base
         self.paths = paths
         self._profile_notes = profile_notes

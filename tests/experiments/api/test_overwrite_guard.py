@@ -109,7 +109,8 @@ def test_draft_is_never_written_to_an_input_directory(
 ) -> None:
     """If this fails, Patroni would read the draft as a part of its configuration."""
     monkeypatch.chdir(start)
-    monkeypatch.setattr(tempfile, "tempdir", str(workdir / "logs"))
+    (workdir / "temporary").mkdir()
+    monkeypatch.setattr(tempfile, "tempdir", str(workdir / "temporary"))
     path, _ = write_draft(read_deployment([workdir / "conf/timers.conf"]), None, [argument])
     assert Path(path).is_file()
     assert not [*(workdir / "conf").rglob("*.yaml")]

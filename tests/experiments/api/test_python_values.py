@@ -85,6 +85,9 @@ def test_a_signature_names_the_design(call: Callable[..., object]) -> None:
 
 def test_incidents_can_be_chosen_by_profile(tmp_path: Path) -> None:
     """If this fails, the keyword in the signature would raise a TypeError."""
-    sengu.run("deck-redis", ["cloud-2015", "no-faults"], years=1, horizon="30d", out=tmp_path)
+    sengu.run(
+        "deck-redis", ["cloud-2015", "no-faults"], years=1, horizon="30d", workers=1, out=tmp_path
+    )
     assert sengu.incidents(tmp_path, profiles=["cloud-2015"]).rows
-    assert not sengu.incidents(tmp_path, profiles=["no-faults"]).rows
+    with pytest.raises(sengu.SenguError, match="no incident with profile 'no-faults'"):
+        sengu.incidents(tmp_path, profiles=["no-faults"])
