@@ -451,8 +451,7 @@ class Election(Entity):
             return ""
 
         front_runner = min(votes, key=lambda name: (-votes[name], name))
-        voters = len(sentinel.peers) + 1
-        has_majority = votes[front_runner] > voters // 2
+        has_majority = votes[front_runner] > sentinel.voters // 2
         has_quorum = votes[front_runner] >= sentinel.spec.quorum
         return front_runner if has_majority and has_quorum else ""
 

@@ -67,6 +67,7 @@ def forget_all(sentinel: Sentinel) -> None:
 
     sentinel.channels = tuple(channel for channel in sentinel.channels if channel not in closed)
     sentinel.peers = ()
+    sentinel.stale_entries = 0
     sentinel.views = (sentinel.master_view,)
 
 

@@ -60,6 +60,7 @@ class Sentinel(Entity):
     tilt: bool = state(False)
     views: tuple[RedisView, ...] = state(())
     peers: tuple[PeerView, ...] = state(())
+    stale_entries: int = state(0)
     channels: tuple[HelloChannel, ...] = hidden(())
     ticks: Shuffled = hidden(cast("Shuffled", None))
     timer_restarts: int = hidden(0)
@@ -122,6 +123,11 @@ class Sentinel(Entity):
     def is_failing_over(self) -> bool:
         """Whether this Sentinel is attempting a failover."""
         return self.failover.stage != "none"
+
+    @property
+    def voters(self) -> int:
+        """The number of known Sentinels, including itself and dead ones."""
+        return 1 + len(self.peers) + self.stale_entries
 
     @property
     def meets_odown_condition(self) -> bool:

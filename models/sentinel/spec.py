@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, ClassVar
+from typing import TYPE_CHECKING, Annotated, ClassVar
 
 from pydantic import Field, model_validator
 
@@ -64,6 +64,11 @@ class SentinelSpec(StrictModel):
     """The host of each Sentinel, by process name. If two groups use the same name on one host,
     the group's name is appended: `s3-cache`.
     """
+    stale_entries: dict[Name, Annotated[int, Field(ge=0)]] = Field(default={})
+    """The number of dead Sentinels that the Sentinel on a host still knows, such as `{b: 1}`. They
+    count towards its majority until SENTINEL RESET, and never vote. In sentinel.conf, they are
+    the `known-sentinel` lines with port 0.
+    """
     started_apart: Duration | None = None
     """The interval between Sentinel startups. Use it to model a freshly started cluster, as in a
     lab. Default: they started long ago, so their PINGs are independent
@@ -102,6 +107,11 @@ class SentinelSpec(StrictModel):
                 place,
                 f"sentinel '{name}' has no redis group of the same name; known groups: {known}",
             )
+        for host in self.stale_entries:
+            if host not in design.hosts:
+                message = f"unknown host '{host}'; known hosts: {listed(design.hosts)}"
+                raise FieldError((*place, "stale-entries", host), message)
+
         # A draft keeps the mistake of its files, to show what it costs.
         if self.quorum > len(self.processes) and design.provenance is None:
             raise FieldError(

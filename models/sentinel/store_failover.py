@@ -70,7 +70,8 @@ class Sentinels(ManagerOf[RedisStore]):
             host = spec.processes[program]
             process = infra.table.make(program, host, spec.restart, group=store.name)
             process.start()
-            self.group.add(process, spec, infra.network, master)
+            sentinel = self.group.add(process, spec, infra.network, master)
+            sentinel.stale_entries = spec.stale_entries.get(host, 0)
         self.group.settle()
 
         for server in store.servers.values():
@@ -91,7 +92,7 @@ class Sentinels(ManagerOf[RedisStore]):
         if not survivors:
             return False
 
-        voters = max(len(sentinel.peers) + 1 for sentinel in survivors)
+        voters = max(sentinel.voters for sentinel in survivors)
         majority = voters // 2 + 1
         return len(survivors) >= max(majority, survivors[0].spec.quorum)
 
@@ -144,7 +145,7 @@ class Sentinels(ManagerOf[RedisStore]):
 
         best = max(alive, key=_reachable_votes)
         reachable = _reachable_votes(best)
-        voters = len(best.peers) + 1
+        voters = best.voters
         shortfall = describe_shortfall(reachable, voters, "Sentinels", _votes_needed(best))
 
         majority = voters // 2 + 1
@@ -200,14 +201,14 @@ class Sentinels(ManagerOf[RedisStore]):
 
     @property
     def retained_state(self) -> Mapping[str, object]:
-        """Each Sentinel's host, number of peers, and view of the master."""
+        """Each Sentinel's host, number of known Sentinels, and view of the master."""
         states: dict[str, object] = {
             sentinel.process.path: None for sentinel in self.group.all_members
         }
         for sentinel in self.group.members:
             process = sentinel.process
             host = process.host.name
-            states[process.path] = (host, process.running, len(sentinel.peers), sentinel.master)
+            states[process.path] = (host, process.running, sentinel.voters, sentinel.master)
         return states
 
     @property
@@ -452,8 +453,7 @@ def _reachable_votes(sentinel: Sentinel) -> int:
 
 def _votes_needed(sentinel: Sentinel) -> int:
     """Return the larger of the quorum and a majority of all known Sentinels."""
-    voters = len(sentinel.peers) + 1
-    return max(voters // 2 + 1, sentinel.spec.quorum)
+    return max(sentinel.voters // 2 + 1, sentinel.spec.quorum)
 
 
 def start_sentinels(

@@ -40,6 +40,18 @@ def propose_majority_quorum(design: DesignSpec, system: System) -> Iterator[Prop
             )
 
 
+def propose_reset(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose SENTINEL RESET where Sentinels still count dead ones."""
+    for name, group in design.sentinel.items():
+        if any(group.stale_entries.values()):
+            yield ProposedChange(
+                f"Make the Sentinels of {name} forget the dead ones, with SENTINEL RESET",
+                (f"sentinel.{name}.stale-entries={{}}",),
+                labels=("SENTINEL RESET",),
+                kind=ChangeKind.MOVE,
+            )
+
+
 def propose_separate_hosts(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose a spare or else a new host for a Sentinel that shares its host with a second one.
 
@@ -167,8 +179,9 @@ SENTINEL: Final = System(
         "-failover-abort-no-good-slave": label_by_name,
         "-failover-abort-slave-timeout": label_by_name,
     },
-    facts=("started-apart", "started-ago"),
+    facts=("started-apart", "started-ago", "stale-entries"),
     changes=(
+        propose_reset,
         propose_majority_quorum,
         propose_separate_hosts,
         propose_voter_move,

@@ -260,6 +260,12 @@ ADVICE = {
         {"watch": WATCH},
         DEAD_HOST,
     ),
+    "dead-sentinels-counted": Advice(
+        "sentinel reset shop",
+        {"watch": f"{WATCH}\nsentinel known-sentinel shop {A} 0 old", "server": SAFE_REDIS},
+        {"watch": WATCH},
+        DEAD_HOST,
+    ),
     "cut-off-master-takes-writes": Advice(
         "min-replicas-to-write 1 and min-replicas-max-lag 10",
         {"watch": WATCH, "server": "appendonly yes"},

@@ -273,6 +273,11 @@ CASES = {
         f"shop: 3 known - 2 on {B} = 1 < majority 2",
         files(sentinel=sentinel(2, B, C)),
     ),
+    "dead-sentinels-counted": Case(
+        files(sentinel=f"{sentinel(2, B, C)}\nsentinel known-sentinel shop {B} 0 old"),
+        "shop: 3 Sentinels, and stale entries (1 on ",
+        files(sentinel=sentinel(2, B, C)),
+    ),
     "cut-off-master-takes-writes": Case(
         files(sentinel=sentinel(2, B, C), redis="appendonly yes\nmin-replicas-to-write 0"),
         "min-replicas-to-write 0",

@@ -28,7 +28,7 @@ _PLACEMENT_KEYS: Final = frozenset(
         *("master", "replicas", "slaves", "primary", "hosts", "host", "members", "servers"),
         *("processes", "instances", "stores", "calls", "priority", "track-script", "listen", "of"),
         *("candidates", "published", "services", "external-nodes", "tags", "replica-priorities"),
-        *("shards", "keeps-slots"),
+        *("shards", "keeps-slots", "stale-entries"),
         *(
             "exec-before",
             "exec-after",

@@ -68,6 +68,8 @@ ROLE_CHECK: Final = CONSUL_SERVICE.replace('"7"', '"7s"').replace(
 )
 DEREGISTERS: Final = 'deregister_critical_service_after = "5m"\n    '
 
+_STALE_ENTRY: Final = f"sentinel known-sentinel shop {B} 0 {_make_id('d')}\n"
+
 _POD: Final = "redis-0.redis.shop.svc"
 _BY_POD_NAME: Final = f"sentinel resolve-hostnames yes\n{sentinel_file(host=_POD)}"
 
@@ -91,6 +93,11 @@ TRIALS: Final[Mapping[str, Trial]] = {
     "too-few-sentinels-left, two hosts": Trial(
         {"one.conf": sentinel_file(1), "two.conf": sentinel_file(1)},
         (Change("three.conf", "", sentinel_file(1), in_words=True),),
+    ),
+    "dead-sentinels-counted": Trial(
+        {"sentinel.conf": SENTINEL_CONF + _STALE_ENTRY},
+        (Change("sentinel.conf", _STALE_ENTRY, "", in_words=True),),
+        tried=NO_PROGRAM,
     ),
     "master-at-localhost": Trial(
         {"sentinel.conf": sentinel_file(host="127.0.0.1")},

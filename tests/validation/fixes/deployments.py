@@ -233,6 +233,7 @@ DESIGNS: Final[Mapping[str, tuple[object, tuple[str, ...]]]] = {
     "two-sentinels": (_SENTINELS, ()),
     "no-spare-host": (_SENTINELS_ON_TWO_HOSTS, ()),
     "spare-site": (_SENTINELS_ON_TWO_HOSTS, _SPARE_SITE),
+    "stale-entries": (_SENTINELS_ON_TWO_HOSTS, ("sentinel.db.stale-entries={b: 1}",)),
     "one-redis": (_REDIS_ALONE, ()),
     "monitored": (_MONITORED, ("mysqlfailover.monitor.master-fail-retry=30s",)),
     "monitored-across-sites": (_MONITORED, ("hosts.b.site=west", "mysql.db.read-only=yes")),

@@ -88,6 +88,16 @@ def format_set(master: str, name: str, value: object) -> str:
     return shlex.join(("sentinel", "set", master, name, str(value)))
 
 
+def format_reset(master: str) -> str:
+    """Return the advice that makes the Sentinels forget dead peers.
+
+    The pause is from Sentinel's manual, "Adding or removing Sentinels". A reset also forgets any
+    Redis server that is down.
+    """
+    command = shlex.join(("sentinel", "reset", master))
+    return f"while all servers are up, on one Sentinel at a time and 30 s apart: {command}"
+
+
 class _SentinelRenderer(Renderer):
     """Sentinel, which ignores a suffix: it reads ``5s`` as 5 ms (``atoi`` in ``sentinel.c``)."""
 
@@ -109,6 +119,11 @@ class _SentinelRenderer(Renderer):
 
     def steps(self, change: BlockChange) -> Iterator[Step]:
         if not change.is_new:
+            stale, change = change.split("stale-entries")
+            if stale:
+                advice = format_reset(_name_in_files(change))
+                yield require(f"no Sentinel counts a dead one; {advice}", self.procedure)
+
             yield from super().steps(change)
             if ("version",) in change.values:
                 yield require(f"every Sentinel runs Redis {change.version} or later")
@@ -162,7 +177,7 @@ class _SentinelRenderer(Renderer):
         sentinels = _sentinels(_files(change.deployment), change.name)
         known = [sentinel for sentinel in sentinels if not is_placeholder(sentinel.options)]
         if not known:
-            usual = _Sentinel(_USUAL_LOGIN, sentinels[0].master if sentinels else change.name)
+            usual = _Sentinel(_USUAL_LOGIN, _name_in_files(change))
             text = f"{change.where}, for each running Sentinel, with its own port and password"
             yield from self._list_commands(change, [usual], text)
             return
@@ -209,6 +224,12 @@ class _Sentinel(NamedTuple):
     location: str = ""
 
 
+def _name_in_files(change: BlockChange) -> str:
+    """Return the Sentinels' own name for the master of a change."""
+    sentinels = _sentinels(_files(change.deployment), change.name)
+    return sentinels[0].master if sentinels else change.name
+
+
 def _sentinels(files: list[Config], name: str) -> list[_Sentinel]:
     """Return the Sentinels of a master: those with a file, and their known peers."""
     by_id: dict[str, _Sentinel] = {}
@@ -235,6 +256,9 @@ def _known_peers(config: Config, master: str) -> dict[str, _Sentinel]:
     peers = {}
     for line in config.root.each("sentinel", "known-sentinel", master):
         host, port, peer_id, *_ = (*line.words[3:], "", "", "")
+        if port == "0":  # a dead Sentinel
+            continue
+
         login = format_login(config.root, 26379, port)
         options = f"-h {shlex.quote(host)} {login}"
         peers[peer_id or f"{host}:{port}"] = _Sentinel(options, master)

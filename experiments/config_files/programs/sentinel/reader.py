@@ -59,6 +59,12 @@ from sengu.experiments.config_files.programs.sentinel.monitored_address import (
     find_vanishing_name,
 )
 from sengu.experiments.config_files.programs.sentinel.peers import SentinelRoster
+from sengu.experiments.config_files.programs.sentinel.stale_entries import (
+    STALE_ENTRIES,
+    StaleEntries,
+    find_stale_entries,
+    read_stated_entries,
+)
 from sengu.models.base.spec.sourced import ASSUMED, MAX_HOSTS, Sourced, as_name
 
 if TYPE_CHECKING:
@@ -68,7 +74,9 @@ if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.from_design import DesignFileBuilder
     from sengu.experiments.config_files.assembly.inventory import Inventory
 
-MASTER: Final = Options("sentinel.SentinelSpec", exclude=("quorum", "started_apart", "started_ago"))
+MASTER: Final = Options(
+    "sentinel.SentinelSpec", exclude=("quorum", "started_apart", "started_ago", "stale_entries")
+)
 
 SHARED_MASTERS: Final = "shared-masters"
 """Stands for several ``sentinel monitor`` lines in the files of a design, which have one master."""
@@ -238,7 +246,7 @@ def _locate_sentinels(inventory: Inventory, monitored: MonitoredMaster, servers:
     """
     placed = inventory.placed_hosts("sentinel")
     files = inventory.deployment.of(SENTINEL_FILES)
-    machines = placed or _sentinel_machines(inventory, monitored)
+    machines = placed or _build_roster(inventory, monitored).machines
     quorum = monitored.quorum or 2
 
     is_declared = bool(placed) or any(file.instance or file.pod_set for file in files)
@@ -379,6 +387,7 @@ def _add_sentinels(draft: Draft, monitored: MonitoredMaster) -> bool:
         "quorum": quorum,
         **options,
         "processes": Sourced(processes, group.origin),
+        **_draft_stale_entries(draft, monitored),
         **draft.restart_option("redis-sentinel"),
     }
     return True
@@ -493,8 +502,32 @@ def _has_run(config: Config) -> bool:
     return config.root.last("sentinel", "myid") is not None or _recency(config) > (0, 0)
 
 
-def _sentinel_machines(inventory: Inventory, monitored: MonitoredMaster) -> list[str]:
-    """Return the machine of each Sentinel in the files; empty where it is unknown."""
+def list_stale_entries(inventory: Inventory, monitored: MonitoredMaster) -> dict[str, StaleEntries]:
+    """Return the entries of dead Sentinels, by the host of the Sentinel that counts them."""
+    if inventory.deployment.is_design:
+        return read_stated_entries(monitored.files[0])
+
+    group = inventory.groups["sentinel", monitored.name]
+    return find_stale_entries(inventory, _build_roster(inventory, monitored), group.voters)
+
+
+def _draft_stale_entries(draft: Draft, monitored: MonitoredMaster) -> dict[str, Sourced]:
+    """Return the option ``stale-entries``, if there are any, and report those that are guessed."""
+    stale = list_stale_entries(draft, monitored)
+    if not stale:
+        return {}
+
+    origin = draft.origin(*(line for entries in stale.values() for line in entries.lines))
+    if guessed := [host for host, entries in stale.items() if entries.is_guess]:
+        hosts = ", ".join(guessed)
+        draft.uncertain.append(f"that Sentinel on {hosts} also counts dead Sentinels ({origin})")
+
+    numbers = {host: entries.number for host, entries in stale.items()}
+    return {STALE_ENTRIES: Sourced(numbers, origin)}
+
+
+def _build_roster(inventory: Inventory, monitored: MonitoredMaster) -> SentinelRoster:
+    """Return the Sentinels in the files."""
     # Containers are counted by their declaration, as they may all read one file.
     containers = [
         config
@@ -510,9 +543,10 @@ def _sentinel_machines(inventory: Inventory, monitored: MonitoredMaster) -> list
         roster.add_file(config, myid.value if myid else "")
 
     peers = {*monitored.find_all("known-sentinel")}
+    roster.add_dead_ids(peers)
     for config in monitored.files:
         roster.add_peers(config, (line for line in config.root.inside if line in peers))
-    return roster.machines
+    return roster
 
 
 def _server_files(inventory: Inventory, monitored: MonitoredMaster) -> list[Config]:
@@ -571,6 +605,10 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     for host in redis.replicas:
         replica = ("known-replica", store, host, "6379")
         lines.append(writer.line(["redis", store, "replicas"], "sentinel", *replica))
+
+    for host, number in spec.stale_entries.items():
+        if number and host in spec.processes.values():
+            lines.append(writer.line([*path, STALE_ENTRIES, host], STALE_ENTRIES, host, number))
 
     lines += _write_shared_masters(writer, store)
     yield writer.config(SENTINEL_FILES, path, lines)
