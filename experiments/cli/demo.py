@@ -7,18 +7,19 @@ those that ``sengu FILE`` advises, and a test checks that they are still the sam
 from __future__ import annotations
 
 from contextlib import nullcontext
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Final
 
 import typer
 
 from sengu.experiments.api.argument_types import YEARS
-from sengu.experiments.api.arguments import report_write_errors
+from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.api.progress import emit, show_annual_progress
 from sengu.experiments.cli.cache_option import add_cache_option
 from sengu.experiments.cli.options import WorkersOption, is_given
 from sengu.experiments.cli.reporting import print_note, stream_output
-from sengu.experiments.results.atomic_write import atomic_write, require_unprotected
+from sengu.experiments.results.atomic_write import atomic_write
 from sengu.models.base.local_shell import quote
 
 if TYPE_CHECKING:
@@ -58,6 +59,7 @@ FAULT: Final = "cut east-west at 60s for 45s"
 OUT: Final = Path("demo-output")
 DESIGN_FILE: Final = "demo-design.yaml"
 FIXED_FILE: Final = "demo-fixed.yaml"
+_DESIGNS: Final = {DESIGN_FILE: DESIGN, FIXED_FILE: FIXED_DESIGN}
 
 MIN_YEARS: Final = 5
 SAVED_YEARS: Final = 10
@@ -116,10 +118,9 @@ def demo(
     from sengu.experiments.commands.run.answer import Results
     from sengu.experiments.study.claiming import claim_directory
     from sengu.experiments.study.spec_json import SPEC
+    from sengu.experiments.study.storage import is_unfinished
 
-    for name in (DESIGN_FILE, FIXED_FILE, "incident.png", "downtime.png"):
-        with report_write_errors("out", out / name):
-            require_unprotected(out / name)
+    _require_own_files(out)
 
     original = parse_design(DESIGN).named(_ORIGINAL)
     fixed = parse_design(FIXED_DESIGN).named(_FIXED)
@@ -128,8 +129,10 @@ def demo(
     study = build_study([original, fixed], PROFILE, request)
 
     # The demo has no --force: it replaces its own earlier results, and never another study.
-    force = out == OUT or (out / DESIGN_FILE).exists() or not (out / SPEC).exists()
-    claim_directory(out, force=force, study=study)
+    if (out / SPEC).exists() and not _is_demo_study(out):
+        kind = "unfinished" if is_unfinished(out) else "complete"
+        raise ArgumentError("out", f"{out} contains another {kind} study; choose another directory")
+    claim_directory(out, force=True, study=study)
     execution = build_execution(workers)
 
     with stream_output():
@@ -137,9 +140,9 @@ def demo(
         _save_designs(out)
 
         if is_whole:
-            result = simulate_study(study, execution, out, force=force)
+            result = simulate_study(study, execution, out, force=True)
         else:
-            result = _estimate_in_order(study, execution, out, force=force)
+            result = _estimate_in_order(study, execution, out)
 
         year = result.estimates.totals.get((_ORIGINAL, PROFILE))
         _print_findings(original, year, execution.workers)
@@ -156,16 +159,40 @@ def demo(
     raise typer.Exit(status.exit_code)
 
 
+def _require_own_files(out: Path) -> None:
+    """Raise ArgumentError if the demo would replace a file that the user wrote or edited."""
+    from sengu.experiments.api.default_outputs import require_own_file
+
+    advice = "move it, or choose another directory"
+    for name, text in _DESIGNS.items():
+        require_own_file(out / name, advice, partial(_has_text, text))
+    for name in ("incident.png", "downtime.png"):
+        require_own_file(out / name, advice)
+
+
+def _has_text(text: str, content: bytes) -> bool:
+    return content.splitlines() == text.encode().splitlines()
+
+
+def _is_demo_study(out: Path) -> bool:
+    from sengu.experiments.study.errors import StudyRefused
+    from sengu.experiments.study.storage import read_document
+
+    try:
+        points = [(point["design"], point["profile"]) for point in read_document(out)["points"]]
+    except (StudyRefused, KeyError, TypeError):
+        return False
+    return points == [(_ORIGINAL, PROFILE), (_FIXED, PROFILE)]
+
+
 def _save_designs(out: Path) -> None:
     out.mkdir(parents=True, exist_ok=True)
-    for name, text in {DESIGN_FILE: DESIGN, FIXED_FILE: FIXED_DESIGN}.items():
+    for name, text in _DESIGNS.items():
         with atomic_write(out / name) as temporary:
             temporary.write_text(text, encoding="utf-8")
 
 
-def _estimate_in_order(
-    study: Study, execution: Execution, out: Path, *, force: bool
-) -> StudyResult:
+def _estimate_in_order(study: Study, execution: Execution, out: Path) -> StudyResult:
     """Save a study of the annual model, and print the original's year as soon as it is known.
 
     All workers share one design at a time, so that the original does not wait for the fixed one.
@@ -187,7 +214,7 @@ def _estimate_in_order(
     def revise(task: TableTask) -> TableTask:
         return task._replace(min_levels=tuple(levels))
 
-    years = finish_study(study, execution, out, force=force)
+    years = finish_study(study, execution, out, force=True)
     with (
         show_annual_progress(len(study.points)) as progress,
         worker_map(execution.workers) as map_over,

@@ -120,6 +120,7 @@ def save(fig: Figure, path: Path | str) -> Path:
         ValueError: for any other suffix.
     """
     from sengu.experiments.results.atomic_write import atomic_write
+    from sengu.experiments.results.seal import add_seal
 
     target = Path(path)
     suffix = target.suffix.lower().lstrip(".")
@@ -135,8 +136,13 @@ def save(fig: Figure, path: Path | str) -> Path:
 
     target.parent.mkdir(parents=True, exist_ok=True)
     use_system_fonts(fig)
-    with _style_context(fig), atomic_write(target) as temporary:
-        fig.savefig(temporary, format=suffix, metadata=metadata[suffix])
+    picture = BytesIO()
+    with _style_context(fig):
+        fig.savefig(picture, format=suffix, metadata=metadata[suffix])
+
+    content = picture.getvalue()
+    with atomic_write(target) as temporary:
+        temporary.write_bytes(add_seal(content) if suffix == "png" else content)
     return target
 
 

@@ -11,7 +11,11 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Final
 
-from sengu.experiments.results.open_streams import find_descriptor, write_through
+from sengu.experiments.results.open_streams import (
+    find_descriptor,
+    refuse_foreign_descriptor,
+    write_through,
+)
 
 _TEMPORARY: Final = re.compile(r"\.(.+)\.\d+\.tmp")
 """Pattern of the names that `temporary_path` returns."""
@@ -71,8 +75,10 @@ def atomic_replace(path: Path, *, synced: bool = False) -> Iterator[Path]:
 def require_unprotected(path: Path) -> None:
     """Raise PermissionError for a write-protected file, which a rename would still replace.
 
-    A file that nobody may write is protected from root too.
+    A file that nobody may write is protected from root too. Raises OSError for a descriptor of
+    another process.
     """
+    refuse_foreign_descriptor(path)
     try:
         mode = path.stat().st_mode
     except (FileNotFoundError, NotADirectoryError):

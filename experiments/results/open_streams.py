@@ -6,6 +6,7 @@ renaming a file over it would replace it. So the output goes through the open de
 
 from __future__ import annotations
 
+import errno
 import os
 import re
 import shutil
@@ -15,13 +16,24 @@ import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 _STDOUT: Final = 1
 _STDERR: Final = 2
 
 _MAX_LINKS: Final = 40
 """Linux follows at most 40 symbolic links in a path (path_resolution(7))."""
+
+_DESCRIPTOR: Final = re.compile(
+    r"/(?:dev|proc/(?P<pid>\d+)(?:/task/\d+)?)/fd/(?P<number>[0-9]{1,9})"
+)
+
+
+class _Descriptor(NamedTuple):
+    """A descriptor that a path names, and whether it belongs to this process."""
+
+    number: int
+    is_own: bool
 
 
 def find_descriptor(path: Path) -> int | None:
@@ -30,11 +42,13 @@ def find_descriptor(path: Path) -> int | None:
     The path may name the descriptor, also through links, or the file that stdout or stderr is
     redirected to.
     """
-    descriptor = _find_named_descriptor(path)
-    if descriptor is not None:
-        return descriptor
+    named = _find_named_descriptor(path)
+    if named and named.is_own:
+        return named.number
 
-    for descriptor in (_STDOUT, _STDERR):
+    # A descriptor of another process, such as the shell, may have been inherited.
+    inherited = [named.number] if named else []
+    for descriptor in (*inherited, _STDOUT, _STDERR):
         with suppress(OSError, ValueError):
             opened = os.fstat(descriptor)
             if stat.S_ISREG(opened.st_mode) and os.path.samestat(opened, path.stat()):
@@ -42,14 +56,14 @@ def find_descriptor(path: Path) -> int | None:
     return None
 
 
-def _find_named_descriptor(path: Path) -> int | None:
+def _find_named_descriptor(path: Path) -> _Descriptor | None:
     """Follow one link at a time, because the last one leads from the descriptor to its file."""
-    own_descriptor = re.compile(rf"/(?:dev|proc/{os.getpid()}(?:/task/\d+)?)/fd/([0-9]{{1,9}})")
     for _ in range(_MAX_LINKS):
         try:
             path = Path(os.path.realpath(path.parent), path.name)
-            if match := own_descriptor.fullmatch(path.as_posix()):
-                return int(match[1])
+            if match := _DESCRIPTOR.fullmatch(path.as_posix()):
+                is_own = match["pid"] in (None, str(os.getpid()))
+                return _Descriptor(int(match["number"]), is_own)
             path = path.parent / path.readlink()
         except (OSError, ValueError):
             break
@@ -73,6 +87,13 @@ def require_open(path: Path) -> None:
     descriptor = find_descriptor(path)
     if descriptor is not None:
         os.write(descriptor, b"")
+
+
+def refuse_foreign_descriptor(path: Path) -> None:
+    """Raise OSError if a path names a file through a descriptor that this process lacks."""
+    if _find_named_descriptor(path) and find_descriptor(path) is None and path.is_file():
+        reason = "belongs to another process, whose file would be replaced; name a file instead"
+        raise OSError(errno.EBUSY, reason, str(path))
 
 
 @contextmanager

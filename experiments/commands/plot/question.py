@@ -77,7 +77,7 @@ def plot(
         kind: one of the figures above.
         directory: a results directory, written by sengu run, compare or sweep with --out.
         incident: the id of an incident, for timeline and names.
-        out: the file to write: .png, .svg or .pdf. Default: KIND.png.
+        out: the file to write: .png, .svg or .pdf. Default: KIND.png, unless you edited it.
         size: the figure size: slide, document (160 mm wide, small font), or one such as 120x80mm.
         designs: draw only this design.
         profile: draw only this profile.
@@ -93,6 +93,7 @@ def plot(
         xlabel: replace the label of the x-axis.
         ylabel: replace the heading above a panel, once for each panel.
     """
+    from sengu.experiments.api.default_outputs import choose_output
     from sengu.experiments.commands.plot.answer import plot_study
 
     choice = PlotOptions(
@@ -100,7 +101,8 @@ def plot(
         long_split_brain_s=read_threshold_override(long_split_brain), rows=_read_rows(rows),
         title=title, x_label=xlabel, y_labels=tuple(ylabel),
     )  # fmt: skip
-    return plot_study(kind, directory, choice, size, [*map(Path, out or [f"{kind}.png"])])
+    paths = [*map(Path, out)] or [choose_output(None, f"{kind}.png")]
+    return plot_study(kind, directory, choice, size, paths)
 
 
 def _read_rows(rows: int | None) -> int | None:

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.answer import Answer
+from sengu.experiments.api.default_outputs import choose_output
 from sengu.experiments.api.display import format_paragraph
 from sengu.experiments.api.progress import print_status_once
 from sengu.experiments.api.studies import derive_exit_status
@@ -15,6 +16,7 @@ from sengu.experiments.commands.review.page import render_page
 from sengu.experiments.commands.review.review import Review, add_changes
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.atomic_write import atomic_write, is_special_file
+from sengu.experiments.results.seal import add_seal
 from sengu.experiments.study.analysis.assumed_rates import (
     describe_profile_guess,
     describe_profile_mismatch,
@@ -24,6 +26,8 @@ if TYPE_CHECKING:
     from rich.table import Table
 
     from sengu.experiments.study.execution import Execution
+
+DEFAULT_PAGE: Final = "review.html"
 
 
 class Page(Answer):
@@ -68,14 +72,17 @@ class Page(Answer):
         return {"page": str(self.path), "results": self.results.json()}
 
 
-def write_page(review: Review, out: Path, execution: Execution) -> Page:
+def write_page(review: Review, named: Path | str | None, execution: Execution) -> Page:
     """Save a review at once, and again with its changes. A pipe gets only the final page."""
     images = render_images(review)
+    out = Path(named or DEFAULT_PAGE)
 
     def save(current: Review) -> None:
         page = render_page(current, images)
-        with atomic_write(out) as temporary:
-            temporary.write_text(page, encoding="utf-8")
+
+        # The default file is checked again, because the user may have edited it in the meantime.
+        with atomic_write(choose_output(named, DEFAULT_PAGE)) as temporary:
+            temporary.write_bytes(add_seal(page.encode()))
 
     if review.findings and not review.plan.no_fixes:
         if not is_special_file(out):

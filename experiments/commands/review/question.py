@@ -60,7 +60,7 @@ def review(
     worth: Share = 0.1,
     max_years: int | None = 10_000,
     incidents: int = _INCIDENTS,
-    out: Path | str = "review.html",
+    out: Path | str | None = None,
     dask: str | None = None,
     slo: Share | None = None,
     at_most: Share = 0.01,
@@ -86,7 +86,7 @@ def review(
         profile: one or more profiles; by default the one that matches the designs' sites.
         years: simulate this many whole years for the SLO and the appendix.
         incidents: show each design's worst incidents; by default 2 if whole years are simulated.
-        out: the HTML file to write.
+        out: the HTML file to write. Default: ``review.html``, unless you edited it.
         sensitivity: also simulate a low and a high value of a setting, as in
             ``profile.people.crew=1,2``. Takes three times as long.
         study: save the study in this directory.
@@ -94,15 +94,16 @@ def review(
         minute_costs: the cost of a minute of downtime.
         no_fixes: skip the search for changes, which takes most of the time.
     """
+    from sengu.experiments.api.default_outputs import choose_output
     from sengu.experiments.api.planning import StudyRequest
     from sengu.experiments.api.prices import read_prices
     from sengu.experiments.api.studies import build_execution
-    from sengu.experiments.commands.review.answer import write_page
+    from sengu.experiments.commands.review.answer import DEFAULT_PAGE, write_page
     from sengu.experiments.commands.review.plan import plan_page
     from sengu.experiments.commands.review.review import run_review
     from sengu.experiments.commands.run.promises import read_slo
 
-    _require_html(Path(out))
+    _require_html(choose_output(out, DEFAULT_PAGE))
     slo_request = read_slo(slo, at_most)
     execution = build_execution(workers, dask, max_time)
     request = StudyRequest(years, seed, horizon, settings, long_split_brain=long_split_brain)
@@ -120,7 +121,7 @@ def review(
         no_fixes=no_fixes,
     )
     simulated = run_review(plan, execution, study, force=force)
-    return write_page(simulated, Path(out), execution)
+    return write_page(simulated, out, execution)
 
 
 def _require_html(out: Path) -> None:

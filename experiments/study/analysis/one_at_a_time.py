@@ -26,6 +26,7 @@ from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.analysis.ranges import Range
+from sengu.experiments.study.errors import StudyRefused
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -165,8 +166,15 @@ def effects_to_frame(results: Sequence[Effect]) -> pd.DataFrame:
 
 
 def save_effects(table: pd.DataFrame, directory: Path, name: str = SENSITIVITY) -> None:
-    """Write the table to the study directory, where ``sengu plot tornado`` finds it."""
-    with atomic_write(directory / name) as path:
+    """Write the table to the study directory, where ``sengu plot tornado`` finds it.
+
+    Raises StudyRefused if a file of that name is not such a table.
+    """
+    file = directory / name
+    if file.is_file() and not file.read_bytes().startswith(b"parameter,"):
+        raise StudyRefused(f"{file} was not written by sengu; move it, and run the command again")
+
+    with atomic_write(file) as path:
         table.to_csv(path, index=False)
 
 

@@ -131,3 +131,23 @@ def test_a_descriptor_for_reading_is_refused(log, capsys):
 
     assert capsys.readouterr().out == ""
     assert path.read_text() == "earlier\n"
+
+
+@pytest.mark.skipif(not Path("/proc/self/fd").is_dir(), reason="no /proc")
+@pytest.mark.parametrize("is_inherited", [True, False])
+def test_a_descriptor_of_the_shell_keeps_its_lines(log, is_inherited):
+    """If this fails, ``exec 5>>job.log; sengu ... --csv /proc/$$/fd/5`` would replace the log."""
+    path, descriptor = log
+    output = f"/proc/{os.getpid()}/fd/{descriptor}"
+    command = [sys.executable, "-c", RUN_MAIN, *INJECT, "--csv", output]
+    inherited = [descriptor] if is_inherited else []
+    result = subprocess.run(command, capture_output=True, pass_fds=inherited, check=False)
+    os.write(descriptor, b"later\n")
+
+    first, *added, last = path.read_text().splitlines()
+    assert (first, last) == ("earlier", "later")
+    if is_inherited:
+        assert (result.returncode, len(added)) == (0, 2)
+    else:
+        assert (result.returncode, added) == (2, [])
+        assert b"belongs to another process" in result.stderr
