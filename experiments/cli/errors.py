@@ -20,6 +20,9 @@ from sengu.experiments.api.terminal import print_to_stderr
 from sengu.models.base import local_shell
 from sengu.models.base.errors import SenguError
 
+_READERS: Final = ("sengu.experiments.config_files.", "sengu.experiments.spec.configs.")
+"""The packages that handle the text of configuration files."""
+
 _WRITE_FAILURES: Final = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO)
 """The errors for which the disk is to blame, and not the path that the user gave."""
 
@@ -147,14 +150,21 @@ def report_os_error(error: OSError) -> int:
 
 def report_bug(error: Exception, argv: Sequence[str]) -> int:
     """Report an internal error in one line, save its traceback, and return the exit code."""
-    from sengu.experiments.config_files.base.errors import redact_secrets
+    from sengu.experiments.config_files.base.credentials import redact_secrets
     from sengu.experiments.study.version import program_version
 
-    summary = f"{type(error).__name__}: {' '.join(str(error).split())[:200]}"
-    command = redact_secrets(local_shell.join(["sengu", *argv]))
+    if _may_quote_config(error):
+        summary = type(error).__name__
+        details = _format_without_messages(error)
+    else:
+        message = " ".join(redact_secrets(str(error)).split())
+        summary = f"{type(error).__name__}: {message[:200]}"
+        details = redact_secrets("".join(traceback.format_exception(error)))
+
+    command = local_shell.join(["sengu", *map(redact_secrets, argv)])
     report = (
         f"sengu {program_version()}, Python {sys.version.split()[0]}, {sys.platform}\n"
-        f"{command}\n\n{''.join(traceback.format_exception(error))}"
+        f"{command}\n\n{details}"
     )
     try:
         descriptor, location = tempfile.mkstemp(prefix="sengu-error-", suffix=".txt")
@@ -165,9 +175,35 @@ def report_bug(error: Exception, argv: Sequence[str]) -> int:
         location = "the text above"
     print_to_stderr(
         f"sengu: internal error ({summary}). This is a bug in sengu, not in your files. "
-        f"Please report it, with {location} and your input files"
+        f"Please report it, with {location} and your input files, without their passwords"
     )
     return 1
+
+
+def _list_chain(error: BaseException) -> list[BaseException]:
+    """Return an exception and those that led to it, earliest first."""
+    chain = [error]
+    while (earlier := chain[0].__cause__ or chain[0].__context__) and earlier not in chain:
+        chain.insert(0, earlier)
+    return chain
+
+
+def _may_quote_config(error: BaseException) -> bool:
+    """Return whether an exception comes from a reader, whose messages may quote any password."""
+    return any(
+        frame.f_globals.get("__name__", "").startswith(_READERS)
+        for link in _list_chain(error)
+        for frame, _ in traceback.walk_tb(link.__traceback__)
+    )
+
+
+def _format_without_messages(error: BaseException) -> str:
+    lines = []
+    for link in _list_chain(error):
+        lines.append("Traceback (most recent call last):\n")
+        lines += traceback.format_tb(link.__traceback__)
+        lines.append(f"{type(link).__name__} (its message could contain a password)\n")
+    return "".join(lines)
 
 
 def flush_stderr() -> None:

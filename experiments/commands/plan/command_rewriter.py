@@ -480,7 +480,11 @@ class CommandRewriter:
             old, new = (*line.words[1:], "", "")[:2]
             if f" {old.upper()} " in command and "redis-cli" in command:
                 if new:
-                    command = command.replace(f" {old.upper()} ", f" {mark_local_word(new)} ")
+                    # The new name is a secret: it protects the command as a password would.
+                    variable = f"REDIS_{old.upper()}"
+                    command = command.replace(f" {old.upper()} ", f' "${variable}" ')
+                    prompt = f"{old.upper()} is renamed: enter its name with `read -rs {variable}`."
+                    self.prerequisites[prompt] = None
                 else:
                     problem = f"This runbook needs {old.upper()}, which rename-command disables."
                     self.prerequisites[f"{problem} Enable that command first."] = None

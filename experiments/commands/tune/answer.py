@@ -399,7 +399,8 @@ class Tuning(Rows):
         yield from self.rates
         yield build_choice_table(self.time_outs, self.choices)
         if self.patch is not None and self._changes:
-            yield "\n".join(["In your files:", *(f"  {line}" for line in self.patch.changes)])
+            if self.patch.changes:
+                yield "\n".join(["In your files:", *(f"  {line}" for line in self.patch.changes)])
             if self.patch.by_hand:
                 yield "\n".join(["Edit manually:", *(f"  {line}" for line in self.patch.by_hand)])
             if self.steps:
@@ -415,9 +416,8 @@ class Tuning(Rows):
 
 def _describe_patch_file(patch: Patch, path: Path) -> Iterator[str]:
     if not patch.text:
-        yield f"{path} is empty, because there is nothing to change"
+        reason = "every change is manual" if patch.by_hand else "there is nothing to change"
+        yield f"{path} is empty, because {reason}"
         return
     directory_option = "" if patch.folder == Path() else f" -d {quote(str(patch.folder))}"
     yield f"apply the patch with: patch -p0{directory_option} < {quote(str(path))}"
-    if patch.shows_secrets:
-        yield f"{path}: a changed line contains a password; do not share the patch"

@@ -1,6 +1,7 @@
 """Turn edits of configuration files into a unified diff for ``patch``.
 
-Files are handled as bytes, which preserves their line endings and encoding.
+Files are handled as bytes, which preserves their line endings and encoding. Patches get shared, so
+a patch has no context lines, and a line that may hold a secret is left to be edited manually.
 """
 
 from __future__ import annotations
@@ -8,17 +9,17 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from difflib import unified_diff
 from pathlib import Path
 from typing import Final, NamedTuple
 
 from sengu.experiments.config_files.assembly import programs as configured
 from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.base.credentials import may_hold_secret
 from sengu.experiments.config_files.base.edits import Edit, manual_edit
-from sengu.experiments.config_files.base.errors import redact_secrets
 from sengu.experiments.config_files.programs.patroni.reader import PATRONI_FILES
 
-_LINE_END: Final = re.compile("\r\n|\r|\n")
+_LONE_RETURN: Final = re.compile("\r(?!\n)")
+_NO_NEWLINE: Final = "\n\\ No newline at end of file\n"
 _BYTE_ENCODING: Final = "latin-1"
 """An encoding that maps each byte to one character and back."""
 
@@ -30,7 +31,8 @@ class Patch(NamedTuple):
         text: the unified diff; empty if nothing changes.
         folder: the directory in which to run ``patch -p0``.
         changes: the location and new content of each change.
-        by_hand: the same for changes that need manual editing, as in templates.
+        by_hand: the same for changes that need manual editing, as in templates or beside a
+            password.
     """
 
     text: bytes
@@ -38,53 +40,61 @@ class Patch(NamedTuple):
     changes: tuple[str, ...]
     by_hand: tuple[str, ...]
 
-    @property
-    def shows_secrets(self) -> bool:
-        """Whether a changed line contains a password."""
-        text = self.text.decode(_BYTE_ENCODING)
-        return redact_secrets(text) != text
-
 
 def build_patch(edits: Iterable[Edit]) -> Patch:
     """Return one patch for all files that the edits affect."""
     files: dict[str, list[Edit]] = {}
     for edit in edits:
         files.setdefault(edit.mark.source, []).append(edit)
+
     directory = _choose_patch_directory([Path(file) for file in files])
-    text = b""
+    diff = ""
     changes: list[str] = []
     by_hand: list[str] = []
     for file, file_edits in files.items():
-        before = Path(file).read_bytes()
+        before = _split_lines(Path(file).read_bytes().decode(_BYTE_ENCODING))
         after, rejected = apply_edits(before, file_edits)
-        name = os.path.relpath(file, directory)
-        text += _make_diff(name, before.decode(_BYTE_ENCODING), after.decode(_BYTE_ENCODING))
+        diff += _make_diff(os.path.relpath(file, directory), before, after)
         for edit in file_edits:
             (by_hand if edit in rejected else changes).append(
                 f"{file}:{edit.mark.line}: {edit.wanted}"
             )
+
+    text = diff.encode(_BYTE_ENCODING, "replace")
     return Patch(text, directory, tuple(dict.fromkeys(changes)), tuple(dict.fromkeys(by_hand)))
 
 
-def apply_edits(content: bytes, edits: Sequence[Edit]) -> tuple[bytes, list[Edit]]:
-    """Return the edited content of a file, and the edits that could not be applied."""
-    if b"\0" in content:  # UTF-16
-        return content, [*edits]
-    text = content.decode(_BYTE_ENCODING)
-    ends = _LINE_END.findall(text)
-    lines, rejected = _LINE_END.split(text), []
+def apply_edits(lines: Sequence[str], edits: Sequence[Edit]) -> tuple[list[str], list[Edit]]:
+    """Return the replacement of each line of a file, and the edits that could not be applied."""
+    edited = [*lines]
+    text = "".join(lines)
+    if "\0" in text or _LONE_RETURN.search(text):  # UTF-16, or lines that patch cannot tell apart
+        return edited, [*edits]
+
+    line_end = "\r\n" if "\r\n" in text else "\n"
+    rejected = []
     for edit in edits:
         index = edit.mark.line - 1
-        changed = edit.change(lines[index]) if index < len(lines) else None
-        if changed is None:
+        changed = _apply(edit, edited[index], line_end) if index < len(lines) else None
+        if changed is None or _changes_secret(lines[index], changed):
             rejected.append(edit)
         else:
-            lines[index] = changed
-    line_end = ends[0] if ends else "\n"
-    lines = [line.replace("\n", line_end) for line in lines]
-    return "".join(map("".join, zip(lines, [*ends, ""], strict=True))).encode(
-        _BYTE_ENCODING
-    ), rejected
+            edited[index] = changed
+    return edited, rejected
+
+
+def _apply(edit: Edit, line: str, line_end: str) -> str | None:
+    """Apply an edit, which knows only line feeds, to a line with its ending."""
+    content = line.rstrip("\r\n")
+    changed = edit.change(content.replace(line_end, "\n"))
+    if changed is None:
+        return None
+    return changed.replace("\n", line_end) + line.removeprefix(content)
+
+
+def _changes_secret(line: str, replacement: str) -> bool:
+    """Return whether a line may hold a secret, and is not merely the place of an insertion."""
+    return may_hold_secret(line) and line not in _split_lines(replacement)
 
 
 def _choose_patch_directory(files: Sequence[Path]) -> Path:
@@ -98,17 +108,41 @@ def _choose_patch_directory(files: Sequence[Path]) -> Path:
     return Path(os.path.commonpath([file.resolve().parent for file in files]))
 
 
-def _make_diff(name: str, before: str, after: str) -> bytes:
-    """Return a unified diff, with fewer context lines if one of them would reveal a password."""
-    diff: list[str] = []
-    for context in (3, 2, 1, 0):
-        diff = [*unified_diff(_split_lines(before), _split_lines(after), name, name, n=context)]
-        if not any(line[0] == " " and redact_secrets(line) != line for line in diff):
-            break
-    terminated = (
-        line if line.endswith("\n") else f"{line}\n\\ No newline at end of file\n" for line in diff
-    )
-    return "".join(terminated).encode(_BYTE_ENCODING, "replace")
+def _make_diff(name: str, before: Sequence[str], after: Sequence[str]) -> str:
+    """Return a unified diff, in which each entry of ``after`` replaces one line.
+
+    An insertion also replaces the line beside it, unless that may hold a secret. Without context,
+    ``patch`` could otherwise not find its place in a file that has changed, as a Sentinel's does.
+    """
+    hunks = []
+    added = 0
+    for number, (old, replacement) in enumerate(zip(before, after, strict=True), 1):
+        if replacement == old:
+            continue
+
+        new = _split_lines(replacement)
+        if may_hold_secret(old):
+            kept = new.index(old)
+            hunks += _make_hunk(number - 1, [], number + added, new[:kept])
+            hunks += _make_hunk(number, [], number + added + kept + 1, new[kept + 1 :])
+        else:
+            hunks += _make_hunk(number, [old], number + added, new)
+        added += len(new) - 1
+
+    if not hunks:
+        return ""
+
+    lines = [f"--- {name}\n", f"+++ {name}\n", *hunks]
+    return "".join(line if line.endswith("\n") else line + _NO_NEWLINE for line in lines)
+
+
+def _make_hunk(old_start: int, old: Sequence[str], new_start: int, new: Sequence[str]) -> list[str]:
+    """Return the lines of a hunk. Without old lines, it inserts after line ``old_start``."""
+    if not new:
+        return []
+
+    header = f"@@ -{old_start},{len(old)} +{new_start},{len(new)} @@\n"
+    return [header, *(f"-{line}" for line in old), *(f"+{line}" for line in new)]
 
 
 def _split_lines(text: str) -> list[str]:

@@ -6,31 +6,17 @@ that editors can jump to it.
 
 from __future__ import annotations
 
-import re
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
+from sengu.experiments.config_files.base.credentials import redact_secrets
 from sengu.models.base.errors import SenguError
 from sengu.models.base.spec.quantities import printable
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.base.gaps import Gap
 
-_SECRETS = re.compile(
-    r"(?P<url_user>(?:[\w.+-]+|//):)[^\s@/'\"]+(?=@)"
-    r"|(?P<key>(?:pass(?:word|wd|phrase)?|pwd|secret|token)['\"]?\s*[=:]\s*"
-    r"|(?:requirepass|masterauth|auth_pass|auth-pass(?:\s+\S+)?|identified\s+by)\s+"
-    # mysql -pPASSWORD
-    r"|(?<![\w-])-p(?=[^\s-]))[^\s,;]+",
-    re.IGNORECASE,
-)
-
 _MAX_LISTED = 10
-
-
-def redact_secrets(text: str) -> str:
-    """Replace passwords and tokens with ``***``, in case a message quotes a configuration file."""
-    return _SECRETS.sub(lambda match: f"{match['url_user'] or match['key']}***", text)
 
 
 class SpecError(SenguError):

@@ -6,6 +6,8 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.config_files.base.credentials import strip_credentials
+
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
     from sengu.experiments.config_files.base.directives import Directive
@@ -42,7 +44,7 @@ def is_generic_host(host: str) -> bool:
 
 def host_of(text: str) -> str:
     """Return the host of ``http://10.0.0.1:2379``, ``[::1]:5432`` or ``10.0.0.1``."""
-    address = text.strip(" '\"").split("://")[-1].split("/")[0]
+    address = strip_credentials(text.strip(" '\"")).split("://")[-1].split("/")[0]
     if match := re.fullmatch(r"\[(.*)\](?::.*)?", address):
         return match[1]
     host, colon, _ = address.rpartition(":")
@@ -126,7 +128,7 @@ def host_aliases(
     """Return the aliases of a machine, without generic ones such as localhost."""
     hosts = []
     for word in addresses:
-        for part in word.split(","):
+        for part in strip_credentials(word).split(","):
             host = host_of(part.lstrip("-"))
             if not is_generic_host(host) and not _PLACEHOLDER_ADDRESS.fullmatch(host):
                 hosts.append(host)

@@ -104,4 +104,5 @@ class KnownOptions:
             elif line.inside:
                 yield from self.unaccounted(line, used, depth + 1, quiet=is_quiet)
             elif is_setting and not is_quiet and line.mark not in used:
-                yield line.mark.source, name
+                # In a file without that syntax, name=value is one word, and may hold a password.
+                yield line.mark.source, name.partition("=")[0]

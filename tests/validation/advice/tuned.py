@@ -48,9 +48,9 @@ class Tuned(NamedTuple):
         files = {}
         for name, text in self.files.items():
             file_edits = [edit for edit in edits if edit.mark.source == name]
-            after, manual = apply_edits(text.encode(), file_edits)
+            after, manual = apply_edits(text.splitlines(keepends=True), file_edits)
             assert not manual, f"needs a manual edit: {manual}"
-            files[name] = after.decode()
+            files[name] = "".join(after)
         return files
 
 

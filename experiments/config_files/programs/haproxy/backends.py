@@ -14,6 +14,7 @@ from itertools import product
 from typing import TYPE_CHECKING, Final, Literal
 
 from sengu.experiments.config_files.base.addresses import Address, address_of
+from sengu.experiments.config_files.base.credentials import strip_credentials
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.hosts import dns_name, host_of
 from sengu.experiments.config_files.base.placeholders import is_placeholder
@@ -68,6 +69,8 @@ SERVICE_NAME: Final = re.compile(r"([^.]+)\.(?:service|query)\.")
 
 _ROLE: Final = re.compile(r"role:([\w-]+)")
 _REQUEST: Final = re.compile(r"(?:GET|HEAD|OPTIONS) (/\S*)")
+_PATRONI_PARAMETER: Final = re.compile(r"(?:lag|replication_state|tag_[\w-]+)=")
+"""The query parameters of Patroni's health checks ("Patroni REST API")."""
 
 _LEADER: Final = re.compile("(?<!standby.)leader|master|primary|read-write")
 _READERS: Final = re.compile("replica|read-only|sync|quorum|standby.leader")
@@ -304,6 +307,7 @@ class Backend:
         if is_placeholder(path):
             return Check(line, "httpchk", request="", passes="unknown")
 
+        path = _drop_secrets(path)
         nearest = self.section if self.section.last("http-check", "expect") else merged
         expects = nearest.each("http-check", "expect")
         expectations = [entry.words[2:] for entry in expects if entry.words[2:]]
@@ -335,7 +339,7 @@ class Backend:
 
             request = _REQUEST.match(line.value)
             if action == "send" and request:
-                path = request[1]
+                path = _drop_secrets(request[1])
                 return Check(line, "tcp-check", request=path, passes=_passing_roles(path))
 
         return Check(option, "tcp-check", request="", passes="anyone")
@@ -388,6 +392,17 @@ def _find_http_path(section: Directive, option: Directive) -> tuple[Directive, s
         if line == option and arguments:
             return option, arguments[:2][-1]
     return option, "/"
+
+
+def _drop_secrets(uri: str) -> str:
+    """Return a URI without credentials, headers, and parameters that Patroni does not know."""
+    target = re.split(r"\s|\\[rn]", uri, maxsplit=1)[0]
+    if "://" in target:
+        target = strip_credentials(target)
+
+    path, _, query = target.partition("?")
+    parameters = [pair for pair in query.split("&") if _PATRONI_PARAMETER.match(pair)]
+    return f"{path}?{'&'.join(parameters)}" if parameters else path
 
 
 def _word_after(keyword: str, line: Directive) -> str:

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.config_files.base.credentials import may_hold_secret
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.findings import Breach, Effect, rule
 from sengu.experiments.config_files.base.placeholders import is_filled_in
@@ -322,8 +323,12 @@ def check_sends_no_request(deployment: Deployment) -> Iterator[Breach]:
 
 
 def _repeat_request(backend: Backend, option: Directive) -> str:
-    """Return the inherited line that defines the request."""
-    return " ".join((backend.setting("http-check", "send") or option).words)
+    """Return the inherited line that defines the request, or its place if it may hold a secret."""
+    line = backend.setting("http-check", "send") or option
+    request = " ".join(line.words)
+    if may_hold_secret(request):
+        return f"the request of {line.mark.source}:{line.mark.line}"
+    return request
 
 
 def _find_port_doubt(deployment: Deployment, backend: Backend, server: ServerLine) -> str:

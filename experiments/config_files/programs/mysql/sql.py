@@ -51,11 +51,16 @@ _FAILOVER_OPTION: Final = re.compile(
 )
 # The host in the argument of addInstance.
 _ADDED_HOST: Final = (
-    r"(?:\s*['\"]|\s*[^\s,()]*@|[^()]{0,200}\bhost\W+(?<=['\"]))"  # 'db2', user@db2, {host: 'db2'}
+    # 'db2', 'user:password@db2' up to its last @, or a whole argument of mysqlsh
+    r"""(?:(?>\s*'(?:[^'\n]*@)?|\s*"(?:[^"\n]*@)?|\n.*@|\s*[^\s,()]*@)"""
+    r"|[^()]{0,200}\bhost\W+(?<=['\"]))"  # {host: 'db2'}
     rf"({HOST})(?:[:'\"]|$)(?![^\s,)]*@)"
 )
 # The host of user@host or user:password@host, in connect() or at the start of a line.
-_CONNECTED_HOST: Final = rf"(?:connect\(\s*['\"]|^)[\w=]+(?::\S*)?@({HOST})(?![\w.$-])"
+_CONNECTED_HOST: Final = (
+    r"(?:connect\(\s*['\"]|^)[\w=]+(?::\S*|:\S[^'\"\n]*)?"
+    rf"@({HOST})(?![\w.$-]|[^'\"\n]*@|['\"][^\s,)]*@)"
+)
 # The options of createCluster, and their names in an option file.
 _CLUSTER_OPTIONS: Final = {
     "expeltimeout": "group-replication-member-expel-timeout",

@@ -139,6 +139,11 @@ def _parse(words: list[str]) -> Iterator[tuple[str, str, str]]:
             value = ""
         elif not has_value and words and not words[0].startswith("--"):
             value = words.pop(0)
+
+        # A password with a space or a quote splits an account, or joins it to the next option.
+        if ":" in value and words and re.match(r"[^-].*@", words[0]):
+            value += words.pop(0)
+        value, _, _ = value.partition(" --")
         yield flag, name, value
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import warnings
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
@@ -240,8 +241,9 @@ def _read(text: str, name: str) -> Directive:
     for key, value, mark in arguments:
         option = Directive((key,), mark)
         if value.strip() and key in ("exec-before", "exec-after"):
-            # Only the script is kept: its arguments may hold a password.
-            option = Directive((key, value.split()[0]), mark)
+            # Only the script is kept: its arguments and variables may hold a password.
+            script = next((word for word in value.split() if "=" not in word), "")
+            option = Directive((key, script), mark)
         elif value and _is_safe_to_keep(key):
             option = _format_option(option, value, login_paths)
         options.append(option)
@@ -272,7 +274,9 @@ def _format_option(option: Directive, value: str, login_paths: Mapping[str, str]
     A server is ``user[:password]@host[:port]`` or ``login-path[:port]`` (``parse_connection`` of
     MySQL Utilities). Undefined login paths are listed inside the directive.
     """
-    parts = value.split(",")
+    is_one_server = option.words[0] == "master"
+    parts = [value] if is_one_server else _drop_ambiguous(value.split(","), option.mark)
+
     # A password may contain a comma, so any part before the last @ could belong to a password.
     last_account = max((index for index, part in enumerate(parts) if "@" in part), default=-1)
     is_server_list = option.words[0] in ("master", "slaves", "candidates")
@@ -292,6 +296,46 @@ def _format_option(option: Directive, value: str, login_paths: Mapping[str, str]
                 undefined.append(Directive(("login-path", part), option.mark))
 
     return Directive((option.words[0], *words), option.mark, tuple(undefined))
+
+
+def _drop_ambiguous(parts: list[str], mark: Mark) -> list[str]:
+    """Drop each entry of a list whose host could be part of a password, and warn about it.
+
+    ``me:a@b,c@db1`` is either two servers, or one with the password ``a@b,c``.
+    """
+    certain = []
+    user = ""
+    for index, part in enumerate(parts):
+        user = user or _read_user_with_password(part)
+        following = next((other for other in parts[index + 1 :] if "@" in other), "")
+        if "@" in part and user and following and not _is_next_server(user, part, following):
+            warnings.warn(
+                f"{mark.source}:{mark.line}: skipped a host that could be part of a password; "
+                "remove the passwords from this list",
+                stacklevel=2,
+            )
+            continue
+
+        certain.append(part)
+        if "@" in part:
+            user = ""
+    return certain
+
+
+def _read_user_with_password(part: str) -> str:
+    """Return the user of ``user:password@host``; empty for ``user@host:port``."""
+    account = part.rpartition("@")[0] or part
+    user, colon, _ = account.partition(":")
+    return user if colon else ""
+
+
+def _is_next_server(user: str, part: str, following: str) -> bool:
+    """Heuristic: the servers of a list have the same user, or hosts that differ only in digits."""
+    if following.startswith((f"{user}:", f"{user}@")):
+        return True
+
+    hosts = [host_of(entry.rpartition("@")[2]) for entry in (part, following)]
+    return len({re.sub(r"\d+", "0", host) for host in hosts}) == 1
 
 
 def _listen_addresses(deployment: Deployment) -> Iterator[Address]:

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from pathlib import PurePath
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.config_files.base.credentials import strip_credentials
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.groups import Group, Member
 from sengu.experiments.config_files.base.hosts import host_aliases, own_aliases
@@ -195,7 +196,8 @@ def member_lines(root: Directive, store: str) -> list[_Entry]:
 
     entries = []
     for line in lines:
-        for word in ",".join(line.words[1:]).split(","):
+        urls = map(strip_credentials, line.words[1:])
+        for word in ",".join(urls).split(","):
             url = word.strip(" '\"[]")
             _, _, address = url.rpartition("://")
             entries.append((line, address))

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from itertools import zip_longest
+from itertools import pairwise, zip_longest
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.config_files.base.containers import Container
@@ -25,6 +25,7 @@ if TYPE_CHECKING:
 
 _SLOTS: Final = 16384
 _MIN_MASTERS: Final = 3
+_LOGIN_FLAGS: Final = ("-a", "--pass", "--password", "--user", "-u")
 
 
 def parse_create_command(command: Command) -> Iterator[Directive]:
@@ -35,7 +36,8 @@ def parse_create_command(command: Command) -> Iterator[Directive]:
         return
 
     replicas = command.option("--cluster-replicas", "--replicas") or "0"
-    addresses = [word for word in words if re.fullmatch(r"[^-]\S*:[\w${}]+", word)]
+    operands = [word for flag, word in pairwise(words) if flag not in _LOGIN_FLAGS]
+    addresses = [word for word in operands if re.fullmatch(r"[^-]\S*:[\w${}]+", word)]
     yield Directive(("create", replicas, *addresses), command.mark)
 
 

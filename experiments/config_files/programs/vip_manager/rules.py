@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
+from sengu.experiments.config_files.base.credentials import strip_credentials
 from sengu.experiments.config_files.base.findings import Breach, rule
 from sengu.experiments.config_files.base.hosts import host_aliases
 from sengu.experiments.config_files.base.placeholders import is_placeholder
@@ -26,7 +27,8 @@ def single_etcd_endpoint(deployment: Deployment) -> Iterator[Breach]:
     inventory = deployment.inventory
 
     lines = [line for config in configs for line in config.root.each("dcs-endpoints")]
-    urls = {url for line in lines for url in line.value.replace(",", " ").split()}
+    values = [strip_credentials(line.value) for line in lines]
+    urls = {url for value in values for url in value.replace(",", " ").split()}
     if len(urls) != 1:
         return
     (url,) = urls

@@ -298,19 +298,74 @@ def test_unpatchable_changes_are_left_to_the_operator(tmp_path: Path, name: str)
     assert len(patch.by_hand) == 1
 
 
-@pytest.mark.parametrize("secret", ["sentinel auth-pass shop s3cret", "  auth_pass s3cret"])
-def test_a_patch_shows_no_password_beside_the_change(tmp_path: Path, secret: str) -> None:
-    """Users share patches, so the context lines must not leak secrets."""
+@pytest.mark.parametrize(
+    "secret", ["sentinel auth-pass shop s3cret", "user peers on >s3cret +@all", "# ask for s3cret"]
+)
+def test_a_patch_has_no_context(tmp_path: Path, secret: str) -> None:
+    """Users share patches, and any line beside the change may hold a secret."""
     text = SENTINEL.replace("\n", f"\n{secret}\n", 1)
     patch = apply_patch(tmp_path, {"s.conf": text}, {"sentinel.shop.down-after-milliseconds": "5s"})
-    assert b"s3cret" not in patch.text and not patch.shows_secrets
+    assert patch.text.splitlines()[2:] == [
+        b"@@ -3,1 +3,1 @@",
+        b"-sentinel down-after-milliseconds shop 30000",
+        b"+sentinel down-after-milliseconds shop 5000",
+    ]
     assert list_changed_lines(tmp_path, "s.conf", text) == [
         "sentinel down-after-milliseconds shop 5000"
     ]
 
 
-def test_a_password_in_a_changed_line_is_reported(tmp_path: Path) -> None:
-    """The changed line of mysqlfailover contains its credentials, so they cannot be hidden."""
-    text = MONITOR.replace("me@db1", "me:s3cret@db1")
+def test_an_insertion_finds_its_place_in_a_changed_file(tmp_path: Path) -> None:
+    """If this fails, an option could land above `sentinel monitor`, which Sentinel refuses."""
+    require_program("patch")
+    file = tmp_path / "s.conf"
+    file.write_text(SENTINEL)
+    deployment = Deployment(read_configs(str(file)))
+    path = ("sentinel", "shop", "failover-timeout")
+    patch = build_patch(find_timeout_edits(deployment, path, "1min"))
+
+    file.write_text(f"port 26379\ndir /tmp\n{SENTINEL}")
+    subprocess.run(["patch", "-sp0"], input=patch.text, cwd=patch.folder, check=True)
+    assert file.read_text().splitlines()[2:4] == [
+        "sentinel monitor shop 192.0.2.11 6379 2",
+        "sentinel failover-timeout shop 60000",
+    ]
+
+
+@pytest.mark.parametrize(
+    "option",
+    [
+        "--candidates=me:s3cret@db2",
+        "--candidates='me:s3cret word@db2'",
+        "--rpl-user=rpl:s3cret",
+        "--disc me:s3cret",
+        "--exec-before='/opt/fence.sh s3cret'",
+        "# the password is s3cret",
+    ],
+)
+def test_a_line_with_a_secret_is_edited_manually(tmp_path: Path, option: str) -> None:
+    """A patch repeats each line that it changes."""
+    text = MONITOR.replace("\n", f" {option}\n")
     patch = apply_patch(tmp_path, {"monitor.sh": text}, {"mysqlfailover.monitor.interval": "5s"})
-    assert b"s3cret" in patch.text and patch.shows_secrets
+    assert not patch.text
+    assert patch.by_hand == (f"{tmp_path / 'monitor.sh'}:1: --interval=5",)
+
+
+def test_a_line_is_inserted_beside_a_secret(tmp_path: Path) -> None:
+    """If this fails, the patch would quote a command with a password, or lose the new option."""
+    text = KEEPALIVED.replace("pgrep haproxy", "redis-cli -a s3cret ping")
+    changes = {
+        "keepalived.address.track-script.alive.fall": "3",
+        "keepalived.address.advert-int": "2s",
+    }
+    patch = apply_patch(tmp_path, {"k.conf": text}, changes)
+    assert b"s3cret" not in patch.text
+    assert (tmp_path / "k.conf").read_text().splitlines()[1] == "    fall 3"
+    assert list_changed_lines(tmp_path, "k.conf", text) == ["fall 3", "advert_int 2"]
+
+
+def test_a_name_is_no_secret(tmp_path: Path) -> None:
+    """If this fails, users whose master is called `auth` would get no patch."""
+    text = SENTINEL.replace("shop", "auth")
+    patch = apply_patch(tmp_path, {"s.conf": text}, {"sentinel.auth.down-after-milliseconds": "5s"})
+    assert patch.text and not patch.by_hand

@@ -28,9 +28,14 @@ MULTI_HOST_MODES: Final = "loadbalance|load-balance|sequential|failover|replicat
 
 _URL: Final = re.compile(
     rf"(?<![\w+:-])(?P<scheme>{SCHEMES})(?::(?P<mode>{MULTI_HOST_MODES}))?://"
-    r"(?:[^\s\"'?]*@)?(?P<hosts>[^/\s\"'?]*)"
-    r"[^?\s\"'<]*\??(?P<options>[^\s\"'<]*)"
+    r"(?P<rest>[^\s\"']*)"
 )
+_LOCATION: Final = re.compile(r"(?P<hosts>[^/?]*)[^?<]*\??(?P<options>[^<]*)")
+"""What follows the credentials of a URL."""
+
+_QUERY: Final = re.compile(r"\?[\w.-]+=")
+_MORE_CREDENTIALS: Final = re.compile(r"(?:(?!://|[=,:]\s|\s[\w-]+=|[\"'][,;)]).){1,200}@")
+"""Heuristic: the rest of a password that contains a space or a quote, and not the next setting."""
 
 _HOST: Final = re.compile(
     r"(?:\$?\{[^{}]*\}|\$\w+|<\w+>|\[[\da-fA-F:]+\]|[\w.-])+(?::(?:\d+|[$<].*))?", re.ASCII
@@ -75,7 +80,8 @@ def parse_urls(
         base, _, dialect_driver = url["scheme"].partition("+")
         kind = "redis" if base.startswith("redis") else base
         driver = _select_driver(kind, dialect_driver)
-        settings = _parse_options(url, mark)
+        hosts, query = _split_location(url)
+        settings = _parse_options(query, url["mode"], mark)
 
         if kind.startswith("jdbc:"):
             client = java_pool
@@ -85,7 +91,24 @@ def parse_urls(
         else:
             client = ""
 
-        yield connection(driver, client, "URL", split_hosts(url["hosts"]), settings, mark)
+        yield connection(driver, client, "URL", hosts, settings, mark)
+
+
+def _split_location(url: re.Match[str]) -> tuple[list[str], str]:
+    """Return the hosts and the query of a URL; no hosts if they could be part of a password."""
+    rest = url["rest"]
+    query = _QUERY.search(rest)
+    query_start = query.start() if query else len(rest)
+    credentials_end = rest.rfind("@", 0, query_start) + 1
+
+    location = _LOCATION.match(rest, credentials_end)
+    assert location is not None  # The pattern also matches empty text.
+
+    # A later @ is either in the value of an option, or the real end of the credentials.
+    is_ambiguous = credentials_end > 0 and "@" in rest[query_start:]
+    may_continue = ":" in rest and _MORE_CREDENTIALS.match(url.string, url.end())
+    hosts = [] if is_ambiguous or may_continue else split_hosts(location["hosts"])
+    return hosts, location["options"]
 
 
 def _select_driver(kind: str, dialect_driver: str) -> str:
@@ -99,14 +122,13 @@ def _select_driver(kind: str, dialect_driver: str) -> str:
     return f"{store}://"
 
 
-def _parse_options(url: re.Match[str], mark: Mark) -> list[Setting]:
+def _parse_options(query: str, mode: str | None, mark: Mark) -> list[Setting]:
     """Return the options in a URL's query, and those that its multi-host mode implies."""
     settings = []
-    for pair in re.split("&(?:amp;)?", url["options"]):
+    for pair in re.split("&(?:amp;)?", query):
         name, _, value = pair.partition("=")
         settings.append(Setting(name, f"{name}=", value, mark))
 
-    mode = url["mode"]
     if mode:
         read_only = "true" if mode == "replication" else "false"
         settings.append(Setting("failOverReadOnly", "failOverReadOnly=", read_only, mark))
@@ -116,7 +138,13 @@ def _parse_options(url: re.Match[str], mark: Mark) -> list[Setting]:
 
 def split_hosts(text: str) -> list[str]:
     """Split a list of hosts, dropping entries that could be part of a password."""
-    return [host for host in text.split(",") if _HOST.fullmatch(host)]
+    hosts = []
+    for entry in text.split(","):
+        if _HOST.fullmatch(entry):
+            hosts.append(entry)
+        elif ":" in entry:
+            break  # This is user:password, which may go on after the comma.
+    return hosts
 
 
 def parse_libpq_strings(text: str, mark: Mark) -> Iterator[Directive]:

@@ -204,6 +204,11 @@ def test_no_password_is_stored(case: str) -> None:
         "postgres://shop:hunter2?x@db1/shop",
         "postgres://shop:a@hunter2/b@db1/shop",
         "redis://:hunter2",
+        "redis://:a,hunter2",
+        "redis://:p@hunter2?x@db1:6379/0",
+        "redis://:p@hunter2?x=y@db1:6379/0",
+        "redis://:p@hunter2 x@db1:6379/0",
+        "postgres://shop:p@db1/shop?sslpassword=a@hunter2",
         "jdbc:mysql://db1/shop?user=a&password=a@hunter2",
     ],
 )

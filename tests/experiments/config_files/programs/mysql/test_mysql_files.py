@@ -178,7 +178,7 @@ def test_tune_does_not_edit_persisted_options() -> None:
     edits = find_timeout_edits(Deployment(read(files)), path, "0s")
     assert len(edits) == len(HOSTS)
     for edit in edits:
-        before = files[edit.mark.source].encode()
+        before = files[edit.mark.source].splitlines(keepends=True)
         assert apply_edits(before, [edit]) == (before, [edit])
         assert edit.wanted == "SET PERSIST group_replication_member_expel_timeout = 0"
 
