@@ -6,9 +6,11 @@ of a stream after a partition, see ``models/base/network/tcp_direction.py``.
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Final, Literal
 
 from sengu.models.base.network.tcp_direction import Sender, TcpDirection, Traffic
+from sengu.models.base.stores.branches import Head
 from sengu.models.redis.resync import PINGS_PER_S, Snapshots
 from sengu.models.redis.server import (
     FIRST_CRON_NS,
@@ -235,7 +237,8 @@ class Replication(Entity):
         self.phase = "syncing"
         self.server.record("full-resync-started", master=master.address)
         done_ns = self._transfer_end_ns(master) + self._load_ns + SYNC_HANDSHAKE_NS
-        self.syncing.set(done_ns, self._on_sync_done)
+        on_done = partial(self._on_sync_done, master.current_head(), self.kernel.now)
+        self.syncing.set(done_ns, on_done)
 
     def _can_resync_partially(self, master: RedisServer) -> bool:
         """Return whether PSYNC results in a partial resync.
@@ -296,12 +299,16 @@ class Replication(Entity):
         master_cron = self._get_link(master).cron
         return master_cron.grid.first_tick_after(due_ns - 1)
 
-    def _on_sync_done(self) -> None:
+    def _on_sync_done(self, dumped: Head, dumped_ns: int) -> None:
+        """Load the data set, which the master had at ``dumped`` when it forked."""
         master = self.server.master
         arrives = self.is_master_reachable and self.data.carries and self._is_same_stream
         if master is None or not arrives:
             self._disconnect("connecting")
             return
+
+        if not master.spec.diskless:
+            master.keep_dump(dumped, dumped_ns)
 
         self.server.discard(master.current_head(), master.rolled_back_ns)
         self.server.store_resync_dump()

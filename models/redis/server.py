@@ -323,9 +323,16 @@ class RedisServer(ReplicatedData):
         own_head = self.current_head()
         self.backlog_from = own_head.offset
         self.history.full_resyncs += 1
+        self.keep_dump(own_head, self.kernel.now)
+
+    def keep_dump(self, head: Head, dumped_ns: int) -> None:
+        """Record a dump as the data of the next start, unless an append-only file overrides it.
+
+        A master writes one for each resync from disk (``startBgsaveForReplication``).
+        """
         if not self.spec.appendonly:
-            self.saved_head = own_head
-            self.saved_at_ns = self.kernel.now
+            self.saved_head = head
+            self.saved_at_ns = dumped_ns
 
     def _dump_has_id(self, *, graceful: bool) -> bool:
         """Return whether the dump has a replication ID that allows a partial resync.

@@ -33,17 +33,8 @@ def simulate_kept_share(scenario: str) -> float:
     return (CRASH_S - trial.world.stores["shop"].lost_writes / 10) / RESYNC_S
 
 
-OWN_DUMP = pytest.mark.xfail(
-    reason="the master's own dump for a resync from disk is left out; see the Redis card",
-    raises=AssertionError,
-    strict=True,
-)
-
-
-@pytest.mark.parametrize(
-    "scenario", ["promoted", "first-master", pytest.param("first-master-disk", marks=OWN_DUMP)]
-)
-def test_only_a_promoted_replica_restarts_with_its_resync_dump(scenario):
+@pytest.mark.parametrize("scenario", ["promoted", "first-master", "first-master-disk"])
+def test_a_master_restarts_with_the_dump_of_a_resync_that_reached_its_disk(scenario):
     """The size of a total loss would rest on a dump that the real Redis does not load."""
     with TRIALS.open() as file:
         rows = [row for row in csv.DictReader(file) if row["scenario"] == scenario]
