@@ -3,6 +3,7 @@
 Sources: ``detector_task`` in ``xcom_detector.cc`` (``DETECTOR_LIVE_TIMEOUT``, 5 s, checked every
 second); ``process_suspicions`` and ``run_process_suspicions`` in ``gcs_xcom_control_interface.cc``
 (woken by a new suspicion, then every ``SUSPICION_PROCESSING_THREAD_PERIOD``, 15 s);
+``process_view`` there and ``gcs_xcom_expels_in_progress.h`` (pending expulsions);
 ``partition_thread_handler`` in ``group_partition_handling.cc``.
 """
 
@@ -14,7 +15,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.group_replication.member import GroupMember, View
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.grid import Regular
-from sengu.sim.state import Entity, hidden
+from sengu.sim.state import Entity, hidden, state
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
@@ -37,6 +38,8 @@ class Detector(Entity):
         silent_since: the unresponsive members, each with the start of its silence.
         suspected_at: the members that it has marked UNREACHABLE, each with the time.
         checked_ns: when it last checked whether to expel a suspect.
+        pending_expels: the members that it expelled, but that rejoined before any view lacked
+            them. It counts them as suspects until they leave the group, or it does.
     """
 
     member: Final[GroupMember]
@@ -44,6 +47,7 @@ class Detector(Entity):
     silent_since: tuple[tuple[str, int], ...] = hidden(())
     suspected_at: tuple[tuple[str, int], ...] = hidden(())
     checked_ns: int = hidden(0)
+    pending_expels: frozenset[str] = state(frozenset())
     suspect_timer: Final[Timer]
     check_timer: Final[Timer]
     removal_timer: Final[Timer]
@@ -113,11 +117,33 @@ class Detector(Entity):
 
     # Expulsion ---------------------------------------------------------------------------------
 
+    @property
+    def is_stuck(self) -> bool:
+        """Whether only its pending expulsions keep this member from expelling its suspects."""
+        member = self.member
+        should_expel = bool(member.suspects) and member.sees_majority and self._is_in_charge
+        return should_expel and not self._counts_majority
+
+    @property
+    def _is_in_charge(self) -> bool:
+        """Whether this is the first reachable member, which expels others (``is_killer_node``)."""
+        member = self.member
+        assert member.view is not None
+        first = next(peer for peer in member.view.members if peer not in member.suspects)
+        return first == member.address
+
+    @property
+    def _counts_majority(self) -> bool:
+        """Whether a majority remains without the suspects and the pending expulsions."""
+        member = self.member
+        assert member.view is not None
+        return 2 * len(member.suspects | self.pending_expels) < len(member.view.members)
+
     def _check_suspects(self) -> None:
         """Expel the suspects once all their timeouts have expired, if this member is in charge.
 
-        The first reachable member is responsible (``is_killer_node``). A view is delivered only
-        when none of its members is suspected any more (``xcom_receive_global_view``).
+        A view is delivered only when none of its members is suspected any more
+        (``xcom_receive_global_view``).
         """
         member, now = self.member, self.kernel.now
         self.checked_ns = now
@@ -125,9 +151,7 @@ class Detector(Entity):
             return
         timeout_ns = member.spec.group_replication_member_expel_timeout
         expired = all(now - at_ns >= timeout_ns for _, at_ns in self.suspected_at)
-        assert member.view is not None
-        first = next(peer for peer in member.view.members if peer not in member.suspects)
-        if expired and first == member.address:
+        if expired and self._is_in_charge and self._counts_majority:
             suspects = tuple(peer for peer, _ in self.suspected_at)
             self.removal_timer.set(now + DETECTOR_NS, partial(self._announce_expulsion, suspects))
         else:
@@ -153,6 +177,9 @@ class Detector(Entity):
         joining = self.group.joining[expelled[0]]
         if joining.is_admissible():
             joining.join()
+            if joining.member.view is not None:
+                self.pending_expels |= {joining.member.address}
+                self.member.record("expulsion-pending", member=joining.member.address)
 
     def _remove(self, expelled: tuple[str, ...]) -> None:
         member = self.member
@@ -211,13 +238,19 @@ class Detector(Entity):
 
     def _leave_group(self, event: str) -> None:
         self.member.record(event)
+        self.disconnect()
+        self.group.joining[self.member.address].rejoin()
+
+    def disconnect(self) -> None:
+        """Stop the member's XCom, which leaves it outside the group."""
+        self.pending_expels = frozenset()
         self.group.disconnect(self.member)
         self.member.enter_error_state()
-        self.group.joining[self.member.address].rejoin()
 
     def reset(self) -> None:
         """Reset the detector after the process has ended."""
         self.silent_since = self.suspected_at = ()
+        self.pending_expels = frozenset()
         timers = (
             self.suspect_timer,
             self.check_timer,

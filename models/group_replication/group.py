@@ -191,6 +191,12 @@ class Group(Entity):
         """Whether any member has quorum."""
         return any(self.has_quorum(peer) for peer in self.members.values())
 
+    @property
+    def stuck_member(self) -> GroupMember | None:
+        """The member that should expel a suspect, but never will; see `Detector.is_stuck`."""
+        stuck = (detector.member for detector in self.detectors.values() if detector.is_stuck)
+        return next(filter(self.has_quorum, stuck), None)
+
     # Views -------------------------------------------------------------------------------------
 
     def install(self, proposer: GroupMember, members: Iterable[str], primary: str = "") -> None:
@@ -201,6 +207,8 @@ class Group(Entity):
             if address not in listed and self.members[address].view is not None:
                 # Nothing is sent to the removed member, so its connections will time out.
                 self.joining[address].restart_backoff(self.kernel.now + IDLE_TIMEOUT_NS)
+        for detector in self.detectors.values():
+            detector.pending_expels &= frozenset(listed)
         self.agreed = View(self.agreed.number + 1, listed, new_primary)
         if new_primary != old_primary and new_primary:
             proposer.record("primary-elected", member=new_primary)

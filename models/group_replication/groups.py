@@ -60,7 +60,7 @@ class GroupManager(ManagerOf[GroupStore]):
         with_quorum = [
             member for member in self.store.servers.values() if self.group.has_quorum(member)
         ]
-        if not with_quorum:
+        if not with_quorum or self.group.stuck_member is not None:
             return "repair"
         primary = self.group.agreed.primary
         if any(primary in member.suspects for member in with_quorum):
@@ -70,7 +70,14 @@ class GroupManager(ManagerOf[GroupStore]):
 
     @property
     def obstacle(self) -> Cause:
-        """The reason why the group has no majority."""
+        """The reason why the group has no majority, or expels nobody."""
+        if stuck := self.group.stuck_member:
+            return Cause(
+                "{} expels no member, because it still counts an earlier expulsion as pending",
+                (stuck.process.host.name,),
+                key="expulsion-pending",
+            )
+
         members = [self.store.servers[address].process for address in self.group.agreed.members]
         route, hosts = self.group.network.route, [process.host.name for process in members]
         is_connected = all(route(hosts[0], host).open for host in hosts)
@@ -99,13 +106,14 @@ class GroupManager(ManagerOf[GroupStore]):
 
     @property
     def retained_state(self) -> Mapping[str, object]:
-        """The state, membership and role of each server."""
+        """The state, membership, role and pending expulsions of each server."""
         servers = self.store.servers.values()
         return {
             server.address: (
                 server.member_state,
                 server.address in self.group.agreed.members,
                 server.is_writable_primary,
+                len(self.group.detectors[server.address].pending_expels),
             )
             for server in servers
         }

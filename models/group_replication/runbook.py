@@ -58,6 +58,7 @@ class GroupRunbook(RunbookOf[GroupStore]):
 
     def restore_service(self) -> None:
         """Force a membership of the remaining servers, or bootstrap a group if none remain."""
+        self._stop_stuck_member()
         if self.group.is_alive:
             self.resume_writes()
             return
@@ -73,6 +74,13 @@ class GroupRunbook(RunbookOf[GroupStore]):
                 max(reachable, key=lambda server: (server.current_head().offset, server.address))
             )
         self._rejoin_servers()
+
+    def _stop_stuck_member(self) -> None:
+        """Take out a member that expels nobody. Members cannot be forced while it gives quorum."""
+        stuck = self.group.stuck_member
+        if stuck is not None and self.manager.access.select([stuck]):
+            command = f'{_cli(stuck)} -e "STOP GROUP_REPLICATION"'
+            self.execute(self.group.detectors[stuck.address].disconnect, command)
 
     def _force_members(self, first: GroupMember) -> None:
         """Force a new membership of the servers that this one can reach."""
@@ -106,7 +114,7 @@ class GroupRunbook(RunbookOf[GroupStore]):
 
     def reconfigure(self) -> None:
         """Add the servers outside the group back to it, bootstrapping it first if necessary."""
-        if self.group.is_alive:
+        if self.group.is_alive and self.group.stuck_member is None:
             self._rejoin_servers()
         else:
             self.restore_service()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import cache
 from typing import Any
 
 import pytest
@@ -165,3 +166,56 @@ def test_forced_members_have_their_own_local_addresses() -> None:
     runbook = run_faults("down a at 10s; down b at 10s", 400, people=AT_ONCE).world.runbooks["db"]
     (command,) = (typed for typed in runbook.typed if "force_members" in typed)
     assert "'$(mysql -h c -NBe 'SELECT @@group_replication_local_address')'" in command
+
+
+def run_after_quick_restart(fault: str, recovery_s: float, **options: Any) -> Trial:
+    """Restart the primary a, which b expels; then inject a fault into the new primary, c."""
+    faults = f"restart mysql@a at 5s after 1s; {fault}"
+    options |= {"crash-recovery": f"{recovery_s}s", "member-weights": {"c": 90}}
+    return run_faults(faults, options.pop("lasts_s", 300), **options)
+
+
+def has_pending_expulsion(trial: Trial) -> bool:
+    """Return whether a member rejoined between its expulsion and the next view."""
+    return any(record.event == "expulsion-pending" for record in trial.world.trace.records)
+
+
+@cache
+def sort_recovery_times() -> dict[bool, list[float]]:
+    """Return recovery times over one period of join requests, by `has_pending_expulsion`."""
+    times: dict[bool, list[float]] = {True: [], False: []}
+    for step in range(25):
+        recovery_s = 2 + step / 4
+        trial = run_faults("restart mysql@a at 5s after 1s", **{"crash-recovery": f"{recovery_s}s"})
+        times[has_pending_expulsion(trial)].append(recovery_s)
+    return times
+
+
+def test_a_quarter_of_quick_restarts_leave_an_expulsion_pending() -> None:
+    """Measured: 3 of 12."""
+    assert len(sort_recovery_times()[True]) / 25 == pytest.approx(3 / 12, abs=0.05)
+
+
+@pytest.mark.parametrize("engine", ["fast", "naive", "audit"])
+@pytest.mark.parametrize("is_pending", [True, False])
+def test_a_pending_expulsion_prevents_the_next_failover(is_pending: bool, engine: str) -> None:
+    """Measured: a hung primary was replaced in 0 of 6 trials, and in both control trials."""
+    recovery_s = sort_recovery_times()[is_pending][0]
+    trial = run_after_quick_restart("hang mysql@c at 120s", recovery_s, engine=engine)
+    assert len(masters(trial)) == (0 if is_pending else 1)
+
+
+@pytest.mark.parametrize("member", ["a", "b"])
+def test_a_pending_expulsion_ends_when_either_member_leaves(member: str) -> None:
+    """If this fails, one quick restart disables failovers for the rest of a group's life."""
+    faults = f"down mysql@{member} at 100s for 5s; hang mysql@c at 220s"
+    assert len(masters(run_after_quick_restart(faults, sort_recovery_times()[True][0]))) == 1
+
+
+def test_an_operator_repairs_a_group_that_expels_nobody() -> None:
+    """If this fails, the outage lasts until the primary's host is back."""
+    recovery_s = sort_recovery_times()[True][0]
+    trial = run_after_quick_restart("down c at 120s", recovery_s, people=AT_ONCE, lasts_s=900)
+    assert len(masters(trial)) == 1
+    assert 60 < trial.class_seconds()["down"] < 400
+    assert trial.world.stores["db"].servers["mysql@b"].member_state == "ONLINE"
