@@ -46,7 +46,7 @@ class Effect:
 
     An effect belongs to one source. It can be applied repeatedly, but not twice at the same time.
 
-    ``on_duration`` is for effects that depend on the fault's duration, such as a stalled disk. It
+    ``on_duration`` is for effects that depend on the fault's duration, such as a partition. It
     is called just before ``begin`` with the duration in ns, or None if that is unknown.
 
     ``await_notice`` makes the fault dormant. It is called just after ``begin`` with a callback, and
@@ -57,6 +57,12 @@ class Effect:
     end: Callable[[], object]
     on_duration: Callable[[int | None], object] | None = None
     await_notice: Callable[[Callable[[], object]], object] | None = None
+
+    def apply(self, lasts_ns: int | None) -> None:
+        """Begin the effect of a fault that lasts ``lasts_ns``, or for an unknown time if None."""
+        if self.on_duration is not None:
+            self.on_duration(lasts_ns)
+        self.begin()
 
     def apply_threshold(self, lasts_ns: int | None, threshold_ns: int) -> Effect:
         """Return this effect, or a no-op if the fault is shorter than ``threshold_ns``."""
@@ -138,9 +144,7 @@ class FaultBoard(Entity):
             self._activate(fault)
         else:
             self.dormant |= {fault.number}
-        if effect.on_duration is not None:
-            effect.on_duration(lasts_ns)
-        effect.begin()
+        effect.apply(lasts_ns)
         if effect.await_notice is not None:
             effect.await_notice(lambda: self._notice(fault, on_noticed))
         elif on_noticed is not None:

@@ -24,9 +24,13 @@ UnreachableHosts = Literal["reported-in-site", "reported", "dropped"]
 
 
 class Path(Entity):
-    """The one-way path between two hosts. Faults are counted, so they can overlap."""
+    """The one-way path between two hosts. Faults are counted, so they can overlap.
+
+    While it is ``dropping``, ``drops_until_ns`` is when that ends, or `FOREVER_NS` if unknown.
+    """
 
     dropping: int = state(0)
+    drops_until_ns: int = hidden(0)
     refusing: int = state(0)
     added_delay_ns: int = state(0)
     base_delay_ns: Final[int]
@@ -115,6 +119,12 @@ class Route(Entity):
     def open(self) -> bool:
         """Whether packets currently pass in both directions; partial loss counts as open."""
         return self.forward.open and self.back.open
+
+    @property
+    def heals_ns(self) -> int:
+        """When packets are no longer dropped, in ns; 0 if none are. Guards must not read this."""
+        paths = (self.forward, self.back)
+        return max((path.drops_until_ns for path in paths if path.dropping), default=0)
 
     @computed
     def tcp(self) -> bool:

@@ -3,24 +3,28 @@
 Requests are not simulated individually. The resolver's answer determines the share of requests that
 try each instance first. From there, a request may move to the next address (``dialing.py``), or not
 need a new connection at all (``keep_alive.py``). Each instance serves as many requests as it can.
+Packet loss makes some replies late, and a short partition only delays requests (``waiting.py``).
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
+from itertools import pairwise
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.application.dialing import BackendShare, Dial, Outcome, attempt_ns, dial, scale
 from sengu.models.application.keep_alive import KeepAlive
 from sengu.models.application.passive_check import PassiveCheck
+from sengu.models.application.pool import on_time_share
 from sengu.models.application.spec import CallSpec
+from sengu.models.application.waiting import WaitingCalls
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.arp import NeighbourEntry
 from sengu.models.base.network.connection import End
 from sengu.sim.clock import FOREVER_NS, NS_PER_S, from_seconds
 from sengu.sim.engine import Kernel
-from sengu.sim.network import Network
+from sengu.sim.network import Network, Route
 from sengu.sim.state import Entity, computed
 
 if TYPE_CHECKING:
@@ -34,7 +38,7 @@ class Call(Entity):
     """The calls that one instance makes to another application, whose instances are ``backends``.
 
     ``neighbours`` has the ARP entry of each backend, and ``checks`` its passive health check,
-    if the client uses them.
+    if the client uses them. ``waiting`` is None if the client gives up before its second SYN.
     """
 
     caller: Final[Application]
@@ -46,6 +50,7 @@ class Call(Entity):
     neighbours: Final[Mapping[Application, NeighbourEntry]]
     checks: Final[Mapping[Application, PassiveCheck]]
     connections: Final[KeepAlive | None]
+    waiting: Final[WaitingCalls | None]
 
     def __init__(
         self,
@@ -79,6 +84,14 @@ class Call(Entity):
             path = f"{self.path}/keep-alive"
             connections = KeepAlive(path, process, spec, lambda: self.dial, self._reaches)
         self.connections = connections
+
+        limit_ns = min(spec.connect_timeout, spec.deadline_ns)
+        last_syn_ns = max(after_ns for after_ns in network.syns_ns if after_ns < limit_ns)
+        waiting = None
+        if last_syn_ns:
+            path = f"{self.path}/waiting"
+            waiting = WaitingCalls(kernel, path, last_syn_ns, self._find_silent_routes)
+        self.waiting = waiting
 
     def _check_passively(self, backends: Sequence[Application]) -> dict[Application, PassiveCheck]:
         checks = {}
@@ -130,6 +143,8 @@ class Call(Entity):
     @property
     def is_slow(self) -> bool:
         """Whether any requests wait noticeably for an address that does not answer."""
+        if self._find_waiting():
+            return True
         if not (self.spec.tries_next_address and self.process.running):
             return False
         if self.connections is not None and not self.connections.unconnected_share:
@@ -193,6 +208,38 @@ class Call(Entity):
             return client.receives_from(process)
         return client.receives_from(proxy) and End(proxy, self.network).receives_from(process)
 
+    def _find_silent(self) -> dict[BackendShare, Route]:
+        """Return the running backends whose requests a partition drops, with their routes."""
+        end = End(self.process, self.network)
+        targets = self.shares if self.process.running else ()
+        direct = (target for target in targets if target.share and target.proxy is None)
+        running = (target for target in direct if target.backend.process.running)
+        silent = (target for target in running if self._outcome(target) == "silent")
+        return {target: end.route(target.backend.process) for target in silent}
+
+    def _find_silent_routes(self) -> tuple[Route, ...]:
+        return tuple(self._find_silent().values())
+
+    def _find_waiting(self) -> list[BackendShare]:
+        """Return the silent backends that will answer a new request before it gives up."""
+        healing = self.waiting.healing if self.waiting is not None else ()
+        if not healing:
+            return []
+        return [target for target, route in self._find_silent().items() if route in healing]
+
+    def on_time_share(self, target: BackendShare) -> float:
+        """Return the share of a backend's replies that packet loss does not delay for too long."""
+        timeout_ns = self.spec.deadline_ns
+        if self.spec.library.fail_timeout_ns:
+            timeout_ns = min(timeout_ns, self.spec.read_timeout)
+
+        hops = (self.process, target.proxy, target.backend.process)
+        hosts = [hop.host.name for hop in hops if hop is not None]
+        share = 1.0
+        for sender, receiver in pairwise(hosts):
+            share *= on_time_share(self.network.route(sender, receiver), timeout_ns)
+        return share
+
     # Load and success --------------------------------------------------------------------------
 
     @computed
@@ -218,8 +265,8 @@ class Call(Entity):
 
     def success_share_for(self, call_stack: tuple[str, ...]) -> float:
         """Return the share of requests that are answered in time and without an error."""
+        answered = (*filter(self._reaches, self.shares), *self._find_waiting())
         return sum(
-            target.share * target.backend.success_share_for(call_stack)
-            for target in self.shares
-            if self._reaches(target)
+            target.share * self.on_time_share(target) * target.backend.success_share_for(call_stack)
+            for target in answered
         )

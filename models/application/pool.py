@@ -24,7 +24,7 @@ from sengu.sim.alarm import Alarm
 from sengu.sim.clock import NS_PER_S, to_seconds
 from sengu.sim.engine import Kernel
 from sengu.sim.grid import Regular
-from sengu.sim.network import Network
+from sengu.sim.network import Network, Route
 from sengu.sim.state import Entity, computed, hidden, state
 from sengu.sim.ticker import Ticker
 from sengu.sim.watch import Watch
@@ -38,6 +38,12 @@ MAX_FUTILE_TIMEOUTS: Final = 100
 This skips hours of identical retries. The timeout applies again as soon as a retry could end
 differently, so the error is at most one retry cycle: 1 % of the outage.
 """
+
+
+def on_time_share(route: Route, timeout_ns: int) -> float:
+    """Return the share of replies that arrive within a timeout, despite packet loss."""
+    p_late = route.p_late(to_seconds(timeout_ns))
+    return 1.0 - p_late if p_late >= MIN_LATE_SHARE else 1.0
 
 
 class Pool(Entity):
@@ -250,9 +256,7 @@ class Pool(Entity):
         if server is None:
             return 1.0
 
-        route = self.end.route(server.process)
-        p_late = route.p_late(to_seconds(self.spec.read_timeout))
-        in_time = 1.0 - p_late if p_late >= MIN_LATE_SHARE else 1.0
+        in_time = on_time_share(self.end.route(server.process), self.spec.read_timeout)
         if self.buffer is not None or not self.spec.spreads_requests:
             return in_time
 

@@ -10,10 +10,6 @@ from tests.support.caller_trials import find_differences, predict, read_medians
 
 FILES: Final = ("trials.csv", "new.csv", "advice.csv")
 KNOWN_DIFFERENCES: Final = {
-    # Requests that are still waiting when the backend returns succeed.
-    ("drop-return", "go"): ["failing_s"],
-    ("drop-return", "java"): ["failing_s"],
-    ("drop-return", "nginx-default"): ["failing_s"],
     # Each retry of a skipped backend fills a whole interval of the measurement.
     ("off-hang", "nginx"): ["slow_s"],
     # A delay of 1 s is at the threshold.

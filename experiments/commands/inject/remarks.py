@@ -14,8 +14,16 @@ from sengu.experiments.simulation.trials.fault_script import FaultCommand
 from sengu.experiments.simulation.trials.name_events import trace_names
 from sengu.experiments.simulation.trials.still_failing import describe_failures
 from sengu.experiments.simulation.trials.trial import Trial, run_trial
+from sengu.experiments.simulation.world.unmodelled import (
+    describe_omissions,
+    find_reached_systems,
+    list_optional_symptoms,
+)
+from sengu.models.application.system import APPLICATION
+from sengu.models.assembly.faults.coverage import get_status
 from sengu.models.assembly.faults.kinds import resolve_target
 from sengu.models.base.hosts.process import GracefulProgram
+from sengu.models.base.system import System
 from sengu.models.patroni.store_failover import PatroniCluster
 from sengu.models.postgresql.store import PostgresqlStore
 from sengu.sim.clock import NS_PER_S, format_duration
@@ -81,6 +89,37 @@ def _list_fault_remarks(trial: Trial, index: int, fault: FaultCommand) -> Iterat
 
     if _has_no_effect(trial, index, fault):
         yield f"no effect in this trial; {_explain_no_effect(trial, fault)}"
+    elif omission := _describe_omission(trial, fault):
+        yield omission
+
+
+def _find_reached_systems(trial: Trial, fault: FaultCommand) -> dict[str, set[System]]:
+    """Return the systems that a fault reaches, for each symptom that only some models have."""
+    design = trial.config.design
+    names = trial.world.targets.names
+    return {
+        symptom: set(find_reached_systems(design, names, fault.kind, [fault.target]))
+        for symptom in list_optional_symptoms(fault.kind, fault.options)
+    }
+
+
+def _describe_omission(trial: Trial, fault: FaultCommand) -> str:
+    """Return which of the programs that a fault reaches ignore it; empty if none does."""
+    omissions = describe_omissions(_find_reached_systems(trial, fault))
+    return f"the simulation omits the effect of {omissions}" if omissions else ""
+
+
+def _depends_on_timing(trial: Trial, fault: FaultCommand) -> bool:
+    """Return whether other timer phases could give a fault an effect.
+
+    Applications turn packet loss into a share of late replies, which is the same in each trial.
+    """
+    reached = _find_reached_systems(trial, fault)
+    return not reached or any(
+        get_status(system, symptom) == "simulated"
+        for symptom, systems in reached.items()
+        for system in systems - {APPLICATION}
+    )
 
 
 def _join_failures(reasons: Mapping[str, str]) -> str:
@@ -94,7 +133,10 @@ def _join_failures(reasons: Mapping[str, str]) -> str:
 
 
 def _explain_no_effect(trial: Trial, fault: FaultCommand) -> str:
-    """Explain why a fault had no effect: a target already down, an unused link, or timing."""
+    """Explain why a fault had no effect: a target already down, an unused link, or timing.
+
+    The reason may also be that a model ignores the fault.
+    """
     _, _, host = fault.target.rpartition("@")
     for earlier in trial.config.faults:
         has_same_target = earlier.target in (fault.target, host)
@@ -109,7 +151,13 @@ def _explain_no_effect(trial: Trial, fault: FaultCommand) -> str:
         return "it shows only when the server is promoted"
     if fault.kind in _LINK_FAULTS and _affects_no_link(trial, fault):
         return "no programs of the design communicate across this link"
-    return "to try other timer phases: --repeat 100"
+
+    reasons = []
+    if omission := _describe_omission(trial, fault):
+        reasons.append(omission)
+    if _depends_on_timing(trial, fault):
+        reasons.append("to try other timer phases: --repeat 100")
+    return "; ".join(reasons) or "the programs that it reaches tolerate it"
 
 
 def _affects_no_link(trial: Trial, fault: FaultCommand) -> bool:

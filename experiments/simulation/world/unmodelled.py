@@ -1,17 +1,18 @@
-"""The faults of a profile that reach a program whose model ignores them."""
+"""The faults of a profile or a script that reach a program whose model ignores them."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from itertools import product
 from typing import Final
 
 from sengu.experiments.phrases import join_words
 from sengu.experiments.simulation.world.faults import resolve_targets
-from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
+from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.coverage import SYMPTOMS, find_symptoms, get_status, name_system
 from sengu.models.assembly.faults.kinds import resolve_target
+from sengu.models.assembly.faults.options import FaultOptions
 from sengu.models.assembly.faults.targets import TargetNames
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.system import System
@@ -26,10 +27,21 @@ def describe_unmodelled_faults(
     """Return a clause that lists the ignored symptoms with their programs; empty if none."""
     reached = {symptom: set[System]() for symptom in SYMPTOMS}
     for fault, (design, names) in product(profile.faults.values(), designs):
-        for symptom in find_symptoms(fault.fault, fault.options):
-            if SYMPTOMS[symptom].default is None:
-                reached[symptom].update(_find_reached_systems(design, fault, names))
+        for symptom in list_optional_symptoms(fault.fault, fault.options):
+            targets = resolve_targets(fault, design)
+            reached[symptom].update(find_reached_systems(design, names, fault.fault, targets))
 
+    omissions = describe_omissions(reached)
+    return f"the figures omit the effect of {omissions}" if omissions else ""
+
+
+def list_optional_symptoms(kind: str, options: FaultOptions) -> list[str]:
+    """Return the symptoms of a fault that only some models implement."""
+    return [name for name in find_symptoms(kind, options) if SYMPTOMS[name].default is None]
+
+
+def describe_omissions(reached: Mapping[str, set[System]]) -> str:
+    """Return each symptom with the reached programs that ignore it: "packet loss on Consul"."""
     clauses = []
     for symptom, systems in reached.items():
         programs = [
@@ -42,16 +54,14 @@ def describe_unmodelled_faults(
         elif programs:
             clauses.append(f"{SYMPTOMS[symptom].text} on {join_words(programs)}")
 
-    if not clauses:
-        return ""
-    return f"the figures omit the effect of {'; '.join(clauses)}"
+    return "; ".join(clauses)
 
 
-def _find_reached_systems(
-    design: DesignSpec, fault: FaultSpec, names: TargetNames
+def find_reached_systems(
+    design: DesignSpec, names: TargetNames, kind: str, target_texts: Iterable[str]
 ) -> Iterator[System]:
     """Yield the systems of the targeted processes, and of all programs on the targeted hosts."""
-    targets = [resolve_target(fault.fault, text, names) for text in resolve_targets(fault, design)]
+    targets = [resolve_target(kind, text, names) for text in target_texts]
     ends = {name for target in targets for name in target.names}
     hosts = {host for end in ends for host in names.hosts_of(end)}
 

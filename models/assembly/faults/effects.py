@@ -13,6 +13,7 @@ from typing import Final, TypeVar
 from sengu.models.assembly.faults.registry import FaultContext, combine_effects, register_effect
 from sengu.models.assembly.faults.targets import Target
 from sengu.models.base.stores.replication_faults import STOP_REPLICATION, get_replication_faults
+from sengu.sim.clock import FOREVER_NS
 from sengu.sim.engine import Kernel
 from sengu.sim.faults import Effect
 from sengu.sim.network import Path
@@ -134,6 +135,11 @@ def _site_effect(fault: FaultContext, host_effect: Callable[[FaultContext], Effe
         name: host_effect(fault._replace(target=Target("host", name, (name,)))) for name in names
     }
     active = combine_effects([])
+    lasts_ns: int | None = None
+
+    def on_duration(duration_ns: int | None) -> None:
+        nonlocal lasts_ns
+        lasts_ns = duration_ns
 
     def is_affected(name: str) -> bool:
         kernel = fault.targets.hosts[name].kernel
@@ -143,12 +149,12 @@ def _site_effect(fault: FaultContext, host_effect: Callable[[FaultContext], Effe
     def begin() -> None:
         nonlocal active
         active = combine_effects([effect for name, effect in effects.items() if is_affected(name)])
-        active.begin()
+        active.apply(lasts_ns)
 
     def end() -> None:
         active.end()
 
-    return Effect(begin, end)
+    return Effect(begin, end, on_duration)
 
 
 @register_effect(
@@ -301,7 +307,10 @@ def flap(fault: FaultContext) -> Effect:
     def toggle() -> None:
         nonlocal is_down
         is_down = not is_down
-        (blockage.begin if is_down else blockage.end)()
+        if is_down:
+            blockage.apply(half_ns)
+        else:
+            blockage.end()
         timer.set(kernel.now + half_ns, toggle)
 
     def end() -> None:
@@ -339,7 +348,13 @@ def _block(find_paths: Callable[[], Iterable[Path]], *, refuse: bool) -> Effect:
             else:
                 path.dropping += count
 
-    return Effect(lambda: add(1), lambda: add(-1))
+    def announce_end(lasts_ns: int | None) -> None:
+        for path in paths():
+            ends_ns = FOREVER_NS if lasts_ns is None else path.kernel.now + lasts_ns
+            earlier_ns = path.drops_until_ns if path.dropping else 0
+            path.drops_until_ns = max(ends_ns, earlier_ns)
+
+    return Effect(lambda: add(1), lambda: add(-1), None if refuse else announce_end)
 
 
 @register_effect(

@@ -42,7 +42,12 @@ def combine_effects(effects: Sequence[Effect]) -> Effect:
         for effect in effects:
             effect.end()
 
-    return Effect(begin, end)
+    def on_duration(lasts_ns: int | None) -> None:
+        for effect in effects:
+            if effect.on_duration is not None:
+                effect.on_duration(lasts_ns)
+
+    return Effect(begin, end, on_duration)
 
 
 class EffectDefinition(NamedTuple):
