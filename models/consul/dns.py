@@ -7,9 +7,11 @@ its health. A name that has a TTL is cached on each host (``dns_cache.py``).
 
 Without ``dns_config.allow_stale``, every query goes to the leader. With it, a server that has lost
 the leader answers from its last state, until that is older than ``max_stale``. The model measures
-that age from the loss of contact, whereas Consul measures it from the last heartbeat. Since Consul
-1.2.3, a restarted server must first hear from a leader (``canServeReadRequest`` in
-``agent/consul/rpc.go``); the model applies that from 0.7.
+that age from the loss of contact, whereas Consul measures it from the last heartbeat.
+
+A restarted server must first hear from a leader. Since 1.2.3 it checks that itself
+(``canServeReadRequest`` in ``agent/consul/rpc.go``). Earlier ones answer without data, but report
+a last contact at time zero (``setQueryMeta``), so the agent repeats the query on the leader.
 
 Left out: a follower's lag of up to 50 ms (since 0.7), the 7 s hold before a SERVFAIL (since 0.7),
 other record types, and prepared queries.
@@ -150,12 +152,10 @@ class Dns:
         """Return the answer that ``server`` gives, assuming that the agent can reach it."""
         view: Catalogue | Snapshot = self.catalogue
         too_stale = self._too_stale.get(server.host)
-        if too_stale is None or too_stale.due:
+        if too_stale is None or too_stale.due or not server.has_seen_leader:
             # The query goes to the leader, or fails at once without one.
             if server.reachable_leader is None:
                 return DnsAnswer("servfail")
-        elif self.era == "new" and not server.has_seen_leader:
-            return DnsAnswer("servfail")
         elif server.stale_view is not None:
             view = server.stale_view
         return self._read_catalogue(view, question)

@@ -22,6 +22,7 @@ from sengu.models.consul.agent import Agent
 from sengu.models.consul.anti_entropy import RPC_HOLD_NS
 from sengu.models.consul.catalogue import Catalogue
 from sengu.models.consul.raft import Server
+from sengu.models.consul.spec import STALE_READS_NEED_CONTACT
 from sengu.sim.state import Entity, computed, hidden, state
 from sengu.sim.watch import Watch
 
@@ -250,12 +251,18 @@ class AgentListing(Entity):
         return "error"
 
     def _is_accepted_without_leader(self) -> bool:
-        """Return whether a server accepts a stale query (``canServeReadRequest``)."""
+        """Return whether a server accepts a stale query (``canServeReadRequest``).
+
+        Before 1.2.3, it does so even if it has not heard from a leader since its start, and has no
+        data. consul-template discards that answer as too old (``fetch`` in ``watch/view.go``).
+        """
         agent = self.agent
         server = agent.server
         if server is None or agent.reachability != "answered":
             return False
-        return agent.era == "2015" or server.has_seen_leader or agent.are_reads_delayed
+        if not STALE_READS_NEED_CONTACT.applies_to(agent.gossip.spec.version):
+            return True
+        return server.has_seen_leader or agent.are_reads_delayed
 
     def nodes(self) -> tuple[tuple[str, str], ...]:
         """Return (name, address) of all nodes, including dead ones, sorted."""

@@ -40,6 +40,9 @@ _TEN_YEARS_MAX_STALE: Final = RELEASES.since("0.7.1")
 SMOOTH_SUSPICION: Final = RELEASES.since("0.7.2")
 AUTOPILOT: Final = RELEASES.since("0.8.0")
 _SUSPICION_MULT_4: Final = RELEASES.since("0.9.0")
+# Consul's changelog: "Avoid returning empty data on startup of a non-leader server" (pull request
+# 4554).
+STALE_READS_NEED_CONTACT: Final = RELEASES.since("1.2.3")
 # In earlier versions, autopilot started and stopped with the leadership (consul pull request
 # 12617).
 AUTOPILOT_ON_FOLLOWERS: Final = RELEASES.since("1.12.0")
