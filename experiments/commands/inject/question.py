@@ -60,7 +60,8 @@ def inject(
             latent, logins, swap, kill-backend, shutdown, reboot, drain, evict, fence, reload,
             switchover, disk-full, partition, flap, stop-replication.
         trials: the number of trials.
-        until: when to stop. Default: 5min after the last fault.
+        until: when to stop. Default: 5min after the last fault; a repeated trial continues until
+            a slow recovery is complete.
         seed: the same seed gives the same numbers.
         workers: worker processes; 0 means one for each CPU.
         profile: use this profile's on-call response times, but not its random faults. Default: no
@@ -81,4 +82,5 @@ def inject(
         settings=settings,
         profile=profile,
     )
-    return Trials(loaded, configs, workers=read_workers(workers))
+    extends = until is None and len(configs) > 1
+    return Trials(loaded, configs, workers=read_workers(workers), extends=extends)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import csv
 from collections.abc import Iterable, Sequence
 from io import StringIO
+from math import inf
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -20,6 +21,14 @@ _HARMS: Final[dict[str, tuple[str, Formatter]]] = {
     "split_brain_s": ("split brain, s", _SECONDS),
     "lost_in_the_end": ("acknowledged writes lost", "{:,.0f}".format),
 }
+
+_UNFINISHED: Final = {
+    "unserved_s": "unserved_at_end",
+    "down_s": "down_at_end",
+    "split_brain_s": "split_brain_at_end",
+    "lost_in_the_end": "split_brain_at_end",
+}
+"""For each harm, the column which says that it was still growing when the trial ended."""
 
 _MAIN_MILESTONES: Final = {
     "sdown_first": "a Sentinel suspects the master (+sdown)",
@@ -39,7 +48,11 @@ _MAIN_MILESTONES: Final = {
 
 
 class ColumnQuantiles(NamedTuple):
-    """The quantiles of a column over the ``n`` trials in which it has a value."""
+    """The quantiles of a column over the ``n`` trials in which it has a value.
+
+    ``unfinished`` is the least value that the end of a trial cut short. A quantile that reaches it
+    is only a lower bound.
+    """
 
     column: str
     n: int
@@ -48,6 +61,7 @@ class ColumnQuantiles(NamedTuple):
     median: float
     p90: float
     largest: float
+    unfinished: float
 
 
 def compute_quantiles(rows: Sequence[Milestones]) -> list[ColumnQuantiles]:
@@ -58,8 +72,20 @@ def compute_quantiles(rows: Sequence[Milestones]) -> list[ColumnQuantiles]:
         numeric = [float(value) for value in values if not isinstance(value, str)]
         if numeric:
             quantiles = [float(q) for q in np.quantile(numeric, (0.0, 0.1, 0.5, 0.9, 1.0))]
-            results.append(ColumnQuantiles(column, len(numeric), *quantiles))
+            smallest, p10, median, p90, largest = quantiles
+            unfinished = _find_least_unfinished(rows, column)
+            results.append(
+                ColumnQuantiles(
+                    column, len(numeric), smallest, p10, median, p90, largest, unfinished
+                )
+            )
     return results
+
+
+def _find_least_unfinished(rows: Sequence[Milestones], column: str) -> float:
+    """Return the least value of a harm that outlasted its trial; infinite if none did."""
+    cut_short = [row for row in rows if column in row and _UNFINISHED.get(column) in row]
+    return min((float(row[column]) for row in cut_short), default=inf)
 
 
 def columns(rows: Sequence[Milestones]) -> list[str]:
@@ -99,14 +125,19 @@ def _describe_downtime(rows: Sequence[Milestones]) -> str:
     if not any(downtimes_s):
         return "Users were never down."
 
-    median = format_elapsed(float(np.median(downtimes_s)))
-    worst = format_elapsed(max(downtimes_s))
-    sentence = f"Users were down for {median} (median), {worst} at worst."
-
+    median_s = float(np.median(downtimes_s))
+    median = format_elapsed(median_s)
     unrecovered = sum("unserved_at_end" in row for row in rows)
-    if unrecovered:
-        sentence += f" They were still down at the end of {unrecovered} of {len(rows)} trials."
-    return sentence
+    if not unrecovered:
+        worst = format_elapsed(max(downtimes_s))
+        return f"Users were down for {median} (median), {worst} at worst."
+
+    if median_s >= _find_least_unfinished(rows, "unserved_s"):
+        median = f"more than {median}"
+    return (
+        f"Users were down for {median} (median). "
+        f"They were still down at the end of {unrecovered} of {len(rows)} trials."
+    )
 
 
 def build_main_table(rows: Sequence[Milestones], title: str) -> Table:
@@ -146,7 +177,11 @@ def _make_empty_table(title: str, label_heading: str, count_heading: str) -> Tab
 def _format_quantiles(stats: ColumnQuantiles, formatter: Formatter) -> Iterable[str]:
     """Return the cells of a row: the number of trials, and each quantile."""
     quantiles = stats.smallest, stats.p10, stats.median, stats.p90, stats.largest
-    return [str(stats.n), *(formatter(quantile) for quantile in quantiles)]
+    cells = [str(stats.n)]
+    for quantile in quantiles:
+        sign = ">" if quantile >= stats.unfinished else ""
+        cells.append(sign + formatter(quantile))
+    return cells
 
 
 def _format_decimal(value: float) -> str:

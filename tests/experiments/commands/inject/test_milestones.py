@@ -153,8 +153,7 @@ def test_rows_begin_with_the_downtime() -> None:
         [{"unserved_s": 2.0}, {"unserved_s": 7.0, "unserved_at_end": 1}, {"unserved_s": 3.0}]
     )
     assert sentence == (
-        "Users were down for 3.0 s (median), 7.0 s at worst. "
-        "They were still down at the end of 1 of 3 trials."
+        "Users were down for 3.0 s (median). They were still down at the end of 1 of 3 trials."
     )
 
 
