@@ -19,6 +19,7 @@ from sengu.experiments.commands.faults.search.window import Window
 from sengu.experiments.config_files.base.instructions import format_steps
 from sengu.experiments.fmea.differences.regressions import list_costs, summarise_costs
 from sengu.experiments.phrases import join_words, pluralise
+from sengu.experiments.results.formatting import short_number
 from sengu.experiments.spec.completion import leaves
 from sengu.models.base import local_shell
 from sengu.models.base.stores.cause import Cause
@@ -35,6 +36,8 @@ MAX_CRASHES: Final = 5
 SHOWN_CHAINS: Final = 3
 """Heuristic: the number of chains printed without ``--all``. Only the first gets a timeline."""
 
+_RAREST_PER_YEAR: Final = 1e-6
+"""Lower rates are not distinguished in text."""
 
 DETAIL_INDENT: Final = 11
 """The number of columns before the text of a chain's details, including a label such as "Fix:"."""
@@ -62,8 +65,8 @@ class FaultChains(Rows):
         searched: the number of chains that were tried.
         chains, rows: a dict for each chain, shortest first. ``faults``, ``until`` and ``seed`` are
             arguments for `sengu.inject`, ``command`` replays the chain, and ``harm`` is in seconds
-            or writes. Other keys are ``story``, ``cause``, ``window_s``, ``per_year`` and
-            ``remedy``.
+            or writes. Other keys are ``story``, ``cause``, ``window_s``, ``per_year`` with
+            its 95 % interval ``per_year_low`` and ``per_year_high``, and ``remedy``.
         crashes: chains on which the simulator failed; their harm is unknown.
     """
 
@@ -281,10 +284,6 @@ class FaultChains(Rows):
     def _row(self, finding: ChainFinding) -> dict[str, Any]:
         """Return a finding as plain values, for `chains` and JSON."""
         run = finding.run
-        per_year = None
-        if finding.rate.per_year and not finding.rate.assumed:
-            per_year = _round_significant(finding.rate.per_year, digits=2)
-
         return {
             "faults": list(run.chain.texts),
             "until": format_as_seconds(self._search.experiment.until_ns(run.chain)),
@@ -296,7 +295,7 @@ class FaultChains(Rows):
             "story": [f"{event.at_s} s: {event.text}" for event in build_story(run)],
             "harmful_share": finding.harmful_seeds / WORLDS,
             "window_s": None if finding.window is None else list(finding.window),
-            "per_year": per_year,
+            **_export_rate(finding.rate),
             "faults_without_rate": list(finding.rate.assumed),
             "remedy": None if finding.remedy is None else _export_remedy(finding.remedy),
         }
@@ -327,6 +326,14 @@ def replay_command(chain: Chain, until_ns: int, called: Sequence[str]) -> str:
     return local_shell.join(words)
 
 
+def _export_rate(rate: YearlyRate) -> dict[str, float | None]:
+    """Return a rate and its interval as plain values; None unless the profile determines them."""
+    rates = {"per_year": rate.per_year, "per_year_low": rate.low, "per_year_high": rate.high}
+    if not rate.per_year or rate.assumed:
+        return dict.fromkeys(rates)
+    return {key: float(f"{per_year:.2g}") for key, per_year in rates.items()}
+
+
 def _export_remedy(remedy: ChainRemedy) -> dict[str, Any]:
     """Return a remedy as plain values."""
     return {
@@ -349,32 +356,27 @@ def _format_title(run: Run, goal: Goal) -> str:
 
 def _rate_text(rate: YearlyRate, profile: str) -> str:
     """Describe how often a chain occurs under a profile, or why that is unknown."""
-    frequency = _format_frequency(rate.per_year)
     if rate.assumed:
         missing = f"{profile} has no rate for {join_words(rate.assumed)}"
         if not rate.per_year:
             return missing
         subject = "each" if len(rate.assumed) > 1 else "that"
-        return f"{missing}; if {subject} occurs once a year, {frequency}"
+        return f"{missing}; if {subject} occurs once a year, {_format_frequency(rate)} (95 % CI)"
 
     if not rate.per_year:
         return f"too rare to estimate: no harm in {rate.samples} samples from {profile}"
-    return f"{frequency} under {profile} (order of magnitude, for independent faults)"
+    return f"{_format_frequency(rate)} under {profile} (95 % CI, for independent faults)"
 
 
-def _format_frequency(per_year: float) -> str:
-    """Format an annual rate with one significant digit: ``roughly once in 300 years``."""
-    if per_year < 1e-6:
+def _format_frequency(rate: YearlyRate) -> str:
+    """Format the confidence interval of an annual rate: ``once in 120 to 900 years``."""
+    if rate.high < _RAREST_PER_YEAR:
         return "less than once in a million years"
-    if per_year >= 0.95:
-        return f"roughly {_round_significant(per_year, digits=1):,.0f} a year"
-
-    years = max(1 / per_year, 2)
-    return f"roughly once in {_round_significant(years, digits=1):,.0f} years"
-
-
-def _round_significant(number: float, digits: int) -> float:
-    return float(f"{number:.{digits}g}")
+    if rate.high > 0.5:
+        return f"{short_number(rate.low)} to {short_number(rate.high)} times a year"
+    if rate.low < _RAREST_PER_YEAR:
+        return f"at most once in {short_number(1 / rate.high)} years"
+    return f"once in {short_number(1 / rate.high)} to {short_number(1 / rate.low)} years"
 
 
 def _remedy_lines(remedy: ChainRemedy, goal: Goal, *, with_steps: bool) -> Iterator[str]:

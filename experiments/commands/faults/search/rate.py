@@ -1,4 +1,4 @@
-"""Estimate the order of magnitude of a fault chain's annual rate, by importance sampling.
+"""Estimate a fault chain's annual rate and its confidence interval, by importance sampling.
 
 A chain occurs when similar faults hit the same or interchangeable hosts in quick succession. That
 is too rare to wait for, so each sample forces the coincidence and is weighted by its probability:
@@ -10,7 +10,7 @@ its faults.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from math import log
+from math import inf, log
 from typing import Final, NamedTuple
 
 from sengu.experiments.commands.faults.search.chain import (
@@ -24,6 +24,7 @@ from sengu.experiments.commands.faults.search.experiment import Experiment
 from sengu.experiments.commands.faults.search.shrinking import drop_faults
 from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.fmea.trials.failure_modes import BEGINS_NS
+from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
 from sengu.experiments.simulation.trials.fault_script import format_options
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
@@ -55,11 +56,14 @@ class YearlyRate(NamedTuple):
         per_year: how often similar faults cause the harm; 0 if no sample was harmful.
         samples: the number of samples simulated.
         assumed: the chain's faults that the profile lacks. Each is assumed to occur once a year.
+        low, high: the 95 % confidence interval of ``per_year``, if a sample was harmful.
     """
 
     per_year: float
     samples: int = 0
     assumed: tuple[str, ...] = ()
+    low: float = 0.0
+    high: float = inf
 
 
 class _Source(NamedTuple):
@@ -124,11 +128,10 @@ def _estimate_rate(
     random = Streams(experiment.seed, 0).stream("search", "rate")
     max_samples = MAX_SAMPLES * len(sources_by_step)
     samples = 0
-    weight_sum = 0.0
-    squared_weight_sum = 0.0
+    weights: list[float] = []
     while samples < max_samples:
-        if weight_sum == 0 and samples >= max_samples / 2:
-            break
+        if not weights and samples >= max_samples / 2:
+            return YearlyRate(per_year=0.0, samples=samples)
 
         samples += 1
         steps, weight = _draw_sample(chain, sources_by_step, space, exposed_ns, random)
@@ -138,12 +141,14 @@ def _estimate_rate(
         if drop_faults(experiment, run) is not run:
             continue  # A shorter chain explains this harm.
 
-        weight_sum += weight
-        squared_weight_sum += weight**2
-        # The effective number of samples is (sum of weights)^2 / (sum of squared weights).
-        if weight_sum**2 >= ENOUGH_HITS * squared_weight_sum:
+        weights.append(weight)
+        effective_hits = sum(weights) ** 2 / sum(each**2 for each in weights)
+        if effective_hits >= ENOUGH_HITS:
             break
-    return YearlyRate(per_year=weight_sum / max(samples, 1), samples=samples)
+
+    # The weights are very skewed, so the upper bound allows for one above all that were drawn.
+    mean = rare_event_mean(weights + [0.0] * (samples - len(weights)))
+    return YearlyRate(mean.estimate, samples, low=mean.low or 0.0, high=mean.high or inf)
 
 
 def _list_sources(space: FaultSpace, profile: ProfileSpec) -> Iterator[_Source]:

@@ -56,6 +56,7 @@ def test_a_fault_that_the_profile_lacks_is_named() -> None:
     assert rate.assumed == ("isolate b",)
     # The master must die within some 50 s of the one partition a year: 365 * 50 s / 1 y.
     assert 1 / 3 < rate.per_year / 5.8e-4 < 3
+    assert rate.low < 5.8e-4 < rate.high < 100 * rate.low
 
 
 @pytest.mark.slow
