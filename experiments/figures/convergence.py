@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
@@ -25,6 +26,7 @@ from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.figures.text_size import PADDING_EMS, wrap_name
 from sengu.experiments.figures.ticks import format_tick, set_log_ticks
 from sengu.experiments.phrases import capitalise_first, join_words
+from sengu.experiments.results.estimates import complement
 from sengu.experiments.results.formatting import Formatter, short_number
 from sengu.experiments.results.metrics import HARM, RECOVERY_DEBT
 from sengu.experiments.results.statistics.interval import Interval
@@ -35,6 +37,7 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
     from sengu.experiments.annual.harm import Floats
+    from sengu.experiments.results.summary import DesignSummary
 
 _SUMMARY_KEYS: Final = {
     **{metric.word: metric.number for metric in HARM},
@@ -74,9 +77,14 @@ def choose_sample_sizes(runs: int) -> list[int]:
 
 
 def convergence_table(
-    runs: pd.DataFrame, incidents: pd.DataFrame, metric: str = "downtime"
+    runs: pd.DataFrame,
+    incidents: pd.DataFrame,
+    metric: str = "downtime",
+    allow_for_rare_causes: Callable[[DesignSummary], DesignSummary] = lambda summary: summary,
 ) -> pd.DataFrame:
     """Return the estimate after the first n runs of each point, for increasing n.
+
+    Each row has the interval that a study of n runs prints, or none if that prints none.
 
     Columns: design, profile, years (n), estimate, low, high (NaN without a bound), metric, thin
     (whether the estimate is based on few events), seen (whether the metric was ever non-zero).
@@ -85,12 +93,13 @@ def convergence_table(
         runs: rows of `results.RUNS` with design, profile and the columns that `read_sample` needs.
         incidents: rows of `results.INCIDENTS`, with the same requirements as for ``runs``.
         metric: a key of `LABELS`.
+        allow_for_rare_causes: widens or marks the intervals of a summary, as the profile requires.
     """
     import pandas as pd
     import pyarrow as pa
 
     from sengu.experiments.results.sample import NEEDED, read_sample
-    from sengu.experiments.study.precision import PRECISION_ESTIMATORS
+    from sengu.experiments.results.summary import summarise_sample
 
     finished = runs[runs["status"] == "ok"]
     rows = []
@@ -106,7 +115,8 @@ def convergence_table(
                 [pa.Table.from_pandas(first_runs)], [pa.Table.from_pandas(first_incidents)]
             )
 
-            value = PRECISION_ESTIMATORS[metric](sample)
+            summary = summarise_sample(str(design), str(profile), sample)
+            value = _read_printed_mean(allow_for_rare_causes(summary), metric)
             rows.append(
                 {
                     "design": design,
@@ -117,13 +127,24 @@ def convergence_table(
                     "high": value.high,
                     "thin": value.thin,
                     "metric": metric,
-                    "seen": value.p_any_high is None,
+                    "seen": value.estimate > 0,
                 }
             )
 
     columns = ["design", "profile", "years", "estimate", "low", "high", "thin", "metric", "seen"]
     table = pd.DataFrame(rows, columns=columns)
     return table.astype({"estimate": "float64", "low": "float64", "high": "float64"})
+
+
+def _read_printed_mean(summary: DesignSummary, metric: str) -> Interval:
+    """Return the mean that a figure shows, without bounds if the years are too few for them."""
+    key = _SUMMARY_KEYS[metric]
+    mean = summary.numbers[key]
+    if mean.needed is not None or summary.is_undersampled(key):
+        mean = replace(mean, low=None, high=None)
+    if metric != "availability":
+        return mean
+    return complement(mean, 1.0)
 
 
 def plot_convergence(
@@ -263,7 +284,7 @@ def _fit_unit(table: pd.DataFrame, metric_word: str) -> PanelUnit | None:
 def _set_limits(ax: Axes, table: pd.DataFrame) -> None:
     """Fit the axes to all estimates and the last intervals; early intervals may not fit."""
     late_rows = table.groupby("name", sort=False).tail(8)
-    highest_bound = float(late_rows["high"].max(skipna=True) or 0.0)
+    highest_bound = float(late_rows["high"].fillna(0.0).max())
     largest_estimate = float(table["estimate"].max())
 
     top = max(largest_estimate, highest_bound)

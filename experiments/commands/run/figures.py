@@ -46,6 +46,7 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.results.statistics.interval import NONE_SEEN
+from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.analysis.sweep.changes import SweptPoints
 from sengu.experiments.study.analysis.sweep.conclusion import (
     describe_total_risk,
@@ -63,6 +64,7 @@ from sengu.experiments.study.analysis.sweep.metrics import (
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.failover_outages import measure_failover_outages
 from sengu.experiments.study.precision import PRECISION_ESTIMATORS, Precision
+from sengu.experiments.study.rare_causes import account_for_rare_causes
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -501,7 +503,12 @@ def _draw_convergence(study: StoredStudy, target: PlotTarget) -> Axes:
 
     runs = study.table("runs", NEEDED["runs"])
     incidents = study.table("incidents", NEEDED["incidents"])
-    steps = convergence_table(runs, incidents, metric)
+
+    def allow_for_rare_causes(summary: DesignSummary) -> DesignSummary:
+        [marked] = account_for_rare_causes([summary], study.document)
+        return marked
+
+    steps = convergence_table(runs, incidents, metric, allow_for_rare_causes)
     return plot_convergence(
         steps,
         target.axes(),

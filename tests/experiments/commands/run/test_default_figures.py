@@ -1,6 +1,7 @@
 """The default figure, the causes of the risk and the inputs of studies, on a small design."""
 
 import math
+from unittest.mock import Mock
 
 import pyarrow.parquet as pq
 import pytest
@@ -8,6 +9,7 @@ import pytest
 import sengu
 from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.sensitivity.answer import build_effects_table
+from sengu.experiments.figures import convergence
 from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import summarise_stored
@@ -165,3 +167,20 @@ def test_a_summary_says_that_it_comes_from_whole_years(results, monkeypatch) -> 
     text = " ".join(str(results.summary()).split())
     assert "whole simulated years" in text
     assert ".frame" in text
+
+
+def test_the_band_of_convergence_is_the_printed_interval(monkeypatch):
+    """The band would lack the allowance for a rare cause that the printed interval has."""
+    rare = {"distribution": "exponential", "events": 1, "years": 300}
+    rates = profile(
+        crash=fault("down", ["db"], "30d", "1min"), fire=fault("down", ["db"], rare, "90d")
+    )
+    results = sengu.run(ALONE, rates, years=32, workers=1)
+    plot = Mock(wraps=convergence.plot_convergence)
+    monkeypatch.setattr(convergence, "plot_convergence", plot)
+    results.figure("convergence")
+
+    printed = results.downtime
+    last = plot.call_args.args[0].iloc[-1]
+    assert printed.high > 10 * printed.estimate
+    assert (last["low"], last["high"]) == pytest.approx((printed.low, printed.high))
