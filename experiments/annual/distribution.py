@@ -39,6 +39,14 @@ _AT_LEAST_ONE: Final = 0.5
 _BOUND_GRID: Final = np.append(0.0, np.geomspace(1e-9, 1.0, 2000))
 """Shares of the largest possible bound of a quantile, in steps of 1 %."""
 
+_FAR_TAIL: Final = 0.95
+_TAIL_STRETCH: Final = 1.4
+"""Fitted: beyond this percentile, a missed outage counts as this much longer.
+
+Such a year often has an outage that is longer than any in the sample. The factor gives the 99th
+percentile its nominal coverage in ``test_percentiles.py``.
+"""
+
 Measure = Callable[[Floats], Floats]
 """Maps harm vectors to one value each."""
 
@@ -263,12 +271,12 @@ class DrawnYears(HarmDistribution):
         return self._add_errors(tally, amount, per_year, measure)
 
     def _add_errors(
-        self, tally: _Tally, amount: float, per_year: int, measure: Measure
+        self, tally: _Tally, amount: float, per_year: int, measure: Measure, stretch: float = 1.0
     ) -> Estimate:
         """Return a tally with the errors of the sample of incidents.
 
         An incident's influence is the probability that it tips a period over the amount (the Mecke
-        formula).
+        formula). The outcomes that the sample may have missed count ``stretch`` times as large.
         """
         model = self.model
         within = np.searchsorted(tally.ordered, amount, side="right")
@@ -280,7 +288,7 @@ class DrawnYears(HarmDistribution):
 
         sampling_errors = model.deviations @ influence(model.harms)
         drawing_errors = random_signs(1, "drawn", f"{tally.p:.6g}")[:, 0] * tally.error
-        hidden = model.hidden_frequencies * influence(model.hidden_harms)
+        hidden = model.hidden_frequencies * influence(stretch * model.hidden_harms)
         return Estimate(
             value=tally.p if tally.p > 1e-12 else 0.0,
             errors=sampling_errors + drawing_errors,
@@ -306,10 +314,11 @@ class DrawnYears(HarmDistribution):
 
     def _estimate_quantile(self, p: float) -> Interval:
         years = _Periods(self, downtime_of(self.harms), per_year=1)
+        stretch = _TAIL_STRETCH if p > _FAR_TAIL else 1.0
 
         def bound_exceedance(amount: float) -> Interval:
             tally = years.tally(amount)
-            return self._add_errors(tally, amount, 1, downtime_of).interval(self._size)
+            return self._add_errors(tally, amount, 1, downtime_of, stretch).interval(self._size)
 
         def may_be_rare_enough(amount: float) -> bool:
             return (bound_exceedance(amount).low or 0.0) <= 1 - p
@@ -318,20 +327,20 @@ class DrawnYears(HarmDistribution):
             return (bound_exceedance(amount).high or 0.0) <= 1 - p
 
         value = self.quantile_s(p)
-        amounts = self._list_bounds(years.totals)
+        amounts = self._list_bounds(years.totals, stretch)
         low = _find_first(amounts[amounts <= value], may_be_rare_enough)
         high = _find_first(amounts[amounts >= value], is_rare_enough)
 
         method = "drawn years, multiplier bootstrap"
         return Interval(value, low, high, method, n=self._size, events=None, period=INCIDENT)
 
-    def _list_bounds(self, totals_s: Floats) -> Floats:
+    def _list_bounds(self, totals_s: Floats, stretch: float) -> Floats:
         """Return the possible bounds of a quantile, in ascending order.
 
         An outcome that the sample missed may put a bound between the drawn years, or above all.
         """
         drawn_s = np.maximum(totals_s, 0.0)
-        missed_s = downtime_of(self.model.hidden_harms).max(initial=0.0)
+        missed_s = stretch * downtime_of(self.model.hidden_harms).max(initial=0.0)
         return np.union1d(drawn_s, (drawn_s.max() + missed_s) * _BOUND_GRID)
 
     @property

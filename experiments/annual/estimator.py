@@ -34,6 +34,7 @@ FULL: Final = Effort(
     ages_worlds=True,
     race_size=16,
     bound_events=100_000,
+    triples=64,
 )
 """Heuristic: the effort of every printed estimate. 10,000 events take about a CPU second."""
 
@@ -96,7 +97,7 @@ def build_tables(
         effort = ROUGH if rough else FULL
         integration.run(effort._replace(min_levels=min_levels), on_progress)
         if not others:
-            return [integration.table()] * len(rates)
+            return [integration.finish(effort._replace(min_levels=min_levels))] * len(rates)
 
         # Other states and faults may matter most at the lowest rates.
         integration.change_rates(others[-1])
@@ -106,7 +107,7 @@ def build_tables(
         for key, sources in distinct.items():
             integration.change_rates(sources)
             integration.sample_pairs(effort)
-            tables[key] = integration.table()
+            tables[key] = integration.finish(effort)
         return [tables[_list_rates(sources)] for sources in rates]
     finally:
         release_worlds()
@@ -119,16 +120,17 @@ def recall_incidents(
     seed: int,
     map_over: MapInOrder = map,
 ) -> tuple[YearlyTotal, list[Incident | None]]:
-    """Return the full estimate of a design, and the incident of each of its rows.
+    """Return the full estimate of a design, and the incident of each single fault and pair.
 
     A table holds only the harms, so this repeats its sampling. The outcomes are usually remembered.
     """
     try:
         integration = Integration(design, profile, sources, seed, map_over)
         integration.run(FULL, lambda share: None)
+        table = integration.finish(FULL)
     finally:
         release_worlds()
-    return summarise_table(integration.table(), sources, seed), integration.list_incidents()
+    return summarise_table(table, sources, seed), integration.list_incidents()
 
 
 def count_faults(sources: Sequence[IncidentSource]) -> float:

@@ -184,6 +184,15 @@ def subtract_excess(larger: Floats, smaller: Floats) -> Floats:
     return excess
 
 
+def keep_downtime(harm: Floats) -> Floats:
+    """Return a harm vector with only its downtime, and the parts of that."""
+    parts = (SPLIT_UNSERVED.harm, ESCALATED.harm, *(f"stage:{stage}" for stage in STAGES))
+    columns = [DOWN, *map(MEASURED.index, parts)]
+    kept = np.zeros_like(harm)
+    kept[columns] = harm[columns]
+    return kept
+
+
 def mark_episodes(harm: Floats, episodes_s: Sequence[float]) -> None:
     """Enter the longest split-brain episode of each data store."""
     _by_store(harm, "episode_s")[:] = episodes_s

@@ -68,9 +68,8 @@ def list_pairs(years: DrawnYears) -> Iterator[FaultPair]:
     """Yield the corrections for overlaps, except those that cannot occur."""
     model = years.model
     details = model.table.pair_details
-    singles = sum(cell.size for cell in model.table.cells)
     for index, (first, second) in enumerate(model.table.overlaps.sources.tolist()):
-        number = singles + index
+        number = model.singles + index
         if (per_year := float(model.frequencies[number])) <= 0:
             continue
         row = IncidentRow(model.sources[first], per_year, model.harms[number], None, number=number)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from operator import itemgetter
 from typing import Final, NamedTuple
@@ -12,6 +12,7 @@ import numpy as np
 from sengu.experiments.annual.cache_keys import make_incident_key
 from sengu.experiments.annual.harm import (
     Floats,
+    index_of,
 )
 from sengu.experiments.annual.injector import Armed, count_boot_faults, inject
 from sengu.experiments.annual.meter import IncidentMeter
@@ -97,7 +98,8 @@ class Incident(NamedTuple):
     Attributes:
         second: an overlapping fault, after a delay in ns.
         needs_all_hosts: weighted hosts have failed their check for one of its faults.
-        omits_first: only the second fault occurs, at the same time as with the first.
+        omits_first: only the later faults occur, at the same times as with the first.
+        third: one more fault, after a delay in ns that is no shorter than that of the second.
     """
 
     setup: Setup
@@ -107,11 +109,17 @@ class Incident(NamedTuple):
     second: tuple[int, Injection] | None = None
     needs_all_hosts: bool = False
     omits_first: bool = False
+    third: tuple[int, Injection] | None = None
+
+    @property
+    def later_faults(self) -> list[tuple[int, Injection]]:
+        """The faults after the first one, each with its delay in ns."""
+        return [fault for fault in (self.second, self.third) if fault]
 
     @property
     def injections(self) -> tuple[Injection, ...]:
-        """Its one or two faults."""
-        return (self.first, self.second[1]) if self.second else (self.first,)
+        """Its one to three faults."""
+        return self.first, *(injection for _, injection in self.later_faults)
 
     @property
     def affinity(self) -> object:
@@ -223,15 +231,15 @@ def _run_incident(
     start_ns = run.kernel.now
     events_before = _count_events(run)
     meter = IncidentMeter(run)
+    at_rest = read_redundancy(run.world)
     on_start(run)
 
     armed: Armed = {}
     if not incident.omits_first:
         armed = inject(run, stage.sources[injections[0].source], injections[0])
-    if incident.second:
-        delay_ns, _ = incident.second
+    for (delay_ns, _), injection in zip(incident.later_faults, injections[1:], strict=True):
         run.kernel.run_until(start_ns + delay_ns)
-        inject(run, stage.sources[injections[1].source], injections[1])
+        inject(run, stage.sources[injection.source], injection)
     _run_until_faults_end(run, start_ns)
     end_ns = run.kernel.now
     if incident.second:
@@ -239,8 +247,12 @@ def _run_incident(
     else:
         _run_to_rest(run)
 
+    harm = meter.read_harm()
+    if not incident.second:
+        _require_recent_losses(at_rest, harm)
+
     return Outcome(
-        harm=meter.read_harm(),
+        harm=harm,
         state=read_rest_state(run.world, incident.subjects),
         duration_s=to_seconds(run.kernel.now - start_ns),
         active_s=to_seconds(max(end_ns, meter.boot_faults_end_ns) - start_ns),
@@ -250,6 +262,22 @@ def _run_incident(
         undecided=_read_undecided(weights),
         redundancy=meter.redundancy or read_redundancy(run.world),
     )
+
+
+def _require_recent_losses(at_rest: Sequence[Redundancy], harm: Floats) -> None:
+    """Raise NotIntegrable if an incident has lost writes that a replica had missed before it.
+
+    That loss grows with the time spent in the state, which a single incident does not have.
+    """
+    names = tuple(store.name for store in at_rest)
+    shortest_gap_s = to_seconds(_GAP_NS[0])
+    for store in at_rest:
+        if not store.has_stale_replica or harm[index_of(f"data_lost:{store.name}", names)]:
+            continue
+        lost = harm[index_of(f"writes_lost:{store.name}", names)]
+        split_s = harm[index_of(f"split_brain_s:{store.name}", names)]
+        if lost > store.writes_per_s * (shortest_gap_s + split_s):
+            raise NotIntegrable(f"a replica of {store.name} can stay behind, and be promoted")
 
 
 @exclusive

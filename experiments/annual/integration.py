@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Set
+from dataclasses import replace
 from functools import partial
 from itertools import pairwise
 from typing import Final, NamedTuple
@@ -45,6 +46,7 @@ from sengu.experiments.annual.setup import Setup
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.annual.strata import Ageing, Stratum
 from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample, error_factor
+from sengu.experiments.annual.triples import Triples
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     FALSE_REMOVALS,
@@ -61,7 +63,7 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_S, to_seconds
 
 _MAX_LOAD: Final = 0.1
-"""Heuristic: the mean number of active incidents in a part, above which three at once matter."""
+"""Heuristic: the mean number of active incidents in a part, above which four at once matter."""
 
 _ROUND_VARIANCE: Final = 0.6
 _ROUND_GROWTH: Final = 1.4
@@ -92,6 +94,9 @@ _RARE_STATES: Final = 10
 _MOSTLY_PAIRS: Final = 0.25
 """Heuristic: pairs that do this share of a harm have a budget of their own."""
 
+_MATERIAL_TRIPLES: Final = 0.05
+"""Heuristic: three faults at once are sampled if they last this share of the downtime."""
+
 
 class Effort(NamedTuple):
     """When to stop sampling.
@@ -106,6 +111,7 @@ class Effort(NamedTuple):
         ages_worlds: whether to use aged worlds where the saved ones fail their check.
         race_size: the least sample of a frequent race; see `Cell.is_race`.
         bound_events: the extra work that a wide upper bound of the split-brain risk justifies.
+        triples: the size of the sample of three faults at once, if ``max_events`` allows it.
         min_levels: the errors of the headline harms are relative to at least these means.
     """
 
@@ -118,6 +124,7 @@ class Effort(NamedTuple):
     ages_worlds: bool = False
     race_size: int = FIRST_SIZE
     bound_events: int = 0
+    triples: int = 16
     min_levels: tuple[float, ...] = ()
 
     @property
@@ -236,8 +243,20 @@ class Integration:
         while self._refine_pairs(effort, model):
             model = self._solve()
 
+    def finish(self, effort: Effort) -> IncidentTable:
+        """Return `table`, with a sample of three faults at once if they could matter."""
+        model = self._solve()
+        triples = Triples(self.sources, self._weigh_whole_states(model))
+        material_s = max(NEGLIGIBLE[DOWNTIME], _MATERIAL_TRIPLES * _levels(model, effort)[DOWN])
+        if triples.total_s < material_s:
+            return model.table
+
+        while triples.size < effort.triples and 2 * triples.cost < effort.max_events:
+            self._runner.run([triples.refine()])
+        return replace(model.table, triples=triples.to_sample())
+
     def table(self) -> IncidentTable:
-        """Return the incidents so far."""
+        """Return the single faults and the pairs so far."""
         starts = []
         masters: list[tuple[str, ...]] = []
         samples: list[CellSample] = []
@@ -303,7 +322,7 @@ class Integration:
         """Begin the samples of pairs that could matter; return the model with them."""
         levels = _TOLERANCES * _levels(model, effort)
         shares = dict(zip(self._strata(), model.occupancy.tolist(), strict=True))
-        whole = {stratum: shares[stratum] for stratum in self._joint.strata.values()} or shares
+        whole = self._weigh_whole_states(model)
         if self._overlaps and self._overlaps.covers(whole):
             steps = self._overlaps.explore(levels)
             if not steps:
@@ -313,6 +332,11 @@ class Integration:
             steps = self._overlaps.explore(levels)
         self._runner.run(steps)
         return self._solve()
+
+    def _weigh_whole_states(self, model: AnnualModel) -> dict[Stratum, float]:
+        """Return the states of the whole design, with their shares of the time."""
+        shares = dict(zip(self._strata(), model.occupancy.tolist(), strict=True))
+        return {stratum: shares[stratum] for stratum in self._joint.strata.values()} or shares
 
     def _explore_parts(self, effort: Effort, rates: Floats) -> None:
         """Add states to each part, until no further one is likely."""

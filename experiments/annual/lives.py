@@ -86,7 +86,7 @@ def _measure_shares(model: AnnualModel, paths: list[Path], in_state: Floats) -> 
 def _draw_overlaps(model: AnnualModel, years: int, seed: int) -> tuple[Floats, Ints]:
     """Return the times and rows of overlapping faults; their excess harm counts as an incident."""
     generator = make_generator(seed, "overlaps")
-    rows = np.arange(model.frequencies.size - model.table.overlaps.weights.size, len(model.harms))
+    rows = np.arange(model.singles, len(model.harms))
     rows = rows[(model.harms[rows, :LONG] > 0).any(axis=1)]
     rows = np.repeat(rows, generator.poisson(model.frequencies[rows] * years))
     return years * generator.random(rows.size), rows

@@ -27,10 +27,18 @@ from sengu.experiments.annual.harm import (
     Ints,
     count_long_split_brains,
     limit_data_loss,
+    to_vector,
 )
-from sengu.experiments.annual.sources import IncidentSource
-from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample, error_factor
+from sengu.experiments.annual.sources import IncidentSource, compute_three_faults_s
+from sengu.experiments.annual.table import (
+    CellSample,
+    IncidentTable,
+    OverlapSample,
+    TripleSample,
+    error_factor,
+)
 from sengu.experiments.annual.walk import draw_joint_states
+from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.statistics.markov_chain import occupancy, occupancy_gradient
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 
@@ -43,6 +51,10 @@ HIDDEN_STATE_ERROR: Final = 0.02
 They differ in what `RestState` omits. The leader of etcd alone moved the downtime of a Patroni
 cluster by this much between seeds.
 """
+
+
+_BOUND_PER_UNSEEN: Final = 2.9
+"""An upper bound exceeds its estimate by at least this many unseen outcomes: 1 + 1.96."""
 
 
 def random_signs(count: int, *name: str) -> Floats:
@@ -68,17 +80,35 @@ def _perturb_strata(sizes: dict[str, int]) -> Floats:
     return np.concatenate(blocks, axis=1)
 
 
+def _leave_out_triples(sources: Sequence[IncidentSource], width: int) -> TripleSample:
+    """Return an empty sample, with which the upper bound allows for an outage in every triple."""
+    return TripleSample(
+        sources=np.zeros((0, 3), np.int64),
+        frequencies=np.zeros(0),
+        harms=np.zeros((0, width)),
+        unseen_s=compute_three_faults_s(sources) / _BOUND_PER_UNSEEN,
+    )
+
+
+def _find_likeliest_triple(sources: Sequence[IncidentSource]) -> tuple[int, float]:
+    """Return the source that is active most, and its mean overlap with the next two, in seconds."""
+    numbers = sorted(range(len(sources)), key=lambda number: -sources[number].p_active)[:3]
+    return numbers[0], 1 / sum(1 / sources[number].mean_active_s for number in numbers)
+
+
 class AnnualModel:
     """A table of incidents at the rates of ``sources``, over the first ``years`` of service.
 
-    Its rows are the incidents of all cells, followed by the overlaps. ``tilt[state, source]`` says
-    how much more often a source meets a state than it would with exponential arrivals.
+    Its rows are the incidents of all cells, followed by the pairs and the triples.
+    ``tilt[state, source]`` says how much more often a source meets a state than it would with
+    exponential arrivals.
 
     Attributes:
         rates: the result of `pool_rates`.
         transitions: the transitions a year between states.
         occupancy: the share of the time in each state.
         joint: the states that the parts are in together; None for a design of one part.
+        singles: the number of rows with a single fault.
         harms: the harm vector of each row.
         origins: the representative source of each row.
         frequencies: the times a year that each row occurs.
@@ -111,9 +141,15 @@ class AnnualModel:
         pair_origins = np.array(table.representatives)[pairs.sources[:, 0]]
         self._pair_frequencies = self._rate_pairs()
 
-        self.harms: Floats = np.concatenate([*cell_harms, pairs.harms])
-        self.origins: Ints = np.concatenate([*cell_origins, pair_origins])
-        self.frequencies: Floats = np.concatenate([*cell_frequencies, self._pair_frequencies])
+        self._triples = triples = table.triples or _leave_out_triples(sources, pairs.harms.shape[1])
+        triple_origins = np.array(table.representatives)[triples.sources[:, 0]]
+
+        self.singles = sum(cell.size for cell in cells)
+        self.harms: Floats = np.concatenate([*cell_harms, pairs.harms, triples.harms])
+        self.origins: Ints = np.concatenate([*cell_origins, pair_origins, triple_origins])
+        self.frequencies: Floats = np.concatenate(
+            [*cell_frequencies, self._pair_frequencies, triples.frequencies]
+        )
         limit_data_loss(self.harms, self.frequencies, years)
 
         hidden_harms = [cell.hidden_harms for cell in cells]
@@ -124,6 +160,11 @@ class AnnualModel:
             hidden_harms.append(hidden.harms)
             hidden_origins.append(np.array(table.representatives)[hidden.sources[:, 0]])
             hidden_frequencies.append(self.scale_to_rates(hidden))
+        if triples.unseen_s:
+            number, overlap_s = _find_likeliest_triple(sources)
+            hidden_harms.append(to_vector({DOWNTIME.harm: overlap_s}, table.stores)[None])
+            hidden_origins.append(np.array([table.representatives[number]]))
+            hidden_frequencies.append(np.array([triples.unseen_s / overlap_s]))
         self.hidden_harms: Floats = np.concatenate(hidden_harms)
         self.hidden_origins: Ints = np.concatenate(hidden_origins)
         self.hidden_frequencies: Floats = np.concatenate(hidden_frequencies)
@@ -235,6 +276,8 @@ class AnnualModel:
             blocks.append((from_weights + from_occupancy) * self._pair_frequencies)
         else:
             blocks.append(self._pair_errors())
+        triples = self._triples.frequencies
+        blocks.append(_perturb_strata({"triples": triples.size}) * triples)
 
         from_worlds = HIDDEN_STATE_ERROR * random_signs(1, "hidden state") * self.frequencies
         deviations: Floats = np.concatenate(blocks, axis=1) + from_worlds
@@ -257,6 +300,16 @@ class AnnualModel:
             centred = terms - np.outer(terms.sum(axis=1), shares)
             errors[:, -shares.size :] = centred / np.sqrt(self.joint.lives)
         return errors
+
+    def split_overlaps(self, values: Floats) -> dict[tuple[str, ...], float]:
+        """Return the annual sum of a value of each row, over pairs and triples, by their causes."""
+        overlaps = [*self.table.overlaps.sources.tolist(), *self._triples.sources.tolist()]
+        amounts = (self.frequencies * values)[self.singles :]
+        sums = defaultdict[tuple[str, ...], float](float)
+        for numbers, amount in zip(overlaps, amounts.tolist(), strict=True):
+            if amount:
+                sums[tuple(self.sources[number].cause for number in numbers)] += amount
+        return dict(sums)
 
     def placement_shares(self) -> dict[tuple[str, ...], float]:
         """Return the share of the service life for each set of masters; the initial one first."""

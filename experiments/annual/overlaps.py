@@ -1,7 +1,6 @@
 """The correction for overlapping faults, as a stratified sample of pairs.
 
-This is the second term of an expansion in the fault rates. Three faults at once are left out; their
-share is smaller again by the fraction of time in which a fault is active.
+This is the second term of an expansion in the fault rates; ``triples.py`` has the third.
 
 Each cause of a first fault has two samples: one of second faults that hit a master, and one of all
 others. A long fault that is harmless alone is thus sure to meet a failover. A second cause that
@@ -60,7 +59,7 @@ class PairCell:
     """The growing sample of the pairs whose first fault has one cause.
 
     ``strata`` are the states of the whole design, with their shares of the time, and ``potential``
-    is the result of `_sum_potentials`.
+    is the result of `_sum_potentials`. ``losses`` is the result of `_sum_losses`.
 
     Attributes:
         key: the name of its random numbers.
@@ -78,12 +77,14 @@ class PairCell:
         key: str,
         group: SecondGroup,
         potential: Potential,
+        losses: Mapping[str, Floats],
     ) -> None:
         numbers = list(firsts)
         self.key = key
         self._sequence = PointSequence(next(iter(strata)).setup.seed, "overlaps", key)
         self._sampler = PairSampler(seconds, self._sequence, group)
         self._potential = potential.select(group.sources)
+        self._losses = {store: float(lost @ group.sources) for store, lost in losses.items()}
         self.worst_harms = self._potential.worst_harms
         row, second = divmod(int(self._potential.down_s.argmax()), len(seconds.sources))
         self.main_sources = numbers[row], second
@@ -120,10 +121,11 @@ class PairCell:
     def list_hidden(self, stores: tuple[str, ...]) -> OverlapSample:
         """Return what the sample may have missed: an outage, and a failover that goes wrong."""
         pairs, _, down_s, failovers, split_s, writes_lost = map(np.sum, self._potential)
-        failover = {}
-        for name, total in (("split_brain_s", split_s), ("writes_lost", writes_lost)):
-            for key in (name, *(f"{name}:{store}" for store in stores)):
-                failover[key] = float(total / (failovers or 1.0))
+        totals = {"split_brain_s": float(split_s), "writes_lost": float(writes_lost)}
+        for store in stores:
+            totals[f"split_brain_s:{store}"] = float(split_s)
+            totals[f"writes_lost:{store}"] = self._losses.get(store, 0.0)
+        failover = {name: float(total / (failovers or 1.0)) for name, total in totals.items()}
         outage = {DOWNTIME.harm: float(down_s / pairs)}
         harms = np.array([to_vector(outage, stores), to_vector(failover, stores)])
         assume_single_episodes(harms)
@@ -162,10 +164,17 @@ class Overlaps:
         for cause, firsts in _group_first_faults(seconds, representatives, shares).items():
             for name, hits_master in ((f"{cause} master", True), (f"{cause} other", False)):
                 potential = _sum_potentials(firsts, seconds, hits_master=hits_master)
+                losses = _sum_losses(firsts, seconds) if hits_master else {}
                 for key, sources in _split_by_cause(name, potential, causes, levels, min_sizes):
                     group = SecondGroup(sources, hits_master)
                     cell = PairCell(
-                        firsts, seconds, strata, key=key, group=group, potential=potential
+                        firsts,
+                        seconds,
+                        strata,
+                        key=key,
+                        group=group,
+                        potential=potential,
+                        losses=losses,
                     )
                     if cell.worst_harms.any():
                         self.cells.append(cell)
@@ -271,3 +280,14 @@ def _sum_potentials(firsts: FirstFaults, seconds: SecondFaults, *, hits_master: 
             potential = seconds.assess(first, hits_master=hits_master)
             sums[:, row] += share * seconds.rates[number] * np.array(potential)
     return Potential(*sums)
+
+
+def _sum_losses(firsts: FirstFaults, seconds: SecondFaults) -> Mapping[str, Floats]:
+    """Return each data store's part of the annual `Potential.writes_lost`, by second source."""
+    losses = defaultdict[str, Floats](lambda: np.zeros(len(seconds.sources)))
+    for number, incidents in firsts.items():
+        for share, first in incidents:
+            for store in first.stores:
+                potential = seconds.assess(first._replace(stores=(store,)), hits_master=True)
+                losses[store.name] += share * seconds.rates[number] * potential.writes_lost
+    return losses

@@ -124,7 +124,7 @@ def _split_by_cause(year: YearlyTotal, metric: Metric) -> dict[str, Interval]:
 def _estimate_detection_time(years: DrawnYears) -> Interval | None:
     """Return the mean time from a master's failure until its failover begins, if there is one."""
     model = years.model
-    singles = model.frequencies.size - model.table.overlaps.weights.size
+    singles = model.singles
     harms = model.harms[:singles]
     frequencies = model.frequencies[:singles]
     seconds = harms[:, _DETECTING].sum(axis=1)

@@ -156,6 +156,23 @@ class PairDetails:
 
 
 @dataclass(frozen=True, eq=False)
+class TripleSample:
+    """Three faults at once, at the rates for which they were sampled.
+
+    Attributes:
+        sources: the indices of the sources, in the order of their faults; shape (triples, 3).
+        frequencies: the times a year that each triple represents.
+        harms: the downtime that the faults add to that of their pairs; it may be negative.
+        unseen_s: the annual downtime that one outcome missed by the sample would add.
+    """
+
+    sources: Ints
+    frequencies: Floats
+    harms: Floats
+    unseen_s: float
+
+
+@dataclass(frozen=True, eq=False)
 class IncidentTable:
     """The simulated incidents of one design.
 
@@ -174,6 +191,7 @@ class IncidentTable:
         joint: the state of each part in each joint state. An empty tuple stands for all joint
             states that are not listed. A design of one part has none.
         pair_details: more about ``overlaps``; None in a stored table that lacks it.
+        triples: three faults at once; None if they were not sampled.
     """
 
     stores: tuple[str, ...]
@@ -185,6 +203,7 @@ class IncidentTable:
     starts: tuple[int, ...] = (0,)
     joint: tuple[tuple[int, ...], ...] = ()
     pair_details: PairDetails | None = None
+    triples: TripleSample | None = None
 
     @property
     def parts(self) -> list[slice]:

@@ -33,7 +33,7 @@ from sengu.experiments.study.analysis.first_year import (
     describe_escalation,
     describe_first_year,
 )
-from sengu.experiments.study.analysis.model_limits import describe_three_faults, describe_wide_risk
+from sengu.experiments.study.analysis.model_limits import describe_wide_risk
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -132,7 +132,6 @@ def remark_on_year(year: YearlyTotal, *, brief: bool = False) -> Iterator[str]:
     caveats = (
         describe_harm_without_fault,
         describe_escalation,
-        describe_three_faults,
         describe_wide_risk,
     )
     topics = caveats if brief else (*details, *caveats)

@@ -19,6 +19,7 @@ from sengu.experiments.results.metrics import (
     COUNTERS,
     DOWNTIME,
     FAILOVER_COUNTERS,
+    HARM,
     STATE_DURATIONS,
     WRITES_LOST,
 )
@@ -61,6 +62,7 @@ NEEDED: Final = {
         "failovers_true",
         "failovers_false",
         "longest_split_s",
+        "faults",
         *FaultClass._fields,
     ),
     "causes": ("replication", "cause", "downtime_s", "unserved_s"),
@@ -88,6 +90,7 @@ class Sample:
             per-store data.
         longest_incident_s: the longest time from a fault to full recovery.
         faults: the number of faults of each class; none in a study that did not record them.
+        overlapping: the harms of the incidents with several faults, by column; shape (runs,).
         episodes_s: the longest split brain of each incident that had one, by the incident's cause;
             empty in a study that did not record them.
     """
@@ -102,6 +105,7 @@ class Sample:
         longest_incident_s: float = 0.0,
         *,
         faults: Counter[FaultClass] | None = None,
+        overlapping: Mapping[str, Floats] | None = None,
         episodes_s: Mapping[str, Sequence[float]] | None = None,
     ) -> None:
         self.failed = failed
@@ -111,6 +115,7 @@ class Sample:
         self.stores = stores or {}
         self.longest_incident_s = longest_incident_s
         self.faults = faults or Counter()
+        self.overlapping = overlapping or {}
         self.episodes_s = episodes_s or {}
 
     @property
@@ -275,11 +280,13 @@ def read_sample(
 
     longest_s = 0.0
     faults = Counter[FaultClass]()
+    overlapping = {metric.column: np.zeros(outages.runs) for metric in HARM}
     episodes_s: dict[str, list[float]] = {}
     for batch in incidents:
         _add_episodes(episodes_s, batch, outages)
         outages.add(_to_numpy(batch["replication"], np.int64), _read_seconds(batch))
         faults.update(count_fault_classes(batch))
+        _add_overlapping(overlapping, batch, outages)
         longest_s = _to_numpy(batch["duration_s"], np.float64).max(initial=longest_s)
         for column in ATTRIBUTED_COLUMNS:
             harmful = batch.filter(compute.greater(batch[column], 0))
@@ -299,6 +306,7 @@ def read_sample(
         stores=_read_stores(stores, outages),
         longest_incident_s=float(longest_s),
         faults=faults,
+        overlapping=overlapping,
         episodes_s=episodes_s,
     )
 
@@ -311,6 +319,17 @@ def _add_episodes(episodes_s: dict[str, list[float]], incidents: Any, outages: O
     _, is_known = outages.find_indices(_to_numpy(split["replication"], np.int64))
     for row in split.select(["cause", "longest_split_s"]).filter(is_known).to_pylist():
         episodes_s.setdefault(row["cause"], []).append(row["longest_split_s"])
+
+
+def _add_overlapping(sums: Mapping[str, Floats], incidents: Any, outages: Outages) -> None:
+    """Add the harms of the incidents with several faults to the sums of their runs."""
+    from pyarrow import compute
+
+    several = incidents.filter(compute.greater(incidents["faults"], 1))
+    indices, is_known = outages.find_indices(_to_numpy(several["replication"], np.int64))
+    for column, per_run in sums.items():
+        amounts = _to_numpy(several[column].fill_null(0), np.float64)
+        np.add.at(per_run, indices, amounts[is_known])
 
 
 def _read_seconds(incidents: Any) -> dict[str, Floats]:

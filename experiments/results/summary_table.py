@@ -219,11 +219,13 @@ def to_json(summaries: Sequence[DesignSummary]) -> list[dict[str, object]]:
 
 
 def _summary_to_json(summary: DesignSummary) -> dict[str, object]:
-    omitted = {"paired_excess", "risk_by_cause"}
+    omitted = {"paired_excess", "risk_by_cause", "overlap_harms"}
     if summary.unknown is None:
         omitted.update(_RATE_UNCERTAINTY_KEYS)
 
     fields = asdict(summary)
+    if summary.unknown is not None:
+        del fields["unknown"]["overlaps"]  # Only the annual model has them.
     return {key: replace_infinities(value) for key, value in fields.items() if key not in omitted}
 
 

@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace
+from functools import cached_property
 from math import hypot, inf
 from typing import Any, Final, NamedTuple
 
@@ -127,23 +128,38 @@ class UnseenOverlaps:
         master_fault_s = failover_fault_s / max(1, failovers)
         self._with_master_s = np.minimum(self._lasts_s, master_fault_s)
 
-    def widen_downtime(self, minutes: Interval) -> Interval:
-        """Allow for outages while a fault and a master's, or any two or three, are active."""
+    @cached_property
+    def downtime_minutes(self) -> float:
+        """The possible annual outage while a fault and a master's, or any two or three, last."""
         with_masters = self._meet_failovers(self._lasts_s, harms=self._with_master_s)
         pairs = self._pair_targets()
         unseen_s = max(_bound_rare(with_masters), _bound_rare(pairs), self._bound_triples(pairs))
-        return self._widen(minutes, unseen_s / 60, largest=YEAR_S / 60)
+        return unseen_s / 60 / self._years
 
-    def widen_split_brain(self, seconds: Interval) -> Interval:
-        """Allow for a split brain from a stale replica's promotion until the end of its fault."""
+    @cached_property
+    def split_brain_s(self) -> float:
+        """The possible annual split brain from a stale replica's promotion to its fault's end."""
         promotions = self._meet_failovers(self._stale_s, harms=self._stale_s / 2)
-        return self._widen(seconds, _bound_rare(promotions), largest=YEAR_S)
+        return _bound_rare(promotions) / self._years
 
-    def widen_lost_writes(self, writes: Interval) -> Interval:
-        """Allow for promoting a stale replica, or one that returns while the master is down."""
+    @cached_property
+    def writes_lost(self) -> float:
+        """The possible annual loss from promoting a stale replica, or one that just returned."""
         stale = self._meet_failovers(self._stale_s, harms=self._backlogs / 2)
         returning = self._meet_failovers(self._with_master_s, harms=self._backlogs)
-        return self._widen(writes, max(_bound_rare(stale), _bound_rare(returning)))
+        return max(_bound_rare(stale), _bound_rare(returning)) / self._years
+
+    def widen_downtime(self, minutes: Interval) -> Interval:
+        """Allow for `downtime_minutes` in an annual mean."""
+        return _widen(minutes, self.downtime_minutes, largest=YEAR_S / 60)
+
+    def widen_split_brain(self, seconds: Interval) -> Interval:
+        """Allow for `split_brain_s` in an annual mean."""
+        return _widen(seconds, self.split_brain_s, largest=YEAR_S)
+
+    def widen_lost_writes(self, writes: Interval) -> Interval:
+        """Allow for `writes_lost` in an annual mean."""
+        return _widen(writes, self.writes_lost)
 
     def _sum_by_target(self, values: Floats) -> Floats:
         """Add up a value of each class over the faults of each target."""
@@ -179,14 +195,14 @@ class UnseenOverlaps:
         p_active = np.minimum(1.0, self._sum_by_target(self._lasts_s) / self._total_s)
         return _bound(self._total_s * p_three_or_more(p_active), pairs.typical)
 
-    def _widen(self, mean: Interval, unseen_total: float, largest: float = inf) -> Interval:
-        unseen = unseen_total / self._years
-        if mean.high is None or unseen <= _MATERIAL * mean.high:
-            return mean
 
-        high = min(largest, mean.estimate + hypot(mean.high - mean.estimate, unseen))
-        method = f"{mean.method}; {UNDERSAMPLED_CAUSES}, and {UNSEEN_OVERLAPS}"
-        return replace(mean, high=high, thin=True, method=method)
+def _widen(mean: Interval, unseen: float, largest: float = inf) -> Interval:
+    if mean.high is None or unseen <= _MATERIAL * mean.high:
+        return mean
+
+    high = min(largest, mean.estimate + hypot(mean.high - mean.estimate, unseen))
+    method = f"{mean.method}; {UNDERSAMPLED_CAUSES}, and {UNSEEN_OVERLAPS}"
+    return replace(mean, high=high, thin=True, method=method)
 
 
 def _bound_rare(overlaps: _Overlaps) -> float:

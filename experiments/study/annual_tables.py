@@ -29,7 +29,13 @@ from sengu.experiments.annual.estimator import (
 from sengu.experiments.annual.harm import Floats, assume_single_episodes, harm_names
 from sengu.experiments.annual.incidents import NotIntegrable
 from sengu.experiments.annual.sources import IncidentSource, list_sources
-from sengu.experiments.annual.table import CellSample, IncidentTable, OverlapSample, PairDetails
+from sengu.experiments.annual.table import (
+    CellSample,
+    IncidentTable,
+    OverlapSample,
+    PairDetails,
+    TripleSample,
+)
 from sengu.experiments.cache.memoize import is_cached
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.atomic_write import atomic_replace
@@ -317,7 +323,8 @@ def _save(directory: Path | None, first: int, tabulation: Tabulation) -> None:
 
 def _write_pairs(table: IncidentTable) -> dict[str, Any]:
     details = asdict(table.pair_details) if table.pair_details else None
-    return {"overlaps": table.overlaps, "pair_details": details}
+    triples = asdict(table.triples) if table.triples else None
+    return {"overlaps": table.overlaps, "pair_details": details, "triples": triples}
 
 
 def _identify(directory: Path, first: int) -> str:
@@ -419,6 +426,14 @@ def _read_table(document: dict[str, Any]) -> IncidentTable:
             rivals=np.array(stored["rivals"]),
             hidden=read_pairs(stored["hidden"]),
         )
+    triples = None
+    if stored := document.get("triples"):
+        triples = TripleSample(
+            sources=np.array(stored["sources"], np.int64),
+            frequencies=np.array(stored["frequencies"]),
+            harms=read_harms(stored["harms"]),
+            unseen_s=stored["unseen_s"],
+        )
     return IncidentTable(
         stores=stores,
         masters=tuple(map(tuple, document["masters"])),
@@ -426,6 +441,7 @@ def _read_table(document: dict[str, Any]) -> IncidentTable:
         cells=cells,
         overlaps=read_pairs(document["overlaps"]),
         pair_details=details,
+        triples=triples,
         size=document["size"],
         starts=tuple(document.get("starts", [0])),  # Tables of format 6 have one part.
         joint=tuple(map(tuple, document.get("joint", []))),

@@ -8,7 +8,7 @@ interval that covered the true downtime.
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -17,6 +17,8 @@ from sengu.experiments.results.formatting import format_minutes, format_seconds
 from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.results.statistics.interval import INCIDENT, UNDERSAMPLED_CAUSES, Interval
 from sengu.experiments.results.statistics.unknown_rates import (
+    NO_OVERLAPS,
+    OverlapHarm,
     RateUncertainty,
     UndersampledCause,
     add_rate_uncertainty,
@@ -38,7 +40,7 @@ Numbers = dict[str, Interval]
 
 def add_uncertainty_ranges(summary: DesignSummary, unknown: RateUncertainty) -> DesignSummary:
     """Return a summary with intervals that include the uncertainty of the failure rates."""
-    mean, parts = summary.numbers[DOWNTIME.number], summary.unserved_minutes_by_cause
+    mean, parts = summary.numbers[DOWNTIME.number], summary.by_origin(DOWNTIME)
     interval = _downtime_range(summary, DOWNTIME.number, unknown)
     by_years = add_rate_uncertainty(mean, parts, replace(unknown, rates={}))
     cause = most_uncertain_cause(parts, unknown) if _width(by_years) < _width(interval) / 2 else ""
@@ -50,15 +52,19 @@ def add_uncertainty_ranges(summary: DesignSummary, unknown: RateUncertainty) -> 
         numbers |= _widen_for_undersampled(summary, unknown)
     # Only the downtime of an undersampled cause has a bound; the other harms are marked instead.
     rates_only = replace(unknown, unmet=())
+    by_origin = {name: summary.by_origin(name) for name in summary.harm_by_cause}
     return replace(
         summary,
-        numbers=_add_harm_ranges(numbers, summary.harm_by_cause, rates_only),
+        numbers=_add_harm_ranges(numbers, by_origin, rates_only, summary.overlap_harms),
         unknown=unknown,
         least_known=cause,
         range_told=f"{_describe_range(summary.design, interval)} {_describe_driver(cause)}",
         stores={
             name: replace(
-                harm, numbers=_add_harm_ranges(harm.numbers, harm.harm_by_cause, rates_only)
+                harm,
+                numbers=_add_harm_ranges(
+                    harm.numbers, harm.harm_by_cause, rates_only, summary.overlap_harms
+                ),
             )
             for name, harm in summary.stores.items()
         },
@@ -79,14 +85,24 @@ def _widen_for_undersampled(summary: DesignSummary, unknown: RateUncertainty) ->
 
 
 def _downtime_range(summary: DesignSummary, name: str, unknown: RateUncertainty) -> Interval:
-    interval = add_rate_uncertainty(summary.numbers[name], summary.by_cause(name), unknown)
+    overlaps = summary.overlap_harms.get(name, NO_OVERLAPS)
+    interval = add_rate_uncertainty(
+        summary.numbers[name], summary.by_origin(name), unknown, overlaps
+    )
     return replace(interval, high=min(interval.high or 0.0, MINUTES_PER_YEAR))
 
 
-def _add_harm_ranges(numbers: Numbers, by_cause: HarmByCause, unknown: RateUncertainty) -> Numbers:
+def _add_harm_ranges(
+    numbers: Numbers,
+    by_cause: HarmByCause,
+    unknown: RateUncertainty,
+    overlaps: Mapping[str, OverlapHarm],
+) -> Numbers:
     """Add the intervals for split brain and lost writes under uncertain rates."""
     return numbers | {
-        f"{name}_with_unknown_rates": add_rate_uncertainty(numbers[name], parts, unknown)
+        f"{name}_with_unknown_rates": add_rate_uncertainty(
+            numbers[name], parts, unknown, overlaps.get(name, NO_OVERLAPS)
+        )
         for name, parts in by_cause.items()
         if numbers[name].estimate and numbers[name].high is not None
     }

@@ -36,7 +36,7 @@ from sengu.experiments.study.analysis.first_year import (
     describe_escalation,
     describe_first_year,
 )
-from sengu.experiments.study.analysis.model_limits import describe_three_faults, describe_wide_risk
+from sengu.experiments.study.analysis.model_limits import describe_wide_risk
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
@@ -142,7 +142,6 @@ def _list_profile_caveats(review: Review, name: str) -> Iterator[Caveat]:
             describe_first_year(year),
             describe_escalation(year),
             describe_data_loss(year),
-            describe_three_faults(year),
             describe_wide_risk(year),
         )
         for note in notes:

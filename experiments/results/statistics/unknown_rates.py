@@ -20,16 +20,17 @@ interval that treats the recorded rates as exact:
     3 years     .950   .976       .973                        .748
     10 years    .960   .959       .931                        .762
 
-The rate of a double fault is the product of two rates, but only the first is scaled here. See
-docs/profiles.md for the size of that error.
+The harm of overlapping faults is multiplied by the ratio of each of their causes. Whole years
+do not record the cause of a second fault, which therefore gets the average ratio.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import lru_cache
-from typing import Final
+from math import prod
+from typing import Final, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
@@ -68,11 +69,13 @@ class RateUncertainty:
     """The uncertainty of the failure rates that affect one design under one profile.
 
     ``rates`` maps causes to distributions that specify the uncertainty of their mean. ``unmet``
-    lists the causes that are too rare to have been sampled well.
+    lists the causes that are too rare to have been sampled well. ``overlaps`` has the share of a
+    cause's contribution that needs further faults, by that cause and then those of the others.
     """
 
     rates: dict[str, Distribution]
     unmet: tuple[UndersampledCause, ...] = ()
+    overlaps: Mapping[tuple[str, ...], float] = field(default_factory=dict)
 
     def rate_ratios(self, cause: str) -> Floats | float:
         """Return draws of the ratio of a cause's true rate to its rate in the profile."""
@@ -80,6 +83,31 @@ class RateUncertainty:
         if distribution is None:
             return 1.0
         return _rate_ratio_quantiles(distribution, _stratified_uniforms(f"rate of {cause}"))
+
+    def harm_ratios(self, cause: str) -> Floats | float:
+        """Return draws of the ratio of a cause's true contribution to that at the stated rates."""
+        from_others: Floats | float = 1.0
+        for (first, *others), share in self.overlaps.items():
+            if first == cause:
+                from_others += share * (prod(map(self.rate_ratios, others)) - 1.0)
+        # The excess of an overlap can be negative, but no contribution is.
+        ratios: Floats = self.rate_ratios(cause) * np.maximum(from_others, 0.0)
+        return ratios
+
+
+class OverlapHarm(NamedTuple):
+    """The part of a mean of whole years that needs two faults at once.
+
+    Attributes:
+        share: the share of the mean in incidents with several faults.
+        unseen: what the overlaps that the years were too few to meet could add to it.
+    """
+
+    share: float = 0.0
+    unseen: float = 0.0
+
+
+NO_OVERLAPS: Final = OverlapHarm()
 
 
 def has_uncertain_rate(distribution: Distribution | None) -> bool:
@@ -95,10 +123,16 @@ def rate_bounds(distribution: Distribution, confidence: float = 0.95) -> tuple[f
     return float(low), float(high)
 
 
-def add_rate_uncertainty(mean: Interval, parts: Parts, uncertainty: RateUncertainty) -> Interval:
+def add_rate_uncertainty(
+    mean: Interval, parts: Parts, uncertainty: RateUncertainty, overlaps: OverlapHarm = NO_OVERLAPS
+) -> Interval:
     """Widen the interval of a mean to include rate uncertainty, at the same confidence level."""
-    draws = _sample_mean(mean, "the mean") * _sample_rate_ratio(parts, uncertainty)
-    return _set_quantile_bounds(mean, draws, draws + _sample_missed_harm(uncertainty))
+    ratios = _sample_rate_ratio(parts, uncertainty)
+    draws = _sample_mean(mean, "the mean") * ratios * (1.0 + overlaps.share * (ratios - 1.0))
+
+    # The interval of the mean allows for unseen overlaps, but only in proportion to one rate.
+    unseen = overlaps.unseen * np.maximum(ratios**2 - ratios, 0.0)
+    return _set_quantile_bounds(mean, draws, draws + unseen + _sample_missed_harm(uncertainty))
 
 
 def add_rate_uncertainty_to_difference(
@@ -116,7 +150,7 @@ def add_rate_uncertainty_to_difference(
     explained = 0.0
     for cause in {**minuend, **subtrahend}:
         gap = _contribution(minuend, cause) - _contribution(subtrahend, cause)
-        ratios = minuend_rates.rate_ratios(cause)
+        ratios = minuend_rates.harm_ratios(cause)
         explained += gap
         rescaled += gap * ratios
         gaps += abs(gap) * ratios
@@ -189,13 +223,16 @@ def _stratified_uniforms(name: str) -> Floats:
 
 
 def _sample_rate_ratio(parts: Parts, uncertainty: RateUncertainty) -> Floats:
-    """Sample the average rate ratio, weighted by each cause's contribution."""
+    """Sample the average rate ratio, weighted by each cause's contribution, if any has one."""
+    if parts and not any(part.estimate for part in parts.values()):
+        return sum(map(uncertainty.rate_ratios, parts), np.zeros(DRAWS)) / len(parts)
+
     rescaled = np.zeros(DRAWS)
     total = np.zeros(DRAWS)
     for cause, part in parts.items():
         if part.estimate:
             draws = _sample_mean(part, cause)
-            rescaled += draws * uncertainty.rate_ratios(cause)
+            rescaled += draws * uncertainty.harm_ratios(cause)
             total += draws
     return np.divide(rescaled, total, out=np.ones(DRAWS), where=total > 0)
 

@@ -12,6 +12,7 @@ class Redundancy(NamedTuple):
     """The condition of one data store.
 
     Attributes:
+        name: the store's name in the design.
         masters: the addresses of the servers that accept writes, or else of the failed masters.
         writes_per_s: the writes that its clients offer.
         has_stale_replica: a replica is running, and may be promoted, but is falling behind.
@@ -19,6 +20,7 @@ class Redundancy(NamedTuple):
         is_volatile: a server that restarts has no data.
     """
 
+    name: str
     masters: tuple[str, ...]
     writes_per_s: float
     has_stale_replica: bool
@@ -53,6 +55,7 @@ def _read_store(store: Store, writes_per_s: float) -> Redundancy:
 
     masters = {master.address for master in writers} or store.masters
     return Redundancy(
+        name=store.name,
         masters=tuple(sorted(masters)),
         writes_per_s=writes_per_s,
         has_stale_replica=any(server.process.running for server in behind),

@@ -11,6 +11,7 @@ import numpy as np
 
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.annual.harm import Floats
+from sengu.experiments.annual.sources import compute_three_faults_s
 from sengu.experiments.annual.summary import minutes_by_stage, summarise_year
 from sengu.experiments.results.downtime_breakdown import tabulate_parts
 from sengu.experiments.results.metrics import (
@@ -32,8 +33,6 @@ from sengu.experiments.study.analysis.first_year import (
     describe_first_year,
 )
 from sengu.experiments.study.analysis.model_limits import (
-    compute_three_faults_s,
-    describe_three_faults,
     describe_wide_risk,
 )
 from sengu.experiments.study.analysis.paired_comparison import Ranking, Standing
@@ -199,7 +198,6 @@ class ModelEstimates(AnnualEstimates):
 
     def describe_method(self, stored: StoredYears | None) -> Iterator[str]:
         yield from self._describe_data_losses()
-        yield from self._describe_worst(describe_three_faults, measure=compute_three_faults_s)
         yield from self._describe_worst(
             partial(describe_wide_risk, longer_than_s=self._long_split_brain_s),
             measure=lambda year: year.risk(self._long_split_brain_s).high or 0.0,
@@ -257,7 +255,9 @@ class ModelEstimates(AnnualEstimates):
                 "profile": summary.profile,
                 "incidents": summary.runs,
                 "long_split_brain_s": summary.long_split_brain_s,
-                "three_faults_s_per_year": compute_three_faults_s(self.totals[summary.point]),
+                "three_faults_s_per_year": compute_three_faults_s(
+                    fault.source for fault in self.totals[summary.point].faults
+                ),
                 "numbers": _to_plain(summary.numbers),
                 "stores": stores,
                 "unserved_minutes_by_cause": _to_plain(downtime["cause"]),

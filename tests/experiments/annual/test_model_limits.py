@@ -1,4 +1,4 @@
-"""An annual estimate says what it leaves out, and what its table of causes hides."""
+"""An annual estimate says why a bound is wide, and what its table of causes hides."""
 
 import shlex
 
@@ -6,80 +6,19 @@ import pytest
 
 import sengu
 from sengu.experiments.annual import estimator
-from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
-from sengu.experiments.annual.harm import to_vector
-from sengu.experiments.annual.sources import list_sources
-from sengu.experiments.api.annual_table import remark_on_year
 from sengu.experiments.api.latent_faults import describe_study_latent_faults
 from sengu.experiments.api.planning import StudyRequest, build_study, build_varied_study
-from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study.analysis.model_limits import (
-    compute_three_faults_s,
-    describe_three_faults,
     describe_wide_risk,
 )
-from sengu.sim.clock import YEAR_S
 from tests.experiments.annual.small_cases import ALONE, estimate, fault, profile
 from tests.validation.campaign.closed_forms import REDIS
 
-WEBS = ["web1", "web2", "web3"]
-THREE_WEBS = {
-    "hosts": {"dc": ["db", *WEBS]},
-    "redis": {"shop": {"master": "db"}},
-    "applications": {"web": {"instances": WEBS, "stores": ["shop"]}},
-}
 NOTICED = "profile.faults.latent-fault.noticed"
 
 
 def words(result):
     return " ".join(str(result).split())
-
-
-@pytest.fixture
-def small_effort(monkeypatch):
-    monkeypatch.setattr(estimator, "FULL", estimator.ROUGH._replace(max_events=3000))
-
-
-def test_three_faults_at_once_are_reported_with_their_time(small_effort):
-    """If this fails, a design that survives every pair would seem never to be down."""
-    results = sengu.run(THREE_WEBS, profile(disk=fault("down", WEBS, "1y", "10d")), workers=1)
-    note = "Three faults at once (10 min a year) are left out"
-    assert note in words(results)
-    [year] = results._stored.estimates.totals.values()
-    assert note in "".join(remark_on_year(year, brief=True))
-    [summary] = results.json()["annual"]["summaries"]
-    assert summary["three_faults_s_per_year"] == pytest.approx((10 / 375.25) ** 3 * YEAR_S)
-
-
-def test_a_sweep_names_the_row_with_three_faults(small_effort):
-    """If this fails, the note would seem to apply to every row, or be repeated for each."""
-    rates = profile(disk=fault("down", WEBS, "1y", "10d"))
-    vary = {"profile.faults.disk.mtbf": ["100y", "1y", "2y"]}
-    text = words(sengu.sweep(THREE_WEBS, rates, vary, workers=1))
-    assert "mtbf=1y: three faults at once (10 min a year)" in text
-    assert text.count("faults at once") == 1
-
-
-def test_a_stored_study_counts_at_boot_faults_among_the_three(small_effort, tmp_path):
-    """If this fails, the note would vanish when the study is reopened."""
-    stuck = {"fault": "down", "on": "applications", "at-boot": "50%", "lasts": "20d"}
-    rates = profile(reboot=fault("reboot", WEBS, "1y"), stuck=stuck)
-    for results in (
-        sengu.run(THREE_WEBS, rates, out=tmp_path, workers=1),
-        sengu.open_study(tmp_path),
-    ):
-        [year] = results._stored.estimates.totals.values()
-        assert compute_three_faults_s(year) == pytest.approx((10 / 365.25) ** 3 * YEAR_S, rel=0.01)
-
-
-@pytest.mark.parametrize("name", shipped("profile"))
-def test_shipped_profiles_rarely_have_three_faults(name):
-    """If this fails, ordinary designs would get the note, and nobody would read it."""
-    [point] = build_study("deck-full", name, StudyRequest()).points
-    zero = to_vector({}, ())
-    sources = list_sources(point.design, point.profile)
-    harmless = YearlyTotal(tuple(YearlyFault(source, (), zero, zero, zero) for source in sources))
-    assert not describe_three_faults(harmless)
 
 
 @pytest.mark.parametrize(("mtbf", "is_wide"), [("1y", False), ("2d", True)])

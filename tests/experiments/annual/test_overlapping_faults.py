@@ -19,11 +19,17 @@ from sengu.experiments.annual.incidents import History, Incident, simulate
 from sengu.experiments.annual.sampling import Injection
 from sengu.experiments.annual.setup import Setup
 from sengu.experiments.cache.settings import disable_cache
+from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
-from sengu.sim.clock import NS_PER_S
+from sengu.sim.clock import NS_PER_S, YEAR_S
 from tests.experiments.annual.small_cases import ALONE, estimate, fault, profile
 from tests.support.parameters import slow_unless
-from tests.validation.campaign.closed_forms import CASES, REDIS, cut_replica, two_second_causes
+from tests.validation.campaign.closed_forms import (
+    CASES,
+    REDIS,
+    cut_replica,
+    two_second_causes,
+)
 from tests.validation.campaign.exact import contains, estimate_case, read_last_row, sweep_case
 
 SLOW_CASES = ("both-stuck-at-boot", "two-second-causes")
@@ -151,6 +157,44 @@ def test_whole_years_allow_for_a_pair_that_they_missed():
     assert lost.estimate < 1000 and lost.thin
     assert answer < lost.high < 4 * answer
     assert lost.ci() in lost.text()
+
+
+def test_a_replica_that_stays_behind_loses_all_writes_since():
+    """If this fails, a replica that gave up years ago would count as weeks behind."""
+    design = {
+        "hosts": ["db1", "db2", "admin", "web"],
+        "mysql": {"shop": {"master": "db1", "slaves": ["db2"], "master-retry-count": 3}},
+        "orchestrator": {"shop": ["admin"]},
+        "haproxy": {"lb": ["web"]},
+        "applications": {"web": {"instances": ["web"], "stores": {"shop": {"write-rate": "50/s"}}}},
+    }
+    rates = profile(
+        cut=fault("cut", ["db1-db2"], "1y", "1h"), stop=fault("down", ["db1"], "2y", "1h")
+    )
+    year = estimate(design, rates)
+    assert "can stay behind" in year.fallback
+
+    # In two lives of three, the cut comes first, and the crash then loses two years of writes.
+    per_year = 2 / 3 * 2 * YEAR_S * 50 / SERVICE_LIFE_YEARS
+    assert contains(year.interval_of("writes_lost"), per_year)
+
+
+def test_a_total_loss_does_not_widen_the_interval_of_another_store():
+    """If this fails, a store that loses a second of writes would get a bound of millions."""
+    stores = ("volatile", "durable")
+    design = {
+        "hosts": ["a", "b", "c", "d", "web"],
+        "redis": {
+            "volatile": {"master": "a", "replicas": ["b"], "save": ""},
+            "durable": {"master": "c", "replicas": ["d"], "appendonly": True},
+        },
+        "sentinel": {store: {"processes": ["web"], "quorum": 1} for store in stores},
+        "applications": {"site": {"instances": ["web"], "stores": list(stores)}},
+    }
+    year = estimate(design, profile(crash=fault("down", "redis", "1y", "10min")), rough=True)
+    volatile, durable = (year.interval_of(f"writes_lost:{store}") for store in stores)
+    assert durable.high < 100
+    assert volatile.high > 1000
 
 
 @pytest.mark.parametrize(("gap_min", "splits"), [(14, 3), (16, 1)])

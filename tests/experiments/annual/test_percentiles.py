@@ -76,6 +76,20 @@ def test_the_interval_covers_the_exact_percentile(p, per_year) -> None:
     assert np.median([interval.high / interval.low for interval in intervals]) < 2
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("per_year", [1, 5])
+def test_the_99th_percentile_has_its_nominal_coverage(per_year) -> None:
+    """A sample that happens to lack long outages would put the upper bound too low."""
+    exact_s = solve_quantile(0.99, per_year, mean_s=60)
+    misses = 0
+    for seed in range(200):
+        outages_s = np.random.default_rng(seed).exponential(60, size=100)
+        years = draw_years((per_year, outages_s, outages_s.max()), seed=seed)
+        interval = years.quantile(0.99)
+        misses += not interval.low <= exact_s <= interval.high
+    assert misses <= 0.05 * 200
+
+
 def test_a_rare_disaster_is_not_the_bound_of_a_bad_year() -> None:
     """Doubt about outages of a minute would raise the bound to the worst of all drawn years."""
     years = draw_years((1, np.linspace(5, 15, 20), 60), (0.001, [400_000] * 4, 0))

@@ -8,6 +8,7 @@ import pyarrow as pa
 import pytest
 
 import sengu
+from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.unseen_overlaps import (
     FaultClass,
@@ -95,3 +96,17 @@ def test_a_design_without_a_replica_has_a_useful_bound() -> None:
     downtime = sengu.run(ALONE, rates, years=20, workers=1).downtime
     assert downtime.is_rough
     assert downtime.low < 20 < downtime.high < 100
+
+
+@pytest.mark.parametrize("lasts_h", [5, 200])
+def test_the_range_of_whole_years_follows_both_rates_of_a_pair(lasts_h: float) -> None:
+    """Five times the rate would seem to give five times the pairs, whether seen or unseen."""
+    web = {"instances": ["a", "b"], "stores": ["shop"]}
+    design = {"hosts": ["a", "b", "db"], "redis": {"shop": "db"}, "applications": {"web": web}}
+    every = {"law": "exponential", "mean": "0.5y", "low": "0.1y", "high": "2.5y"}
+    rates = profile(crash=fault("down", ["a", "b"], every, f"{lasts_h}h"))
+    [summary] = sengu.run(design, rates, years=YEARS, workers=1).summary().designs
+
+    per_year = YEAR_S / (0.1 * YEAR_S + lasts_h * HOUR_S)
+    exact = compute_minutes(per_year, lasts_h * HOUR_S, at_once=2)
+    assert exact < summary.rate_range(DOWNTIME).high
