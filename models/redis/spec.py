@@ -172,8 +172,12 @@ class RedisGroupSpec(RedisSpec):
     written anew at each start.
     """
     asks_sentinel: YesNo = False
-    """Whether each start asks the Sentinels for the master, as the start scripts of Helm charts do.
+    """Whether each start asks the Sentinels for the master, as the script of Bitnami's chart does.
     An old master then returns as a replica. If no Sentinel answers, `forgets-role` decides.
+    """
+    asks_sentinel_at_boot: YesNo = False
+    """Like `asks-sentinel`, but only for the first start on a rebooted host or in a new pod, as
+    with an init container. A restart of the process alone does not ask.
     """
     restart: SupervisorDelay = None
 
@@ -212,9 +216,9 @@ class RedisGroupSpec(RedisSpec):
             )
         require_distinct_hosts(self.replicas, (*place, "replicas"))
 
-        if self.asks_sentinel and place[-1] not in design.sentinel:
-            message = "asks-sentinel needs a sentinel block of the same name"
-            raise FieldError((*place, "asks-sentinel"), message)
+        if (self.asks_sentinel or self.asks_sentinel_at_boot) and place[-1] not in design.sentinel:
+            key = "asks-sentinel" if self.asks_sentinel else "asks-sentinel-at-boot"
+            raise FieldError((*place, key), f"{key} needs a sentinel block of the same name")
 
         known = design.consul.external_nodes if design.consul is not None else {}
         if self.published is not None and self.published not in known:

@@ -241,7 +241,7 @@ REDIS: Final = System(
         }
     },
     marks={"writes-lost": label_lost_writes},
-    facts=("dataset",),
+    facts=("dataset", "asks-sentinel-at-boot"),
     changes=(
         propose_sentinels,
         propose_replica,

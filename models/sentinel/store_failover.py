@@ -52,6 +52,8 @@ class Sentinels(ManagerOf[RedisStore]):
     retyping: Final[Timer]
     unseen_master: Server | None = hidden(None)
     """The master that an operator promoted while no Sentinel was running."""
+    rebooted_hosts: frozenset[str] = hidden(frozenset())
+    """With ``asks-sentinel-at-boot``: the hosts whose Redis has not started since their boot."""
 
     def __init__(self, infra: Infrastructure, store: RedisStore, clusters: Clusters) -> None:
         """Start the Sentinels in the steady state, knowing the servers and each other."""
@@ -67,17 +69,21 @@ class Sentinels(ManagerOf[RedisStore]):
         self.group = SentinelGroup(self.kernel, store.name, instances, master, *scripts)
 
         for program in sorted(spec.processes):
-            host = spec.processes[program]
-            process = infra.table.make(program, host, spec.restart, group=store.name)
+            host_name = spec.processes[program]
+            process = infra.table.make(program, host_name, spec.restart, group=store.name)
             process.start()
             sentinel = self.group.add(process, spec, infra.network, master)
-            sentinel.stale_entries = spec.stale_entries.get(host, 0)
+            sentinel.stale_entries = spec.stale_entries.get(host_name, 0)
         self.group.settle()
 
         for server in store.servers.values():
             server.hellos_per_s = len(self.group.members) * NS_PER_S / HELLO_NS
             if store.spec.asks_sentinel:
                 server.find_master = self._answer_start_script
+            elif store.spec.asks_sentinel_at_boot:
+                server.find_master = self._answer_init_container
+                host = server.process.host
+                host.power_listeners += (partial(self._on_power, host.name),)
 
     def _iter_running(self) -> Iterator[Sentinel]:
         """Iterate lazily, so that a watch depends only on the Sentinels that it has examined."""
@@ -226,6 +232,18 @@ class Sentinels(ManagerOf[RedisStore]):
 
         master = self.store.servers[sentinel.reported_master]
         return Resolution((master,), checks_role=True)
+
+    def _on_power(self, host: str, is_on: bool) -> None:
+        if not is_on:
+            self.rebooted_hosts |= {host}
+
+    def _answer_init_container(self, host: str) -> RedisServer | None:
+        """Answer like `_answer_start_script`, but only at the first start after a boot."""
+        if host not in self.rebooted_hosts:
+            return None
+
+        self.rebooted_hosts -= {host}
+        return self._answer_start_script(host)
 
     def _answer_start_script(self, host: str) -> RedisServer | None:
         """Return the master that Sentinel names to a script on ``host``; None without a reply.

@@ -275,7 +275,8 @@ CASES = {
     ),
     "dead-sentinels-counted": Case(
         files(sentinel=f"{sentinel(2, B, C)}\nsentinel known-sentinel shop {B} 0 old"),
-        "shop: 3 Sentinels, and stale entries (1 on ",
+        f"shop: 3 Sentinels, and stale entries (1 on sentinel1); no majority without {B}; "
+        "an error unless a Sentinel whose file was not read has fewer",
         files(sentinel=sentinel(2, B, C)),
     ),
     "cut-off-master-takes-writes": Case(

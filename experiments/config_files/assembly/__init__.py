@@ -4,7 +4,7 @@ Each program has its own reader and lint rules in ``programs``. This package han
 all programs together.
 
 programs.py       the registry of programs, and file type detection by content
-non_config.py     files that are not configuration: logs, tables, binaries
+non_config.py     files that are not configuration: logs, tables, empty files
 repository.py     false matches and missed programs in a whole repository
 text.py           decoding of files
 paths.py          choosing among files by their paths
@@ -16,6 +16,7 @@ embedded.py       files and settings inside manifests and containers
 processes.py      the programs that a container runs, and their settings
 compose.py        the container of each Compose service; dockerfile.py: the container's image
 compose_file.py   a Compose project; compose_merge.py: merging; interpolation.py: variables
+restart_policies.py  whether Docker restarts the container of a Compose service
 scripts.py        set-up scripts: the files that they write and the containers that they run
 ansible/          Ansible: the files and commands that playbooks give each host
 kubernetes/       manifests, Helm charts and operators: the files that each pod would have

@@ -32,6 +32,7 @@ from sengu.experiments.config_files.assembly.processes import (
     split_image,
 )
 from sengu.experiments.config_files.assembly.programs import MANAGERS
+from sengu.experiments.config_files.assembly.restart_policies import read_restart_policy
 from sengu.experiments.config_files.base.containers import Container, Mount, start_command
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.errors import Mark
@@ -364,17 +365,15 @@ class _Service(ContainerPrograms):
         entry = self.container.service
         service = entry.words[0]
         guesses = []
-        if entry.text("restart") == "no":
-            guesses.append("that a crashed container is restarted (restart: no)")
-
         count = entry.text("deploy", "replicas") or entry.text("scale")
         if count in ("", "0", "1") and service in self.project.scaled_services:
             count, script = self.project.scaled_services[service]
             guesses.append(f"that {service} is scaled as in {script}")
 
         instance = replace(instance or self._build_instance(), guesses=tuple(guesses))
+        policy = read_restart_policy(self.container)
         configs = [
-            replace(config, unread=(*self.missing, *config.unread))
+            replace(config, unread=(*self.missing, *config.unread), restart_policy=policy)
             for config in super().configs(instance)
         ]
         if not count.isdecimal() or count in ("0", "1"):
@@ -402,7 +401,9 @@ class _Service(ContainerPrograms):
         if derived and not stores:
             merged = self._merge_settings(derived[0], Instance(self.container.mark))
             stores = [replace(merged, hosts=())]
-        return [*stores, *others]
+
+        policy = read_restart_policy(self.container)
+        return [*(replace(config, restart_policy=policy) for config in stores), *others]
 
 
 def _find_config_target(line: Directive) -> str:

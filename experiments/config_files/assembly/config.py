@@ -15,6 +15,7 @@ from sengu.experiments.config_files.base.programs import ConfiguredProgram
 from sengu.experiments.config_files.base.shell.expansion import is_known
 from sengu.experiments.config_files.programs.kubernetes.pods import PodSet
 from sengu.experiments.config_files.programs.redis.role_reset import RoleReset
+from sengu.experiments.config_files.programs.redis.sentinel_query import SentinelQuery
 
 TEMPLATE_NOTE: Final = "a template, so its variables are assumed; pass the rendered file"
 
@@ -30,6 +31,16 @@ class Release(NamedTuple):
     number: str
     line: Directive | None = None
     floating: bool = False
+
+
+class RestartPolicy(NamedTuple):
+    """The ``delay`` until Docker restarts a crashed container; None if it stays stopped.
+
+    ``line`` is the policy, or the service if it has none.
+    """
+
+    delay: str | None
+    line: Directive
 
 
 @dataclass(frozen=True)
@@ -91,6 +102,7 @@ class Config:
         scripts: the given files that have the name of a script that it runs.
         role_reset: for a Redis server or its unit, why each start restores its initial role.
         sentinel_query: for a Redis server, where its start asks the Sentinels for its role.
+        restart_policy: that of its Compose service, unless something else restarts the program.
         hides_announced: whether its announced address is no alias of its host, because another
             host has or announces it too.
     """
@@ -105,7 +117,8 @@ class Config:
     instance: Instance | None = None
     scripts: tuple[str, ...] = ()
     role_reset: RoleReset | None = None
-    sentinel_query: Mark | None = None
+    sentinel_query: SentinelQuery | None = None
+    restart_policy: RestartPolicy | None = None
     hides_announced: bool = False
 
     @cached_property

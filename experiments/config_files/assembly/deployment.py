@@ -10,7 +10,12 @@ from functools import cached_property
 from pathlib import PurePath
 from typing import Final, NamedTuple
 
-from sengu.experiments.config_files.assembly.config import TEMPLATE_NOTE, Config, Release
+from sengu.experiments.config_files.assembly.config import (
+    TEMPLATE_NOTE,
+    Config,
+    Release,
+    RestartPolicy,
+)
 from sengu.experiments.config_files.assembly.inventory import Inventory, build_inventory
 from sengu.experiments.config_files.assembly.kubernetes.workloads import resolve_pods
 from sengu.experiments.config_files.assembly.machines import Machines
@@ -206,6 +211,11 @@ class Deployment:
     def unit_of(self, program: str) -> Directive | None:
         """Return the first systemd unit that starts a program."""
         return next((unit.root for unit in self.units_of(program)), None)
+
+    def containers_of(self, program: str) -> list[tuple[Config, RestartPolicy]]:
+        """Return the Compose containers that run a program, each with its restart policy."""
+        configs = (config for config in self.configs if config.program.started_as[:1] == (program,))
+        return [(config, config.restart_policy) for config in configs if config.restart_policy]
 
     def site_of(self, host: str) -> str | None:
         """Return the site of a host, if the user gave one."""

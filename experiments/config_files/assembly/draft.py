@@ -285,7 +285,7 @@ class Draft(Inventory):
         return {"version": Sourced(default, ASSUMED)} if default else {}
 
     def restart_option(self, program: str, master: str = "") -> dict[str, Any]:
-        """Return a program's ``restart`` delay, from its systemd units or an assumed default."""
+        """Return a program's ``restart`` delay, from its units or containers, or else a default."""
         settings = []
         for unit in self.deployment.units_of(program):
             server = self.server_settings(unit, ())
@@ -293,6 +293,13 @@ class Draft(Inventory):
             delay = self._read_restart(program, unit.root)
             text = f"after {delay.value}" if delay else "no"
             settings.append(Setting(server, text, text, unit.root.at("service", "restart"), delay))
+
+        for config, policy in self.deployment.containers_of(program):
+            server = self.server_settings(config, ())
+            server = server._replace(is_master=bool(master) and server.host == master)
+            delay = Sourced(policy.delay, self.origin(policy.line))
+            text = f"after {policy.delay}" if policy.delay else "no"
+            settings.append(Setting(server, text, text, policy.line, delay))
 
         if not settings:
             return {"restart": Sourced(RESTART, ASSUMED)}

@@ -10,6 +10,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby
 from operator import attrgetter
+from pathlib import PurePath
 from pkgutil import resolve_name
 from typing import TYPE_CHECKING, Any, Final
 
@@ -26,6 +27,7 @@ from sengu.experiments.config_files.base.instructions import (
     read_duration,
     require,
 )
+from sengu.experiments.config_files.base.places import Place, format_places
 from sengu.models.base.spec.quantities import file_key
 
 if TYPE_CHECKING:
@@ -35,6 +37,12 @@ if TYPE_CHECKING:
     from sengu.models.base.spec.base import StrictModel
     from sengu.models.base.system import PlacedProgram
     from sengu.sim.distributions import Distribution
+
+_SERVERS: Final = {
+    "redis_cluster": "redis-server",
+    **dict.fromkeys(("mysql", "galera", "group_replication"), "mysqld"),
+}
+"""The executables that are not named like their system's unit or process."""
 
 _PROGRAMS: Final = (
     *("consul", "etcd", "kubernetes", "patroni", "cloudnative-pg", "postgresql", "redis"),
@@ -99,9 +107,10 @@ def list_steps(
         programs = _list_programs(after, block, change.name)
         if any(restarts.values()) and "restart" in renderer.warnings:
             steps.append(renderer.warn_about("restart"))
-        steps += _list_supervisor_steps(programs, restarts, change)
+        services = [*_list_compose_steps(programs, restarts, deployment)]
+        steps += services or _list_supervisor_steps(programs, restarts, change)
         supervisor = find_renderer(block).supervisor
-        if supervisor and any(restarts.values()) and not change.is_new:
+        if supervisor and any(restarts.values()) and not (change.is_new or services):
             steps.append(supervisor)
         steps += _list_front_steps(after, block, change)
         steps += _list_risks(find_renderer(block), change)
@@ -208,6 +217,23 @@ def _list_host_steps(before: DesignSpec, after: DesignSpec) -> Iterator[Step]:
     for name in (name for name in after.address if name not in before.address):
         hosts = ", ".join(after.address[name].hosts)
         yield require(f"the master has a virtual IP, {name}, in the subnet of {hosts}")
+
+
+def _list_compose_steps(
+    programs: list[PlacedProgram], restarts: Values, deployment: Deployment | None
+) -> Iterator[Step]:
+    """Yield the restart policy for the Compose services of a block that have none."""
+    if not restarts.get(("restart",)) or deployment is None or not programs:
+        return
+
+    system = programs[0].system
+    executable = _SERVERS.get(system.name) or system.unit or system.process
+    containers = deployment.containers_of(executable)
+    marks = [policy.line.mark for _, policy in containers if policy.delay is None]
+    if marks:
+        places = format_places([Place(mark.source, mark.line) for mark in marks])
+        text = f"in the services at {places}; needs new containers. Docker chooses the delay"
+        yield Step(text, ("restart: unless-stopped",), PurePath(marks[0].source).name)
 
 
 def _list_supervisor_steps(

@@ -8,7 +8,7 @@ import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import Final, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.errors import Mark
@@ -24,6 +24,12 @@ _LAUNCHER: Final = re.compile(r".*(?:\.sh|entrypoint|wait.*|python[\d.]*|service
 
 _QUOTED: Final = re.compile(r"""\\.|"(?>\\.|[^"\\])*+"|'[^']*'""", re.DOTALL)
 """An escaped character, or a string in single or double quotes."""
+
+
+Frequency = Literal["each start", "each pod", "once"]
+"""How often a step of a start runs. A restarted container keeps its pod, whose init containers do
+not run again.
+"""
 
 
 class Mount(NamedTuple):

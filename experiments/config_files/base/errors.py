@@ -60,6 +60,7 @@ class Mark:
     ``gap`` is set if the line at this position depends on something that was not evaluated.
     ``alias`` is set if the key at this position has another spelling: (canonical, as written).
     ``defaults`` are the texts that stand in for unset variables here, as in ``${NAME:-text}``.
+    ``pod_name`` is a DNS name on this line, as written, that resolves to a pod's own address.
     """
 
     source: str
@@ -68,6 +69,7 @@ class Mark:
     gap: Gap | None = field(default=None, compare=False, repr=False)
     alias: tuple[str, str] | None = field(default=None, compare=False, repr=False)
     defaults: tuple[str, ...] = field(default=(), compare=False, repr=False)
+    pod_name: str = field(default="", compare=False, repr=False)
 
     def error(self, message: str) -> SpecError:
         """Return a `SpecError` at this position."""

@@ -7,7 +7,7 @@ from typing import Final
 
 from tests.validation.advice.patroni_trials import SECOND, patroni_file
 from tests.validation.advice.redis_trials import REDIS, SENTINEL_CONF
-from tests.validation.advice.trial import A, B, C, Change, Trial
+from tests.validation.advice.trial import NO_PROGRAM, A, B, C, Change, Trial
 
 _PRIMARY_CHECK: Final = "option httpchk OPTIONS /primary"
 
@@ -121,6 +121,15 @@ TRIALS: Final[Mapping[str, Trial]] = {
     "servers-not-checked": Trial(
         {"patroni.yml": patroni_file(), "haproxy.cfg": proxy_file(_PRIMARY_CHECK, "")},
         (Change("haproxy.cfg", "server db1", f"default-server check {_OPTIONS}\n  server db1"),),
+    ),
+    "name-resolved-once, pod": Trial(
+        {"haproxy.cfg": proxy_file("server db0 db-0.db.shop.svc.cluster.local:5432")},
+        (
+            Change(
+                "haproxy.cfg", "local:5432", "local:5432 resolvers cluster init-addr last,libc,none"
+            ),
+        ),
+        tried=NO_PROGRAM,
     ),
     "name-resolved-once": Trial(
         {"haproxy.cfg": proxy_file("server master shop.service.consul:5432")},

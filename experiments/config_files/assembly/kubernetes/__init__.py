@@ -10,6 +10,7 @@ opstree.py        resources of OpsTree's operator; config_maps.py: the ConfigMap
 pod_containers.py the containers of a StatefulSet or Deployment
 pod_groups.py     which workloads form a cluster; pod_clusters.py: the files of that cluster
 pod_names.py      the pods behind DNS names
+release_names.py  a chart's pods under their names in other files
 pod_files.py      synthetic configuration files of pods
 workloads.py      the pods of all files together
 """

@@ -98,6 +98,17 @@ def _full_name(values: Directive, release: str, chart: str) -> str:
     return as_name(f"{release}-{chart}" if release else chart)
 
 
+def _name_pattern(name: str) -> str:
+    """Return the pattern of a `_full_name` in a cluster.
+
+    If the release is unknown, ``name`` is only the chart's. The release then precedes it, or
+    replaces it if it contains it.
+    """
+    if name in _BY_NAME:
+        return f"[a-z0-9-]*{re.escape(name)}[a-z0-9-]*"
+    return f"(?:.+-)?{re.escape(name)}"
+
+
 def _bitnami_pods(name: str, section: Directive, key: str, default: int) -> PodSet:
     """Return a set of Bitnami pods. A custom ``affinity`` replaces the preset."""
     pods = numbered_pod_set("redis", name, section, key, default)
@@ -155,7 +166,7 @@ def _bitnami_redis_files(values: Directive, release: str) -> Iterator[PodFile]:
         pods = replace(
             master,
             pods=(master.pods[0], *pod_names(f"{name}-replicas", others)),
-            name_pattern=rf"(?:.+-)?{re.escape(name)}-(?:{first}|replicas)-\d+",
+            name_pattern=rf"{_name_pattern(name)}-(?:{first}|replicas)-\d+",
             scale_up_setting="architecture: replication, with sentinel.enabled: true",
             budget=None,
             unsimulated=(*_describe_persistence(*servers), *unknown),
@@ -167,8 +178,9 @@ def _bitnami_redis_files(values: Directive, release: str) -> Iterator[PodFile]:
     pods = _bitnami_pods(f"{name}-node", replica, "replicaCount", 3)
     pods = replace(
         pods,
+        name_pattern=rf"{_name_pattern(name)}-node-\d+",
         hands_over="safely",
-        asks_sentinel=True,  # start-node.sh
+        asks_sentinel="each start",  # start-node.sh
         unsimulated=(*pods.unsimulated, *unknown),
         sentinel_version=pod_files.parse_tag_version(sentinel.text("image", "tag")),
     )
@@ -237,11 +249,12 @@ def _redis_ha_pods(values: Directive, release: str) -> PodSet:
 
     return replace(
         pods,
-        name_pattern=rf"(?:.+-)?{pods.name_pattern}",
+        name_pattern=rf"{_name_pattern(name)}-server-\d+",
         spread=spread,
         remedy="hardAntiAffinity: true",
         hands_over="plain",
-        asks_sentinel=True,  # config-init.sh
+        asks_sentinel="each pod",  # config-init.sh, in an init container
+        service_roles=("announce", "server"),  # redis-ha-announce-service.yaml
         budget=values.last("podDisruptionBudget"),
         guesses=(_NO_HAPROXY,) if is_enabled(values.at("haproxy", "enabled")) else (),
         unsimulated=tuple(unsimulated),
@@ -322,6 +335,7 @@ def _bitnami_mysql_files(values: Directive, release: str) -> Iterator[PodFile]:
         replicas,
         store="mysql",
         pods=(*first.pods, *replicas.pods),
+        name_pattern=rf"{_name_pattern(name)}-(?:primary|secondary)-\d+",
         scale_up_setting="",
         unsimulated=first.unsimulated or replicas.unsimulated,
         budget=None,

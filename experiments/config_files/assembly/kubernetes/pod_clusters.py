@@ -36,6 +36,7 @@ from sengu.experiments.config_files.assembly.kubernetes.pod_groups import (
     workload_store,
 )
 from sengu.experiments.config_files.assembly.kubernetes.pod_names import (
+    list_changing_names,
     map_names_to_pods,
     substitute_pod_names,
 )
@@ -87,8 +88,9 @@ def expand_pods(configs: Sequence[Config], files: Sequence[str] = ()) -> list[Co
 
     others, notes = _drop_superseded(others, pod_configs, workloads, manifests)
     names = map_names_to_pods(servers + auxiliary, manifests)
+    changing = list_changing_names(servers + auxiliary, manifests)
     resolved = [
-        replace(config, root=substitute_pod_names(config.root, names))
+        replace(config, root=substitute_pod_names(config.root, names, changing))
         for config in pod_configs + others
     ]
     return attach_notes(resolved, notes)

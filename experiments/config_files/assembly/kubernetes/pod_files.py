@@ -26,6 +26,7 @@ from sengu.experiments.config_files.programs.kubernetes.pods import (
 from sengu.experiments.config_files.programs.mysql.reader import MYSQL_FILES
 from sengu.experiments.config_files.programs.patroni.reader import PATRONI_FILES
 from sengu.experiments.config_files.programs.redis.reader import REDIS_FILES
+from sengu.experiments.config_files.programs.redis.sentinel_query import SentinelQuery
 from sengu.experiments.config_files.programs.redis_cluster.creation import cluster_nodes
 from sengu.experiments.config_files.programs.redis_cluster.reader import CLUSTER_NODES
 from sengu.experiments.config_files.programs.sentinel.reader import SENTINEL_FILES
@@ -45,6 +46,7 @@ def pod_config(file: PodFile) -> Config:
     """Return the configuration of a pod, which sengu treats as a host."""
     mark = file.root.mark
     is_declared = file.pod and (file.pod_set is None or file.program is MYSQL_FILES)
+    frequency = file.pod_set.asks_sentinel if file.pod_set else None
     return Config(
         program=file.program,
         name=mark.source,
@@ -52,7 +54,7 @@ def pod_config(file: PodFile) -> Config:
         hosts=(file.pod,) if file.pod else (),
         pod_set=file.pod_set,
         instance=Instance(mark, is_container=True) if is_declared else None,
-        sentinel_query=mark if file.pod_set and file.pod_set.asks_sentinel else None,
+        sentinel_query=SentinelQuery(mark, frequency) if frequency else None,
     )
 
 

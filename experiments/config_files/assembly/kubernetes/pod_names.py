@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
 from typing import Final
 
 from sengu.experiments.config_files.assembly.kubernetes.manifests import Manifest
 from sengu.experiments.config_files.assembly.kubernetes.pod_containers import Workload
 from sengu.experiments.config_files.base.directives import Directive
+from sengu.experiments.config_files.base.errors import Mark
 
 _ADDRESS: Final = re.compile(
     r"address|host|seeds|announce-ip|node-name|(?:slave|replica)of|monitor"
@@ -39,8 +41,25 @@ def map_names_to_pods(
     return names
 
 
-def substitute_pod_names(line: Directive, names: Mapping[str, list[str]]) -> Directive:
-    """Replace DNS names with pod names. In a member list, a Service expands to all its pods."""
+def list_changing_names(workloads: Sequence[Workload], manifests: Sequence[Manifest]) -> set[str]:
+    """Return the names that resolve to a pod's own address: pods and headless Services."""
+    names = {pod for workload in workloads for pod in workload.pods}
+    for manifest in manifests:
+        kind, name = manifest.key
+        if kind == "Service" and manifest.root.text("spec", "clusterIP") == "None":
+            names.add(name)
+        elif kind == "Service":
+            names.discard(name)
+    return names
+
+
+def substitute_pod_names(
+    line: Directive, names: Mapping[str, list[str]], changing: Collection[str] = ()
+) -> Directive:
+    """Replace DNS names with pod names. In a member list, a Service expands to all its pods.
+
+    The position of a ``server`` line keeps the name as written, if it is ``changing``.
+    """
     key_length = 2 if line.words[:1] == ("sentinel",) else 1
     key = " ".join(line.words[:key_length])
 
@@ -55,5 +74,16 @@ def substitute_pod_names(line: Directive, names: Mapping[str, list[str]]) -> Dir
     # The word after "server" or "sentinel monitor" is a label, not a host.
     start = {"server": 2, "sentinel monitor": 3}.get(key, 1)
     values = tuple(_HOST.sub(resolve, word) for word in line.words[start:])
-    children = tuple(substitute_pod_names(child, names) for child in line.inside)
-    return Directive(line.words[:start] + values, line.mark, children)
+    children = tuple(substitute_pod_names(child, names, changing) for child in line.inside)
+    mark = _note_pod_name(line, changing)
+    return Directive(line.words[:start] + values, mark, children)
+
+
+def _note_pod_name(line: Directive, changing: Collection[str]) -> Mark:
+    """Return the position of a line, with the name of HAProxy's server if that is ``changing``."""
+    match line.words:
+        case ("server", _, address, *_) | ("server-template", _, _, address, *_):
+            name = _HOST.search(address.rpartition("@")[2])
+            if name and name[1] in changing:
+                return replace(line.mark, pod_name=name[0])
+    return line.mark

@@ -14,6 +14,12 @@ from sengu.experiments.config_files.assembly.config import Config
 from sengu.experiments.config_files.assembly.kubernetes.operators import ZALANDO_ANTI_AFFINITY
 from sengu.experiments.config_files.assembly.kubernetes.pod_clusters import expand_pods
 from sengu.experiments.config_files.assembly.kubernetes.pod_files import directive
+from sengu.experiments.config_files.assembly.kubernetes.pod_names import substitute_pod_names
+from sengu.experiments.config_files.assembly.kubernetes.release_names import (
+    list_numbered_labels,
+    map_services_to_pods,
+    match_by_ordinal,
+)
 from sengu.experiments.config_files.assembly.paths import sort_production_first
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.values import is_enabled
@@ -29,7 +35,8 @@ def resolve_pods(configs: Sequence[Config]) -> list[Config]:
     """Expand the configurations so that each pod has its own. This is idempotent."""
     expanded = expand_pods(configs)
     expanded = _apply_zalando_settings(expanded)
-    return _apply_pod_names(expanded)
+    expanded = _apply_pod_names(expanded)
+    return _apply_release_names(expanded)
 
 
 def select_first_clusters(configs: Sequence[Config]) -> tuple[list[Config], list[PodSet]]:
@@ -112,13 +119,41 @@ def _apply_pod_names(configs: list[Config]) -> list[Config]:
     if not is_primary:
         return configs
 
-    names: dict[str, str] = {}
     changed: dict[PodSet, PodSet] = {}
     for pod_set in _list_pod_sets(configs):
         pods = _match_listed_pods(pod_set, is_primary)
         if len(pods) == len(pod_set.pods):
-            names.update(zip(pod_set.pods, pods, strict=True))
             changed[pod_set] = replace(pod_set, pods=tuple(pods))
+    return _rename_pods(configs, changed)
+
+
+def _apply_release_names(configs: list[Config]) -> list[Config]:
+    """Give a chart's pods their names in the other files, and resolve the pods' own Services."""
+    if not _list_pod_sets(configs):
+        return configs
+
+    labels = list_numbered_labels(config for config in configs if not config.pod_set)
+    changed: dict[PodSet, PodSet] = {}
+    services: dict[str, list[str]] = {}
+    for pod_set in _list_pod_sets(configs):
+        if releases := match_by_ordinal(pod_set, labels):
+            pods, *others = releases
+            guesses = [f"that {pod_set.pods[0]} is {pods[0]}, not {other[0]}" for other in others]
+            changed[pod_set] = replace(pod_set, pods=pods, guesses=(*pod_set.guesses, *guesses[:3]))
+        services |= map_services_to_pods(changed.get(pod_set, pod_set), labels)
+
+    if services:
+        configs = [
+            replace(each, root=substitute_pod_names(each.root, services)) for each in configs
+        ]
+    return _rename_pods(configs, changed)
+
+
+def _rename_pods(configs: list[Config], changed: Mapping[PodSet, PodSet]) -> list[Config]:
+    """Replace pod sets, and the names of their pods in the pods' own files."""
+    names: dict[str, str] = {}
+    for old, new in changed.items():
+        names.update(zip(old.pods, new.pods, strict=True))
 
     renamed = list(configs)
     for index, config in enumerate(configs):

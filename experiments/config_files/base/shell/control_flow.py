@@ -123,6 +123,12 @@ class ControlFlow:
         self._jump_gaps: dict[str, Gap] = {}  # by keyword: an earlier jump may have been taken
         self._condition_gap: Gap | None = None  # the gap of the last condition's variables
 
+        self._is_output_used = False
+        self._is_in_loop_test = False
+        self._missing_files: list[str] = []  # every file that a test did not find
+        self._branch_files: tuple[str, ...] = ()  # those that the enclosing conditions tested
+        self._exit_files: tuple[str, ...] = ()  # those on which an earlier exit depends
+
         self._exported = {*variables}
         self._exports_all = False
         self._locals: dict[str, tuple[list[str] | None, Gap | None]] = {}
@@ -172,6 +178,26 @@ class ControlFlow:
             self.directory = directory
             self._exported = exported
             self._jump_gaps = jump_gaps
+
+    @contextlib.contextmanager
+    def _using_output(self, *, is_stored: bool = False) -> Iterator[None]:
+        """Note that the commands' output is used; in a loop's test, only if it ``is_stored``."""
+        was_used = self._is_output_used
+        self._is_output_used = was_used or is_stored or not self._is_in_loop_test
+        try:
+            yield
+        finally:
+            self._is_output_used = was_used
+
+    @contextlib.contextmanager
+    def _depending_on_files(self, files: Sequence[str]) -> Iterator[None]:
+        """Note that the commands run only if a test of these files has a certain result."""
+        outer_files = self._branch_files
+        self._branch_files = (*outer_files, *files)
+        try:
+            yield
+        finally:
+            self._branch_files = outer_files
 
     def path(self, word: str) -> str:
         """Return the absolute path of a word."""
@@ -248,7 +274,7 @@ class ControlFlow:
 
         mark = self._mark
         outer_gap = self.expander.gap
-        with self.subshell():
+        with self.subshell(), self._using_output():
             _, output = self._capture_output(lambda: self.run(lines_at(source, mark)), ())
         self._mark = self.expander.mark = mark
 
@@ -357,6 +383,7 @@ class ControlFlow:
         """Evaluate ``a && b`` or ``a || b``; ``last`` evaluates a redirected ``b``."""
         first, *_, second = node.named_children
         is_and = any(child.type == "&&" for child in node.children)
+        files_before = len(self._missing_files)
         left = self._evaluate_node(first)
         reached = left if is_and else logical_not(left)
 
@@ -367,15 +394,16 @@ class ControlFlow:
         if is_and and is_action(first):
             gap = None  # the script expects an action to succeed
 
-        if last and reached is not False:
-            outer_gap = self._branch_gap
-            self._branch_gap = outer_gap or gap
-            try:
-                right = last(second)
-            finally:
-                self._branch_gap = outer_gap
-        else:
-            right = self._run_unless_false(reached, second, gap=gap)
+        with self._depending_on_files(self._missing_files[files_before:]):
+            if last and reached is not False:
+                outer_gap = self._branch_gap
+                self._branch_gap = outer_gap or gap
+                try:
+                    right = last(second)
+                finally:
+                    self._branch_gap = outer_gap
+            else:
+                right = self._run_unless_false(reached, second, gap=gap)
         return logical_and(left, right) if is_and else logical_or(left, right)
 
     def _on_negated_command(self, node: Node) -> bool | None:
@@ -384,7 +412,7 @@ class ControlFlow:
     def _on_pipeline(self, node: Node, stdin: Text | None = None) -> None:
         text = self._stdin if stdin is None else stdin
         for child in node.named_children:
-            with self.subshell():
+            with self.subshell(), self._using_output():
                 _, text = self._capture_output(partial(self._evaluate_node, child), text)
         self._stdout += text
 
@@ -392,6 +420,7 @@ class ControlFlow:
         reached: bool | None = True
         gap = None
         test = node
+        tested_files: list[str] = []
         else_clauses = [child for child in node.named_children if child.type.endswith("_clause")]
 
         for clause in (node, *else_clauses):
@@ -400,13 +429,16 @@ class ControlFlow:
             tests = [part for part in parts[:then] if part.is_named]
             body = [part for part in parts[then:] if part.is_named]
 
+            files_before = len(self._missing_files)
             condition = self._run_unless_false(reached, *tests) if then else True
+            tested_files += self._missing_files[files_before:]
             if tests:
                 test = tests[-1]
 
             is_taken = logical_and(reached, condition)
             gap = self._find_condition_gap(is_taken, test, *body) or gap
-            self._run_unless_false(is_taken, *body, gap=gap)
+            with self._depending_on_files(tested_files):
+                self._run_unless_false(is_taken, *body, gap=gap)
             reached = logical_and(reached, logical_not(condition))
 
     def _on_case_statement(self, node: Node) -> None:
@@ -482,10 +514,18 @@ class ControlFlow:
         is_counting = any(_COMPARES_NUMBERS.search(node_text(test)) for test in tests)
         is_until = node.children[0].type == "until"
 
+        def evaluate_tests() -> bool | None:
+            was_in_test = self._is_in_loop_test
+            self._is_in_loop_test = True
+            try:
+                return self._evaluate_sequence(tests)
+            finally:
+                self._is_in_loop_test = was_in_test
+
         def iterations() -> Iterator[bool | None]:
             for _ in range(_MAX_WHILE_ITERATIONS):
-                is_decidable = is_counting or self._evaluate_sequence(tests) is False
-                condition = self._evaluate_sequence(tests) if is_decidable else None
+                is_decidable = is_counting or evaluate_tests() is False
+                condition = evaluate_tests() if is_decidable else None
                 yield logical_not(condition) if is_until else condition
 
         is_polling = not is_counting and not _ACCUMULATES.search(node_text(node))
@@ -522,13 +562,15 @@ class ControlFlow:
         self.expander.gap = self.expander.gaps.get(name) if previous else None
 
         if value is not None and value.type == "array":
-            spans = self._expand_words(value.named_children)
+            with self._using_output(is_stored=True):
+                spans = self._expand_words(value.named_children)
             self.assign(name, previous + [span.text for span in spans], first_gap(spans))
         else:
             itself_without_default = rf"\$\{{?{re.escape(name)}\b(?!:?[-=?])"
             if re.search(itself_without_default, node_text(value)):
                 self.variables.setdefault(name, [""])  # a list that begins empty
-            text = "".join(previous) + self.expander.expand_word(node_text(value))
+            with self._using_output(is_stored=True):
+                text = "".join(previous) + self.expander.expand_word(node_text(value))
             self.assign(name, [text], self.expander.gap)
 
         if "[" in name:
@@ -556,8 +598,9 @@ class ControlFlow:
         return self._test([*operands(node)])
 
     def _test(self, words: Sequence[str]) -> bool | None:
-        tested = (path for flag, path in pairwise(words) if re.fullmatch("-[defrsw]", flag))
+        tested = [path for flag, path in pairwise(words) if re.fullmatch("-[defrsw]", flag)]
         self.inspected.update(map(self.path, tested))
+        self._missing_files += (self.path(file) for file in tested if not self._has_content(file))
         return evaluate(words, self._has_content, self.variables)
 
     def _has_content(self, file: str) -> bool:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import nullcontext
 from dataclasses import replace
 from itertools import takewhile
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -124,7 +125,9 @@ class Shell(ControlFlow):
 
         outer_unknown_outputs = self._unknown_outputs
         self._unknown_outputs = []
-        result, output = self._capture_output(action, stdin)
+        is_stored = bool(target) and not self.path(target).startswith("/dev/")
+        with self._using_output(is_stored=True) if is_stored else nullcontext():
+            result, output = self._capture_output(action, stdin)
         gap = self._unknown_outputs[0] if self._unknown_outputs else None
         self._unknown_outputs = outer_unknown_outputs
 
@@ -233,7 +236,12 @@ class Shell(ControlFlow):
             self._export_assignments(wrapper_words)
 
         command = Command(
-            spans=tuple(spans), stdin=self._stdin, host=host or self._host, directory=self.directory
+            spans=tuple(spans),
+            stdin=self._stdin,
+            host=host or self._host,
+            directory=self.directory,
+            is_output_used=self._is_output_used,
+            tested_files=(*self._branch_files, *self._exit_files),
         )
         if command.name in self._functions:
             self._propagate_gap(command.spans[1:])
@@ -316,6 +324,8 @@ class Shell(ControlFlow):
         """Leave a script, function or loop. If the condition is unknown, continue with a gap."""
         if self._depth and not self._uncertain_branches:
             raise Jump(keyword)
+        if keyword in ("exit", "return"):
+            self._exit_files = tuple({*self._exit_files, *self._branch_files})
         if self._branch_gap:
             self._jump_gaps.setdefault(keyword, self._branch_gap)
 

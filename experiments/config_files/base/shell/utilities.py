@@ -44,6 +44,9 @@ class Command:
         host: the container, pod or host of ``docker exec``, ``kubectl exec`` or ``ssh``.
         directory: its working directory.
         variables: the shell's variables when the command starts.
+        is_output_used: whether a variable, a file or another command gets its output, other than
+            in the test of a loop that waits.
+        tested_files: the files, missing so far, whose existence decides whether it runs.
     """
 
     spans: tuple[Span, ...]
@@ -51,6 +54,8 @@ class Command:
     host: str = ""
     directory: str = "/"
     variables: Mapping[str, str] = field(default_factory=dict)
+    is_output_used: bool = False
+    tested_files: tuple[str, ...] = ()
 
     @property
     def name(self) -> str:

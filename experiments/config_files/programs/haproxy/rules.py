@@ -23,6 +23,7 @@ from sengu.experiments.config_files.programs.haproxy.instructions import (
     RENDERER,
     format_role_check,
 )
+from sengu.experiments.config_files.programs.haproxy.pod_names import find_pod_name
 from sengu.experiments.config_files.programs.haproxy.reader import backends
 from sengu.experiments.config_files.programs.patroni.reader import (
     PATRONI_FILES,
@@ -448,22 +449,29 @@ def leader_out_of_reach(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "error",
-    "HAProxy resolves a Consul name only when it starts",
-    happens="Without resolvers, HAProxy keeps the first address of the name. After a failover it "
-    "still routes to the old server, until it is reloaded.",
+    "HAProxy resolves a changing name only when it starts",
+    happens="Without resolvers, HAProxy keeps the first address of the name until it is reloaded. "
+    "With a Consul name, it still routes to the old server after a failover. With the name of a "
+    "pod, it never finds the pod's replacement, so one rolling update leaves it without servers.",
     source=f"{_MANUAL}#5.3",
     effect="blocks failover",
 )
 def name_resolved_once(deployment: Deployment) -> Iterator[Breach]:
-    """Find the name of a Consul service on a server without ``resolvers``."""
-    instead = (
+    """Find the name of a Consul service or of a pod on a server without ``resolvers``."""
+    for_consul = (
         "resolvers consul init-addr last,libc,none on this line; and a section resolvers consul "
         "with the agent's DNS address, such as nameserver agent 127.0.0.1:8600"
     )
+    for_pods = (
+        "resolvers cluster init-addr last,libc,none on this line, with the pod's fully qualified "
+        "name; and a section resolvers cluster with parse-resolv-conf"
+    )
     for backend in backends(deployment):
         for server in backend.servers:
-            if server.service_name and server.has_known_options and not server.option("resolvers"):
-                values = f"{backend.name}: {server.service_name}, and no resolvers"
+            name = server.service_name or find_pod_name(deployment, server)
+            if name and server.has_known_options and not server.option("resolvers"):
+                values = f"{backend.name}: {name}, and no resolvers"
+                instead = for_consul if server.service_name else for_pods
                 effect = _choose_effect(deployment, backend)
                 doubt = _find_doubt(backend)
                 yield Breach(server.line.mark, values, instead, effect=effect, unless=doubt)

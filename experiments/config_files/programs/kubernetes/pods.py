@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Final, Literal
 
+from sengu.experiments.config_files.base.containers import Frequency
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.errors import Mark
 
@@ -60,7 +61,9 @@ class PodSet:
         scale_up_setting: the setting that scales the set to three pods.
         hands_over: the kind of switchover that precedes the eviction of a master's pod, as a value
             of the design key ``hands-over``.
-        asks_sentinel: whether a Redis pod asks the Sentinels for its role when it starts.
+        asks_sentinel: how often a Redis pod asks the Sentinels for its role, if at all.
+        service_roles: if each pod has its own Service, the word before the ordinal in the
+            Service's name, and that in the pod's.
         labels: the labels by which a disruption budget selects the pods.
         budget: a disruption budget that is defined in the same file as the pods.
         is_guess: whether a template leaves the number of pods unspecified.
@@ -82,7 +85,8 @@ class PodSet:
     remedy: str = f"required podAntiAffinity with topologyKey: {NODE}"
     scale_up_setting: str = ""
     hands_over: str = ""
-    asks_sentinel: bool = False
+    asks_sentinel: Frequency | None = None
+    service_roles: tuple[str, str] | None = None
     labels: Mapping[str, str] = field(default_factory=dict)
     budget: Directive | None = None
     is_guess: bool = False

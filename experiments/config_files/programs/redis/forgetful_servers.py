@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
     from sengu.experiments.config_files.assembly.draft import Draft
     from sengu.experiments.config_files.assembly.inventory import Inventory
+    from sengu.experiments.config_files.programs.redis.sentinel_query import SentinelQuery
 
 _RENAMES_FILE: Final = "6.0.9"
 """The first release that replaces its file by a rename, which fails on a mount point.
@@ -84,21 +85,27 @@ def find_main_cause(servers: Sequence[ForgetfulServer]) -> Mark:
     return min(servers, key=lambda server: server.is_master).reset.mark
 
 
-def _find_sentinel_query(inventory: Inventory, group: Group) -> Mark | None:
-    """Return where a start asks the Sentinels for the master, if that of every server does."""
-    queries = {file.root: file.sentinel_query for file in inventory.deployment.of(REDIS_FILES)}
-    marks = [queries.get(member.settings) if member.settings else None for member in group.members]
-    return marks[0] if all(marks) else None
+def _find_sentinel_query(inventory: Inventory, group: Group) -> SentinelQuery | None:
+    """Return the least frequent query of a group's start scripts, if every server has one."""
+    by_settings = {file.root: file.sentinel_query for file in inventory.deployment.of(REDIS_FILES)}
+    queries = []
+    for member in group.members:
+        query = by_settings.get(member.settings) if member.settings else None
+        if query is None:
+            return None
+        queries.append(query)
+    return min(queries, key=lambda query: query.frequency == "each start")
 
 
 def draft_start_role(draft: Draft, group: Group) -> dict[str, Sourced]:
-    """Return the option ``asks-sentinel`` or ``forgets-role`` of a group, if either applies."""
+    """Return the option that says how a group's servers find their role, if any applies."""
     servers = find_forgetful_servers(draft, group)
     if not servers:
         query = _find_sentinel_query(draft, group)
         if query is None:
             return {}
-        return {"asks-sentinel": Sourced("yes", draft.origin(Directive((), query)))}
+        key = "asks-sentinel" if query.frequency == "each start" else "asks-sentinel-at-boot"
+        return {key: Sourced("yes", draft.origin(Directive((), query.mark)))}
 
     replicas = [server.host for server in servers if not server.is_master]
     if not replicas:

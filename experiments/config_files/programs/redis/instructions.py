@@ -77,6 +77,8 @@ class RedisRenderer(Renderer):
         "its current role in that file and no replicaof in its start command",
         "asks-sentinel": "whether each server's start script asks the Sentinels for the master "
         "(SENTINEL get-master-addr-by-name), and takes its role from the reply: {value}",
+        "asks-sentinel-at-boot": "whether an init container asks the Sentinels for the master, "
+        "and writes the server's role from the reply: {value}",
     }
     warnings: ClassVar = {
         # "How I can switch to AOF" in persistence.md.

@@ -19,6 +19,11 @@ from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.shell.expansion import is_known
 from sengu.experiments.config_files.base.shell.files import is_below
 from sengu.experiments.config_files.base.shell.utilities import Command
+from sengu.experiments.config_files.programs.redis.sentinel_query import (
+    SENTINEL_QUERY,
+    SentinelQuery,
+    list_used_queries,
+)
 from sengu.experiments.config_files.programs.redis.start_command import (
     find_bitnami_variable,
     find_start_commands,
@@ -40,7 +45,6 @@ Cause = Literal[
 
 _ROLE_OPTIONS: Final = ("replicaof", "slaveof")
 _ROLE_LINE: Final = re.compile(r"\s*(?:replicaof|slaveof)\s", re.IGNORECASE)
-_SENTINEL_QUERY: Final = re.compile(r"get-(?:master|primary)-addr|sentinel\s+master", re.IGNORECASE)
 _SERVER_QUERY: Final = re.compile(
     r"-cli\b.* (?:role|info(?! persistence| server))\b", re.IGNORECASE
 )
@@ -109,34 +113,35 @@ def find_role_reset(container: Container) -> RoleReset | None:
     return None
 
 
-def find_sentinel_query(container: Container) -> Mark | None:
-    """Return the command that asks a Sentinel for the master before the server starts."""
+def find_sentinel_query(container: Container) -> SentinelQuery | None:
+    """Return the most frequent query whose reply decides the role with which the server starts."""
     if _has_literal_role(container):
         return None
 
-    for step in (*container.before, container):
-        for command in step.commands:
-            if _SENTINEL_QUERY.search(" ".join(span.text for span in command.spans)):
-                return command.mark
-    return None
+    queries = [query for query in list_used_queries(container) if query.frequency != "once"]
+    return min(queries, key=lambda query: query.frequency != "each start", default=None)
 
 
 def _asks_for_role(container: Container) -> bool:
     """Return whether the start, or a hook after it, asks a Sentinel or a server for the master."""
-    texts = list(_list_start_texts(container))
-    if any(map(_SENTINEL_QUERY.search, texts)):
+    hooks = list(_list_hook_texts(container))
+    if any(list_used_queries(container)) or any(map(SENTINEL_QUERY.search, hooks)):
         return True
 
+    texts = [*_list_command_texts(container), *hooks]
     only_waits = _has_literal_role(container) and not any(map(_ROLE_CHANGE.search, texts))
     return not only_waits and any(map(_SERVER_QUERY.search, texts))
 
 
-def _list_start_texts(container: Container) -> Iterator[str]:
-    """Yield the text of each command of a start, and of each hook that runs after it."""
+def _list_command_texts(container: Container) -> Iterator[str]:
+    """Yield the text of each command of a start."""
     for step in (*container.before, container):
         for command in step.commands:
             yield " ".join(span.text for span in (*command.spans, *command.stdin))
 
+
+def _list_hook_texts(container: Container) -> Iterator[str]:
+    """Yield the text of each hook that runs after a start."""
     service = container.service
     for hook in (service.section("lifecycle", "postStart"), *service.each("post_start")):
         yield " ".join(line.value for line in hook.everywhere())

@@ -251,6 +251,10 @@ def restart_loses_everything(deployment: Deployment) -> Iterator[Breach]:
     if unit and not unit_restarts:
         return
 
+    containers = deployment.containers_of("redis-server")
+    if containers and not unit and not any(policy.delay for _, policy in containers):
+        return
+
     restarted_by = f"Restart={restart.value}" if restart else "restarted by systemd or by hand"
     values = f'save "", appendonly no, {restarted_by}'
     for line in save_lines_without_persistence(deployment):

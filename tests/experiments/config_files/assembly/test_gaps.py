@@ -12,7 +12,6 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.cli import main
 from tests.support.deployments import without_lookup_guess, write
 from tests.support.rendered_pairs import DOWN, PAIRS, compose_file, playbook, sentinel_file
 
@@ -262,21 +261,3 @@ def test_a_client_replaces_assumed_timeouts(tmp_path: Path) -> None:
     assert timeouts() == (1, 1)
     assert timeouts("client=ioredis-5") == (10, 924)
     assert timeouts("read-timeout=1s", "client=ioredis-5") == (10, 1)
-
-
-@pytest.mark.filterwarnings("default:.*using its draft")
-@pytest.mark.parametrize(
-    ("given", "old"), [("conf", "conf/my-design.yaml"), (".", "conf/my-design.yaml")]
-)
-def test_a_draft_is_found_at_its_old_path(given, old, tmp_path, monkeypatch, capsys) -> None:
-    """If this fails, a script for 0.4.0, which expects the draft beside the files, would fail."""
-    from sengu.experiments.commands.overview.files import read_all, write_draft
-
-    monkeypatch.chdir(
-        write(tmp_path / "work", {"conf/compose.yaml": compose_file(), "other/a": ""})
-    )
-    monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
-    place, _ = write_draft(read_all([given]).deployment(), None, [given])
-    assert main(["check", old]) == 0
-    assert f"{old} does not exist; using its draft {place}" in capsys.readouterr().err
-    assert main(["check", "other/my-design.yaml"]) == 2

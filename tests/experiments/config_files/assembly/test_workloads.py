@@ -86,7 +86,7 @@ ETCD = (
     "--initial-cluster=" + ",".join(f"kv-{n}=http://kv-{n}.kv:2380" for n in range(3)) + "']}]"
 )
 HAPROXY = "listen pg\n bind *:5000\n option httpchk /primary\n" + "".join(
-    f" server s{n} pg-{n}.pg.default.svc:5432 check port 8008\n" for n in range(2)
+    f" server s{n} pg-{n}.pg.default.svc:5432 check port 8008 resolvers dns\n" for n in range(2)
 )
 THREE = "db-0 db-1 db-2"
 
