@@ -89,6 +89,7 @@ class Sample:
         stores: the same as ``causes``, for each data store; empty unless every run recorded
             per-store data.
         longest_incident_s: the longest time from a fault to full recovery.
+        most_incident_s: the most time that any run spent in incidents.
         faults: the number of faults of each class; none in a study that did not record them.
         overlapping: the harms of the incidents with several faults, by column; shape (runs,).
         episodes_s: the longest split brain of each incident that had one, by the incident's cause;
@@ -104,6 +105,7 @@ class Sample:
         stores: dict[str, Causes] | None = None,
         longest_incident_s: float = 0.0,
         *,
+        most_incident_s: float = 0.0,
         faults: Counter[FaultClass] | None = None,
         overlapping: Mapping[str, Floats] | None = None,
         episodes_s: Mapping[str, Sequence[float]] | None = None,
@@ -114,6 +116,7 @@ class Sample:
         self.causes = causes
         self.stores = stores or {}
         self.longest_incident_s = longest_incident_s
+        self.most_incident_s = most_incident_s
         self.faults = faults or Counter()
         self.overlapping = overlapping or {}
         self.episodes_s = episodes_s or {}
@@ -158,11 +161,11 @@ class Sample:
         """The assumed length of an outage if few were observed; None if no run left "good".
 
         Had redundancy failed, the outage would have lasted until full recovery. A design without a
-        replica is never "good", so the longest incident limits that time.
+        replica is never "good", so only the time within incidents counts.
         """
         if self.longest_s is None:
             return None
-        return min(self.longest_s, self.longest_incident_s or self.longest_s)
+        return min(self.longest_s, self.most_incident_s or self.longest_s)
 
     @cached_property
     def annual_factor(self) -> float:
@@ -240,6 +243,7 @@ class Sample:
             outages=Outages.concatenate([piece.outages for piece in pieces]),
             causes=causes,
             longest_incident_s=max(piece.longest_incident_s for piece in pieces),
+            most_incident_s=max(piece.most_incident_s for piece in pieces),
             faults=sum((piece.faults for piece in pieces), Counter()),
         )
 
@@ -279,6 +283,7 @@ def read_sample(
     }
 
     longest_s = 0.0
+    incident_s = np.zeros(outages.runs)
     faults = Counter[FaultClass]()
     overlapping = {metric.column: np.zeros(outages.runs) for metric in HARM}
     episodes_s: dict[str, list[float]] = {}
@@ -286,7 +291,10 @@ def read_sample(
         _add_episodes(episodes_s, batch, outages)
         outages.add(_to_numpy(batch["replication"], np.int64), _read_seconds(batch))
         faults.update(count_fault_classes(batch))
-        _add_overlapping(overlapping, batch, outages)
+        _add_by_run(incident_s, batch, outages, "duration_s")
+        with_several_faults = batch.filter(compute.greater(batch["faults"], 1))
+        for column, sums in overlapping.items():
+            _add_by_run(sums, with_several_faults, outages, column)
         longest_s = _to_numpy(batch["duration_s"], np.float64).max(initial=longest_s)
         for column in ATTRIBUTED_COLUMNS:
             harmful = batch.filter(compute.greater(batch[column], 0))
@@ -305,6 +313,7 @@ def read_sample(
         causes=attributed,
         stores=_read_stores(stores, outages),
         longest_incident_s=float(longest_s),
+        most_incident_s=float(incident_s.max(initial=0.0)),
         faults=faults,
         overlapping=overlapping,
         episodes_s=episodes_s,
@@ -321,15 +330,11 @@ def _add_episodes(episodes_s: dict[str, list[float]], incidents: Any, outages: O
         episodes_s.setdefault(row["cause"], []).append(row["longest_split_s"])
 
 
-def _add_overlapping(sums: Mapping[str, Floats], incidents: Any, outages: Outages) -> None:
-    """Add the harms of the incidents with several faults to the sums of their runs."""
-    from pyarrow import compute
-
-    several = incidents.filter(compute.greater(incidents["faults"], 1))
-    indices, is_known = outages.find_indices(_to_numpy(several["replication"], np.int64))
-    for column, per_run in sums.items():
-        amounts = _to_numpy(several[column].fill_null(0), np.float64)
-        np.add.at(per_run, indices, amounts[is_known])
+def _add_by_run(sums: Floats, incidents: Any, outages: Outages, column: str) -> None:
+    """Add a column of some incidents to the sums of their runs; a missing value counts as 0."""
+    indices, is_known = outages.find_indices(_to_numpy(incidents["replication"], np.int64))
+    amounts = _to_numpy(incidents[column].fill_null(0), np.float64)
+    np.add.at(sums, indices, amounts[is_known])
 
 
 def _read_seconds(incidents: Any) -> dict[str, Floats]:
