@@ -20,6 +20,7 @@ network:
   within-site: 0.25ms
   between-sites: 5ms
   tcp-syn-linear-timeouts: 0
+  unreachable-hosts: reported-in-site
 redis:
   cache: {version: "4.0.10", master: web01, replicas: [web02, consul02], restart: 30s, min-replicas-to-write: 1, min-replicas-max-lag: 2s}
 sentinel:
@@ -44,6 +45,7 @@ mysqlfailover:
     daemon: yes
     master: db01
     slaves: [db02]
+    restart: null
     exec-before: [power-off-old-master, deregister-master-db.sh]
     fencing: {power-control: out-of-band}
     register-retry: 5s

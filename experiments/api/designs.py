@@ -30,7 +30,6 @@ from sengu.experiments.api.provenance import report_provenance
 from sengu.experiments.config_files.base.contents import is_stream
 from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.phrases import pluralise
-from sengu.experiments.spec.assumed_safeguards import assumed_safeguards
 from sengu.experiments.spec.catalogue import Document, find, is_path
 from sengu.experiments.spec.completion import Assumption, assumption_comments, format_assumptions
 from sengu.experiments.spec.draft_location import suggest_directory
@@ -417,9 +416,8 @@ def list_arguments(design: Design, profile: Profile) -> tuple[str, ...]:
 
 
 def describe_assumptions(design: Design) -> str:
-    """Return the assumed times, rates and safeguards of a design on one line."""
-    names = (safeguard.name for safeguard in assumed_safeguards(design.spec, design.assumptions))
-    return ", ".join(filter(None, (format_assumptions(design.assumptions), *names)))
+    """Return the assumed times and rates of a design on one line."""
+    return format_assumptions(design.assumptions)
 
 
 def get_display_title(design: Design) -> str:

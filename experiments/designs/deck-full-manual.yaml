@@ -82,6 +82,7 @@ applications:
     restart: 30s
   bar-app:
     instances: {b1: b01, b2: b02}
+    traffic: public
     capacity: 200/s
     stores:
       bar:

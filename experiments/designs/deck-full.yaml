@@ -24,6 +24,7 @@ network:
   within-site: 0.25ms
   between-sites: 5ms
   tcp-syn-linear-timeouts: 0
+  unreachable-hosts: reported-in-site
 redis:
   foo:
     version: "2015"
@@ -71,6 +72,7 @@ mysqlfailover:
     interval: 15s
     exec-before: deregister-master-db.sh
     exec-after: register-master-db.sh
+    restart: null
 consul:
   version: 0.5.2
   servers: [admin01, consul01, consul02]
@@ -117,6 +119,7 @@ applications:
     restart: 30s
   bar-app:
     instances: {b1: b01, b2: b02}
+    traffic: public
     capacity: 200/s
     stores:
       bar:

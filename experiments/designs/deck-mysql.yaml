@@ -19,6 +19,7 @@ network:
   within-site: 0.25ms
   between-sites: 5ms
   tcp-syn-linear-timeouts: 0
+  unreachable-hosts: reported-in-site
 mysql:
   foo-db:
     version: "5.6"
@@ -38,6 +39,7 @@ mysqlfailover:
     interval: 15s
     exec-before: deregister-master-db.sh
     exec-after: register-master-db.sh
+    restart: null
 consul:
   version: 0.5.2
   servers: [admin01, consul01, consul02]

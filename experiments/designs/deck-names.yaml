@@ -46,3 +46,4 @@ applications:
     restart: 30s
 operator:
   alert-after: 2min
+  restore-redundancy: null

@@ -55,3 +55,4 @@ applications:
     restart: 30s
 operator:
   alert-after: 2min
+  restore-redundancy: null

@@ -1,9 +1,9 @@
 """Assumed values for the keys that a design or a profile leaves out.
 
 REQUIRED has defaults for the keys that every design needs, and IMPLIED those that follow from other
-blocks. TYPICAL has optional settings that most current deployments use. These apply only to a
-design that uses short forms or omits a required key; a complete design is taken literally. Defaults
-shared with drafts from configuration files are in ``models/base/spec/assumed.py``.
+blocks. TYPICAL has optional settings that most current deployments use; a draft turns off those
+that its files lack. No rule adds a safeguard that the real program lacks by default, unless another
+program requires it. Defaults shared with drafts are in ``models/base/spec/assumed.py``.
 """
 
 from __future__ import annotations
@@ -35,13 +35,10 @@ from sengu.models.consul.spec import CheckSpec, ConsulServiceSpec, ConsulSpec, H
 from sengu.models.consul_template.template import is_rendered
 from sengu.models.dnsmasq.spec import DnsmasqSpec
 from sengu.models.endpoint.spec import EndpointSpec
-from sengu.models.etcd.spec import EtcdSpec
 from sengu.models.haproxy.spec import HaproxySpec, ListenSpec
-from sengu.models.keepalived.spec import VrrpInstanceSpec
 from sengu.models.mysql.spec import MySqlSpec
 from sengu.models.mysqlfailover.spec import MonitorSpec
 from sengu.models.names.spec import NamesSpec
-from sengu.models.patroni.spec import PatroniSpec, RewindSpec
 from sengu.models.postgresql.spec import PostgresqlSpec
 from sengu.models.redis.versions import KNOWS_LOADING, REDIS_RELEASES
 from sengu.models.resolver.spec import HostsFileSpec
@@ -54,8 +51,8 @@ SITE: Final = "site1"
 class Rule(NamedTuple):
     """The default of a key, as a value or a function of the design, with an optional reason.
 
-    A value of None means that nothing is assumed. ``shown`` describes a typical value that is not
-    a plain word, for the reference.
+    A value of None means that nothing is assumed. ``shown`` is the reference's text for a typical
+    value that depends on the design.
     """
 
     value: Any
@@ -167,7 +164,7 @@ def _duty_rule(duty: Callable[[BlockContext], Any], shown: str) -> Rule:
     return Rule(
         lambda context: (duty(context) or None) if _keeps_assumed_duties(context) else None,
         "as without an operator block",
-        f"{shown}, if the block only says when to page",
+        f"{shown}, if the block only says when to page; else none",
     )
 
 
@@ -215,12 +212,6 @@ def _cnpg_provider(context: BlockContext) -> str | None:
     return "kubernetes" if context.name in context.block_at("cloudnative-pg") else None
 
 
-def _default_rewind(context: BlockContext) -> str | None:
-    """Keep the assumed pg_rewind if the block only repeats the default of its alternative."""
-    removes = context.block.get("remove-data-directory-on-diverged-timelines")
-    return "yes" if removes in ("no", "off", False) else None
-
-
 # MySQL ----------------------------------------------------------------------------------------
 
 
@@ -236,15 +227,12 @@ def _monitored_replicas(context: BlockContext) -> Any:
     return _monitored_group(context).get("slaves")
 
 
-def _relies_on_read_only(context: BlockContext) -> bool:
-    return any(context.name in context.block_at(key) for key in ("orchestrator", "proxysql"))
-
-
 def _default_read_only(context: BlockContext) -> str | None:
-    """Return "yes" where a program relies on it; nothing would make a lone server writable."""
+    """Return "yes" where ProxySQL requires it; nothing would make a lone server writable."""
+    has_proxysql = context.name in context.block_at("proxysql")
     is_managed = context.name in context.block_at("orchestrator")
     has_replicas = len({*context.store_hosts(context.name)}) > 1
-    return "yes" if _relies_on_read_only(context) and (is_managed or has_replicas) else None
+    return "yes" if has_proxysql and (is_managed or has_replicas) else None
 
 
 def _default_gtid_mode(context: BlockContext) -> str | None:
@@ -260,7 +248,8 @@ def _mysql_version(context: BlockContext) -> str | None:
     cannot monitor 5.7 (BUG#22617526, fixed in 1.6.3), so nothing is assumed with them.
     """
     monitors = context.find_monitors(context.name)
-    if _relies_on_read_only(context) and not monitors:
+    is_modern = any(context.name in context.block_at(key) for key in ("orchestrator", "proxysql"))
+    if is_modern and not monitors:
         return "8.4"
 
     has_old_monitor = any(monitor.get("version") in ("1.5.3", "1.6.2") for monitor in monitors)
@@ -342,9 +331,12 @@ def _default_backends(context: BlockContext) -> list[str]:
 
 
 def _master_check(context: BlockContext) -> str | None:
-    """Return the kind of health check that only the master passes."""
+    """Return the kind of health check that only the master passes.
+
+    Galera has no master to find. There, clustercheck is a safeguard, which the design must ask for.
+    """
     kind = context.stores.get(str(context.block.get("of")))
-    if kind is None:
+    if kind is None or (kind == "galera" and not context.block.get("uri")):
         return None
     return "tcp-check" if kind == "redis" else "httpchk"
 
@@ -357,15 +349,6 @@ def _default_check_uri(context: BlockContext) -> str | None:
     if name not in context.stores or name in context.block_at("galera"):
         return "/"
     return "/primary" if name in context.block_at("patroni") else "/master"
-
-
-def _track_script(context: BlockContext) -> Any:
-    """Track the HAProxy that runs on all hosts that can hold the VIP."""
-    hosts = set(get_block(context.block, "priority"))
-    for name, proxy in context.iter_blocks("haproxy"):
-        if hosts.issubset(extract_names(proxy.get("hosts"))):
-            return {"haproxy": {"of": name}}
-    return None
 
 
 def _dcs_type(context: BlockContext) -> str | None:
@@ -553,7 +536,7 @@ IMPLIED: Final[Rules] = {
         "consul-template": Rule(_default_template, "if a client reads a name that it generates")
     },
 }
-"""Defaults for optional keys that follow from other blocks, also in a complete design."""
+"""Defaults for optional keys that follow from other blocks."""
 
 TYPICAL: Final[Rules] = {
     DesignSpec: {
@@ -567,28 +550,23 @@ TYPICAL: Final[Rules] = {
         "promote-by-hand": _duty_rule(_list_manual_stores, "those without automatic failover"),
         "restore-redundancy": _duty_rule(lambda _: _RESTORE, "`after: 1h`"),
     },
-    EndpointSpec: {"provider": Rule(_cnpg_provider, shown="`kubernetes` with CloudNativePG")},
-    RewindSpec: {
-        "use-pg-rewind": Rule(
-            _default_rewind,
-            "as in most configurations",
-            "`yes`, if this block only says that the data directory is not removed",
-        )
+    EndpointSpec: {
+        "provider": Rule(_cnpg_provider, shown="`kubernetes` with CloudNativePG, else none")
     },
     MySqlSpec: {
         "version": Rule(_mysql_version, shown="`8.4` with Orchestrator or ProxySQL, else `5.7`"),
         "read-only": Rule(
             _default_read_only,
-            "so that only the source writes",
-            "`yes` with Orchestrator or ProxySQL",
+            "since ProxySQL requires it",
+            "yes with ProxySQL, else no",
         ),
     },
-    MonitorSpec: {"version": Rule(_monitor_version, shown="`1.6.5` with MySQL 5.7")},
+    MonitorSpec: {"version": Rule(_monitor_version, shown="`1.6.5` with MySQL 5.7, else `1.5.3`")},
     NetworkSpec: {
         "unreachable-hosts": Rule(
             lambda context: "reported-in-site" if context.block_at("mysqlfailover") else None,
             "so mysqlfailover needs 1 to 2 min for a dead host at its site, and 16 min elsewhere",
-            "`reported-in-site` with mysqlfailover",
+            "`reported-in-site`",
         )
     },
     PostgresqlSpec: {
@@ -598,43 +576,28 @@ TYPICAL: Final[Rules] = {
             f"`{RESTART_DELAY}`, unless a manager starts the server",
         ),
         **{
-            key: Rule(_cnpg_wal_timeout, "as CloudNativePG sets it", "`5s` with CloudNativePG")
+            key: Rule(
+                _cnpg_wal_timeout, "as CloudNativePG sets it", "`5s` with CloudNativePG, else `60s`"
+            )
             for key in _WAL_TIMEOUTS
         },
-    },
-    PatroniSpec: {
-        "postgresql": Rule(
-            {"use-pg-rewind": "yes"},
-            "as in most configurations",
-            "`use-pg-rewind: yes`, if this whole block is omitted",
-        ),
     },
     HttpCheckSpec: {"interval": Rule(PAGE["interval"])},
     ListenSpec: {
         "check": Rule(
             _master_check,
             "only the master passes",
-            "`tcp-check` for Redis, and `httpchk` for other data stores",
+            "`tcp-check` for Redis, `httpchk` for other stores with a master, else `connect`",
         ),
-        "on-marked-down": Rule(
-            lambda context: "shutdown-sessions" if _master_check(context) else None,
-            "as in Patroni's example, haproxy.cfg",
-            "`shutdown-sessions` for a data store; `null` turns it off",
-        ),
-    },
-    VrrpInstanceSpec: {
-        "track-script": Rule(
-            _track_script, shown="one for an HAProxy on the same hosts; `{}` turns it off"
-        )
     },
     ApplicationGroupSpec: {
         "traffic": Rule(
             lambda context: "internal" if context.name in context.called else None,
-            shown="`internal` if another application calls it",
+            shown="`internal` if another application calls it, else `public`",
         )
     },
 }
-"""Defaults for optional keys that most deployments set; see also `typical_defaults`."""
+"""Defaults for optional keys that most deployments set; `typical_defaults` adds `restart`."""
 
 
 def required_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
@@ -642,30 +605,14 @@ def required_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
     return REQUIRED.get(model, {})
 
 
-def implied_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
-    """Return the defaults that apply even to a complete design.
-
-    Besides `IMPLIED`, this is `restart`, for a Consul or etcd block that lists only its hosts.
-
-    `consul: {servers: [a, b, c]}` says no more than `consul: [a, b, c]`, so its meaning must not
-    depend on whether the rest of the design is complete. Other blocks are taken literally, because
-    released designs omit `restart` to keep a server down.
-    """
-    if model not in (ConsulSpec, EtcdSpec):
-        return IMPLIED.get(model, {})
-
-    restart = typical_defaults(model)["restart"]
-    placement_keys = set(model.short_form or ())
-
-    def restart_if_only_placed(context: BlockContext) -> Any:
-        return restart.value if context.block.keys() <= placement_keys else None
-
-    return {"restart": restart._replace(value=restart_if_only_placed)}
-
-
 def typical_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
-    """Return the defaults of a block in a short design, where every program has a supervisor."""
-    rules = {**IMPLIED.get(model, {}), **TYPICAL.get(model, {})}
+    """Return the typical settings of a block, among them a supervisor for every program."""
+    rules = dict(TYPICAL.get(model, {}))
     if "restart" in model.model_fields:
         rules.setdefault("restart", Rule(RESTART_DELAY, "as systemd does"))
-    return {**rules, **required_defaults(model)}
+    return rules
+
+
+def all_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
+    """Return all defaults of a block. The required keys come last, since they may follow others."""
+    return {**IMPLIED.get(model, {}), **typical_defaults(model), **required_defaults(model)}

@@ -1,21 +1,13 @@
-"""Complete a short design: expand short forms and fill in assumed defaults.
-
-A design that has all required keys and no short forms is returned unchanged.
-"""
+"""Complete a design: expand short forms and fill in assumed defaults."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from copy import deepcopy
-from typing import Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple, cast
 
-from sengu.experiments.spec.assumptions import (
-    Rule,
-    implied_defaults,
-    required_defaults,
-    typical_defaults,
-)
+from sengu.experiments.spec.assumptions import Rule, all_defaults, required_defaults
 from sengu.experiments.spec.nodes import MappingNode, to_plain, update_node
 from sengu.experiments.spec.publishing import REASON, derive_publishing
 from sengu.experiments.spec.ranges import expand_ranges
@@ -25,11 +17,12 @@ from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.shapes import Shape, child_shape, is_table, known_keys, spec_classes
 
 Path = tuple[str, ...]
+Block = tuple[type[StrictModel], BlockContext]
 
 _QUANTITY: Final = re.compile(r"[0-9.]+([a-z]+|/s)")
 
-_TITLE_PATH: Final = ("title",)
-"""The path of the title. It affects no result, so a design that omits it is still complete."""
+TITLE_PATH: Final = ("title",)
+"""The path of the title. It affects no result, so it is not reported as an assumption."""
 
 
 class Assumption(NamedTuple):
@@ -41,85 +34,73 @@ class Assumption(NamedTuple):
 
 
 class Completed(NamedTuple):
-    """A completed design and its assumptions. ``short`` is true if the original was incomplete."""
+    """A completed design and its assumptions."""
 
     document: MappingNode
     assumptions: tuple[Assumption, ...]
-    short: bool
 
 
-def complete_document(
-    document: MappingNode, model: type[StrictModel], *, short: bool | None = None
-) -> Completed:
-    """Return the document with short forms expanded and omitted values assumed.
-
-    ``short`` says whether the design was short before any override; None derives it from the
-    document. Setting one value must not change the assumptions for others, so a design that uses
-    short forms is always short.
-    """
-    document = expand_ranges(document, model)
-    expanded = expand_short_forms(document, model)
+def complete_document(document: MappingNode, model: type[StrictModel]) -> Completed:
+    """Return the document with short forms expanded and omitted values assumed."""
+    expanded = expand_short_forms(expand_ranges(document, model), model)
     design = to_plain(expanded)
-    has_short_forms = design != to_plain(document)
 
     derived = [Assumption(path, value, REASON) for path, value in derive_publishing(design)]
-    required = list(_fill_defaults(design, model, required_defaults))
-    if short is None:
-        lacks_required_key = any(assumption.path != _TITLE_PATH for assumption in required)
-        short = has_short_forms or lacks_required_key
-
-    optional_rules = typical_defaults if short else implied_defaults
-    optional = list(_fill_defaults(design, model, optional_rules))
+    required = list(fill_defaults(design, model, required_defaults))
+    optional = list(fill_defaults(design, model, all_defaults))
 
     completed = update_node(expanded, design, expanded.mark)
     assert isinstance(completed, MappingNode)
-    return Completed(
-        document=completed,
-        assumptions=(*derived, *required, *optional),
-        short=short,
-    )
+    return Completed(document=completed, assumptions=(*derived, *required, *optional))
 
 
-def _fill_defaults(
+def fill_defaults(
     design: dict[str, Any],
     model: type[StrictModel],
     rules: Callable[[type[StrictModel]], Mapping[str, Rule]],
 ) -> Iterator[Assumption]:
     """Fill in missing values, parents before their blocks, and yield each assumption."""
-    called = called_applications(design)
-
-    def fill(block: dict[str, Any], model: type[StrictModel], path: Path) -> Iterator[Assumption]:
-        for key, rule in rules(model).items():
+    for block_model, context in iter_blocks(design, model):
+        block = cast(dict[str, Any], context.block)
+        for key, rule in rules(block_model).items():
             if key in block:
                 continue
-            value = rule.evaluate(BlockContext(design, path, block, called))
+            value = rule.evaluate(context)
             if value is not None:
                 block[key] = deepcopy(value)
-                yield Assumption((*path, key), value, rule.reason)
+                yield Assumption((*context.path, key), value, rule.reason)
 
-        # The default resolver of a client depends on `names` as it was written.
-        for key in sorted(known_keys((model,)), key=lambda key: key == "names"):
-            if isinstance(block.get(key), dict):
-                yield from descend(block[key], child_shape((model,), key), (*path, key))
 
-    def descend(value: Any, shape: Shape, path: Path) -> Iterator[Assumption]:
+def iter_blocks(design: dict[str, Any], model: type[StrictModel]) -> Iterator[Block]:
+    """Yield each block of an expanded design with its spec, parents first.
+
+    The blocks that the caller adds to the current one are visited too.
+    """
+    called = called_applications(design)
+
+    def visit(value: Any, shape: Shape, path: Path) -> Iterator[Block]:
         if not isinstance(value, dict):
             return
 
         if is_table(shape):
             for name, child in value.items():
-                yield from descend(child, child_shape(shape, name), (*path, name))
+                yield from visit(child, child_shape(shape, name), (*path, name))
         elif models := spec_classes(shape):
-            yield from fill(value, models[0], path)
+            yield models[0], BlockContext(design, path, value, called)
 
-    yield from fill(design, model, ())
+            # The default resolver of a client depends on `names` as it was written.
+            for key in sorted(known_keys((models[0],)), key=lambda key: key == "names"):
+                if isinstance(value.get(key), dict):
+                    yield from visit(value[key], child_shape((models[0],), key), (*path, key))
+
+    yield from visit(design, (model,), ())
 
 
 def assumption_comments(assumptions: Iterable[Assumption]) -> dict[Path, str]:
     """Return the comment for each assumed value, by its path."""
     comments = {}
     for assumption in assumptions:
-        if assumption.path == _TITLE_PATH:
+        if assumption.path == TITLE_PATH:
             continue
 
         comment = f"assumed, {assumption.reason}" if assumption.reason else "assumed"

@@ -72,19 +72,20 @@ class _FileSchemaGenerator(GenerateJsonSchema):
 
         required = REQUIRED.get(model, {})
         _describe_assumed(block, required)
+        for key, rule in IMPLIED.get(model, {}).items():
+            block["properties"][key]["description"] += f" Default: {rule.description}"
         for key, rule in typical_defaults(model).items():
-            if key in IMPLIED.get(model, {}):
-                block["properties"][key]["description"] += f" Default: {rule.description}"
-            elif key not in required:
+            if key not in required:
                 _describe_typical(block["properties"][key], rule)
         return block
 
 
 def _describe_typical(field: JsonSchemaValue, rule: Rule) -> None:
-    """Document the value that a short design gets instead of the key's own default."""
-    meaning, marker, default = field["description"].partition(" Default: ")
-    value = rule.shown or f"`{rule.value}`"
-    field["description"] = f"{meaning} A short design assumes {value}.{marker}{default}"
+    """Document the value that a design file gets, in place of the spec's own default."""
+    meaning, _, _ = field["description"].partition(" Default: ")
+    value = rule.shown or f"`{rule.value}`, assumed"
+    field["description"] = f"{meaning} Default: {value}"
+    field.pop("default", None)
 
 
 def _describe_assumed(block: JsonSchemaValue, rules: Mapping[str, Rule]) -> None:

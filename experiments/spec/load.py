@@ -93,19 +93,16 @@ def read_spec(
     if model is DesignSpec:
         document = _migrate_once(_Identity(document))
 
-    short = _is_short(_Identity(document), model) if overrides else None
     versions = [document]
     for override in overrides:
-        versions.append(_override_once(_Identity(versions[-1]), model, override, short))
+        versions.append(_override_once(_Identity(versions[-1]), model, override))
     _reject_conflicts(overrides, versions, model)
 
-    result = complete_document(versions[-1], model, short=short)
+    result = complete_document(versions[-1], model)
     try:
         spec = _validate(result.document, model, folder)
     except SpecError as error:
-        documents = [
-            complete_document(version, model, short=short).document for version in versions
-        ]
+        documents = [complete_document(version, model).document for version in versions]
         raise _attribute_error(error, documents, model, overrides, folder) from None
 
     if overrides and isinstance(spec, ProfileSpec):
@@ -133,17 +130,10 @@ def _migrate_once(key: _Identity) -> MappingNode:
     return migrate_document(key.document)
 
 
-@lru_cache(maxsize=4)
-def _is_short(key: _Identity, model: type[StrictModel]) -> bool:
-    return complete_document(key.document, model).short
-
-
 @lru_cache(maxsize=128)
-def _override_once(
-    key: _Identity, model: type[StrictModel], override: str, short: bool | None
-) -> MappingNode:
+def _override_once(key: _Identity, model: type[StrictModel], override: str) -> MappingNode:
     """Cache `override_value`: the candidates for a step share the overrides of earlier steps."""
-    return override_value(key.document, model, override, short)
+    return override_value(key.document, model, override)
 
 
 @lru_cache(maxsize=128)
@@ -171,9 +161,7 @@ def _reject_conflicts(
                 raise mark.error(f"conflicts with {other}; remove one of them")
 
 
-def override_value(
-    document: MappingNode, model: type[M], override: str, short: bool | None
-) -> MappingNode:
+def override_value(document: MappingNode, model: type[M], override: str) -> MappingNode:
     """Return the document with one override applied.
 
     If the override changes part of an assumed block, the rest of that block is preserved. If it
@@ -188,7 +176,7 @@ def override_value(
         return apply_override(expanded, model, override)  # No assumed block is affected.
 
     keeps_template = is_in_names or (is_resolver and setting.value.strip() != "consul")
-    for path, value, reason in complete_document(document, model, short=short).assumptions:
+    for path, value, reason in complete_document(document, model).assumptions:
         is_parent = isinstance(value, dict) and override.startswith(f"{'.'.join(path)}.")
         publishes_name = reason == REASON and path[0] != "applications"
         is_kept = keeps_template if path == TEMPLATE else is_resolver and publishes_name

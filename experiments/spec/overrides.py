@@ -149,6 +149,9 @@ def _replace(place: Place, parts: list[str], value: Node, mark: Mark) -> Node:
             return _replace_in_mapping(place, place.node, parts, value, mark)
         case ListNode():
             return _replace_in_list(place, place.node, parts, value, mark)
+        case ScalarNode(value=None) if spec_classes(place.shape):
+            # Setting a key of a block that is turned off, as by `operator: null`, turns it on.
+            return _replace(replace(place, node=MappingNode({}, mark)), parts, value, mark)
         case ScalarNode():
             parent = path_text(place)
             raise mark.error(

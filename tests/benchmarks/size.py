@@ -83,6 +83,7 @@ def make_design_text(kind: str, hosts: int) -> str:
         name: {
             "quorum": 2,
             "processes": {f"{name}s{index}": host for index, host in enumerate(members[:3])},
+            "restart": None,
         }
         for name, members in systems.items()
     }
@@ -97,6 +98,7 @@ def make_design_text(kind: str, hosts: int) -> str:
         f"{name}-app": {
             "instances": {f"{name}a{index}": host for index, host in enumerate(members)},
             "stores": {name: pool},
+            "restart": None,
         }
         for name, members in systems.items()
     }

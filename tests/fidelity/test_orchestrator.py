@@ -32,11 +32,19 @@ LAB_DESIGN: Final = {
             "replicas": ["b", "c"],
             "io-thread-lag": "1ms",
             "sql-thread-lag": "1ms",
+            "read-only": "yes",
             "restart": None,
         }
     },
     "orchestrator": {"db": ["k"]},
-    "haproxy": {"proxy": {"hosts": ["k"], "timeout-connect": "4s", "timeout-server": "30min"}},
+    "haproxy": {
+        "proxy": {
+            "hosts": ["k"],
+            "timeout-connect": "4s",
+            "timeout-server": "30min",
+            "listen": {"db": {"on-marked-down": "shutdown-sessions"}},
+        }
+    },
     "applications": {
         "proxy": {
             "instances": ["k"],

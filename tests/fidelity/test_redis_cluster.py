@@ -59,7 +59,7 @@ starts and is won. ``gap_1`` and ``gap_2`` are the longest write outages of shar
 def make_design(setup: str, **more: object) -> DesignSpec:
     """Return the measured design: a client on each side of a partition, a thread per shard."""
     store = {"resolver": "cluster", "write-rate": "60/s", "client": "redis-py", "workers": 1}
-    at = {"traffic": "internal", "stores": {"cache": store}}
+    at = {"traffic": "internal", "restart": None, "stores": {"cache": store}}
     return sengu.design(
         {
             "title": "measured",
@@ -71,6 +71,7 @@ def make_design(setup: str, **more: object) -> DesignSpec:
                     "cluster-node-timeout": "5s",
                     "appendonly": "yes",
                     "save": "",
+                    "restart": None,
                     **more,
                 }
             },

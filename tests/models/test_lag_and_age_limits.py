@@ -35,7 +35,8 @@ def with_client(blocks: str, options: str = "") -> str:
 
 
 def patroni(dcs: str = "etcd: [c]") -> str:
-    return with_client(f"postgresql: {{db: [a, b]}}\npatroni: {{db: {{}}}}\n{dcs}")
+    patroni = "patroni: {db: {postgresql: {use-pg-rewind: yes}}}"
+    return with_client(f"postgresql: {{db: [a, b]}}\n{patroni}\n{dcs}")
 
 
 def sentinel(options: str = "") -> str:
@@ -85,7 +86,7 @@ LIMITS = {
     ),
     "ttl": Limit(patroni(), "hang patroni@a at 1h for {s}", 19, 31, "lease-expired"),
     "wal_sender_timeout": Limit(
-        patroni().replace("{db: {}}", "{db: {synchronous-mode: yes}}"),
+        patroni().replace("{db: {postgresql", "{db: {synchronous-mode: yes, postgresql"),
         "cut a-b at 1h for {s}",
         72,
         59,

@@ -17,7 +17,12 @@ def behind_haproxy(system, **check):
         "hosts": ["a", "b", "c", "app"],
         system: {"db": STORES[system]},
         "haproxy": {
-            "front": {"hosts": ["app"], "listen": {"db": {"backup": ["b", "c"], **check}}},
+            "front": {
+                "hosts": ["app"],
+                "listen": {
+                    "db": {"backup": ["b", "c"], "on-marked-down": "shutdown-sessions", **check}
+                },
+            },
         },
         "applications": {"web": {"instances": ["app"], "stores": ["db"]}},
     }

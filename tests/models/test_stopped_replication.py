@@ -31,7 +31,8 @@ MYSQL = CLIENTS % "hosts" + (
 PAIR = MYSQL + 'mysqlfailover: {monitor: {of: db, host: y, version: "1.6.5", restart: null}}'
 TRIO = PAIR.replace("[b]", "[b, c]")
 PEDANTIC = PAIR.replace("host: y", "host: y, pedantic: yes")
-ORCHESTRATOR = MYSQL + "orchestrator: {db: {hosts: [y]}}"
+READ_ONLY_MYSQL = MYSQL.replace("slaves: [b]", "slaves: [b], read-only: yes")
+ORCHESTRATOR = READ_ONLY_MYSQL + "orchestrator: {db: {hosts: [y]}}"
 SAFEGUARD = ORCHESTRATOR.replace(
     "[y]", "[y], %s-master-promotion-if-sql-thread-not-up-to-date: yes"
 )

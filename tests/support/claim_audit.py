@@ -71,19 +71,27 @@ def small_design(seed: int) -> dict[str, Any]:
 
 
 def _ordinary_design(random: Random) -> dict[str, Any]:
-    """Draw a short design with default options, as a new user would write it."""
+    """Draw a short design with default timers and the usual safeguards."""
     sites = ["east", "west", "north"][: random.randint(1, 3)]
     hosts = [f"h{number}" for number in range(1, random.randint(3, MAX_HOSTS) + 1)]
     servers, voters = hosts[: random.randint(2, 3)], random.sample(hosts, 3)
-    patroni = {"version": random.choice(["4.1", "3.0", "2.1.4"])}
+    patroni: dict[str, Any] = {"version": random.choice(["4.1", "3.0", "2.1.4"])}
+    patroni["postgresql"] = {"use-pg-rewind": "yes"}
+    clustercheck = {"db": {"check": "httpchk", "on-marked-down": "shutdown-sessions"}}
     replicas = {"master": servers[0], "slaves": servers[1:], "gtid-mode": "yes"}
     stores = [
         {"redis": {"db": servers}, "sentinel": {"db": voters}},
         {"redis": {"db": servers}, "sentinel": {"db": voters}},
         {"postgresql": {"db": servers}, "patroni": {"db": patroni}, "etcd": voters},
-        {"mysql": {"db": replicas}, "orchestrator": {"db": {"hosts": hosts[-1:]}}},
+        {
+            "mysql": {"db": replicas | {"read-only": "yes"}},
+            "orchestrator": {"db": {"hosts": hosts[-1:]}},
+        },
         {"mysql": {"db": replicas}, "mysqlfailover": {"monitor": {"host": hosts[-1]}}},
-        {"galera": {"db": servers}, "haproxy": {"lb": hosts[-1:]}},
+        {
+            "galera": {"db": servers},
+            "haproxy": {"lb": {"hosts": hosts[-1:], "listen": clustercheck}},
+        },
     ]
     instances = random.sample(hosts, random.randint(1, 2))
     return {

@@ -219,6 +219,17 @@ ADVICE = {
         {"haproxy.cfg": galera_proxy("option httpchk", "port 9200")},
         f"cut {C}-{A} at 60s for 10min; cut {C}-{B} at 60s for 10min",
     ),
+    "sessions-stay-on-node": Advice(
+        "on-marked-down shutdown-sessions",
+        {
+            "my.cnf": galera(),
+            "haproxy.cfg": galera_proxy("option httpchk", "port 9200").replace(
+                "    default-server on-marked-down shutdown-sessions\n", ""
+            ),
+        },
+        {"haproxy.cfg": galera_proxy("option httpchk", "port 9200")},
+        f"cut {C}-{A} at 60s for 10min; cut {C}-{B} at 60s for 10min",
+    ),
     "even-number-in-group": Advice(
         "3 members", {"my.cnf": group((A, B))}, {"my.cnf": group()}, f"down {B} at 60s for 10min"
     ),
@@ -323,6 +334,16 @@ ADVICE = {
         {"db": patroni(watchdog="required, device: /dev/watchdog")},
         # A killed Patroni is often back before its lease ends.
         f"hang patroni@{A} at 60s for 5min",
+    ),
+    "no-rewind": Advice(
+        "use_pg_rewind: true",
+        {
+            "db": patroni().replace(", use_pg_rewind: true", ""),
+            "db2": replica("false").replace(", use_pg_rewind: true", ""),
+        },
+        {"db": patroni(), "db2": replica("false")},
+        # Only the old primary is left to take over from the new one.
+        f"isolate {A} at 60s for 2min; hang patroni@{B} at 6min",
     ),
     "nobody-restarts-it": Advice(
         "Restart=on-failure",

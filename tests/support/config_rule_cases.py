@@ -328,6 +328,11 @@ CASES = {
         "still leads",
         files(patroni=patroni("watchdog: {mode: required}")),
     ),
+    "no-rewind": Case(
+        files(patroni=patroni("postgresql:\n  use_pg_rewind: false")),
+        "use_pg_rewind off",
+        files(patroni=patroni("postgresql:\n  use_pg_rewind: true")),
+    ),
     "crashed-primary-keeps-role": Case(
         files(patroni=patroni(primary_start_timeout=301)),
         "primary_start_timeout 301 s + 2 × loop_wait 10 s (default) = 321 s > 320 s",
@@ -753,6 +758,16 @@ CASES = {
     "login-tells-nothing": Case(
         files(server=GALERA, proxy=galera_proxy("option mysql-check user haproxy", "backup")),
         "listen shop: option mysql-check",
+        files(server=GALERA, proxy=galera_proxy("option httpchk", "port 9200")),
+    ),
+    "sessions-stay-on-node": Case(
+        files(
+            server=GALERA,
+            proxy=galera_proxy("option httpchk", "port 9200").replace(
+                " on-marked-down shutdown-sessions", ""
+            ),
+        ),
+        "listen shop has no on-marked-down",
         files(server=GALERA, proxy=galera_proxy("option httpchk", "port 9200")),
     ),
     "several-nodes-written": Case(

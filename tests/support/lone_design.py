@@ -8,7 +8,7 @@ hosts:
   a: {site: lan, boot: 30s}
 network: {within-site: 50us}
 redis:
-  foo: {save: "", master: a}
+  foo: {save: "", master: a, restart: null}
 applications:
   app:
     instances: {writer: a}
@@ -20,4 +20,5 @@ applications:
         connect-timeout: 1s
         read-timeout: 15s
         retry-interval: 1s
+    restart: null
 """

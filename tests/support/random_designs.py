@@ -9,9 +9,12 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
+from functools import reduce
+from operator import getitem
 from random import Random
 from typing import Any, Final
 
+from sengu.experiments.spec.absences import list_absences
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.kinds import FAULT_KINDS
 from sengu.sim.clock import NS_PER_S, format_duration
@@ -82,6 +85,10 @@ def random_design(random: Random) -> Block:
             design["operator"]["swaps"] = {"every": "7d", "stores": [store], "takes": "30s"}
     if random.random() < 0.3:
         _add_redis_cluster(random, design, hosts)
+
+    # What was not drawn is absent, so that designs without supervisors are covered too.
+    for (*parents, key), value in list_absences(design):
+        reduce(getitem, parents, design)[key] = value
     return design
 
 

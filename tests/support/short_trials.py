@@ -13,7 +13,7 @@ PROXIED_REDIS = """
 hosts: [a, b, c, lb, app]
 redis: {shop: [a, b, c]}
 sentinel: {shop: {processes: [a, b, c], down-after-milliseconds: 5s}}
-haproxy: {lb: [lb]}
+haproxy: {lb: {hosts: [lb], listen: {shop: {of: shop, on-marked-down: shutdown-sessions}}}}
 applications: {app: {instances: [app], stores: {shop: {write-rate: 100/s}}}}
 """
 

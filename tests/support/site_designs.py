@@ -6,9 +6,12 @@ TWO_ROOMS = parse_design(
     """
 hosts: {pg1: room-a, pg2: room-b, witness: room-b, web1: room-a, web2: room-b}
 postgresql: {orders: [pg1, pg2]}
-patroni: [orders]
+patroni: {orders: {postgresql: {use-pg-rewind: yes}}}
 etcd: {members: [pg1, pg2, witness]}
-haproxy: {lb: [web1, web2]}
+haproxy:
+  lb:
+    hosts: [web1, web2]
+    listen: {orders: {of: orders, on-marked-down: shutdown-sessions}}
 applications: {shop: {instances: [web1, web2], stores: [orders]}}
 """,
     "two-rooms",
@@ -16,7 +19,10 @@ applications: {shop: {instances: [web1, web2], stores: [orders]}}
 THREE_ROOMS = """
 hosts: {pg1: room-a, pg2: room-b, pg3: room-c, web1: room-a, web2: room-b}
 postgresql: {orders: [pg1, pg2, pg3]}
-patroni: [orders]
-haproxy: {lb: [web1, web2]}
+patroni: {orders: {postgresql: {use-pg-rewind: yes}}}
+haproxy:
+  lb:
+    hosts: [web1, web2]
+    listen: {orders: {of: orders, on-marked-down: shutdown-sessions}}
 applications: {shop: {instances: [web1, web2], stores: [orders]}}
 """

@@ -13,7 +13,6 @@ from sengu.experiments.api.client_paths import describe_paths
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.config_files.assembly.reading import ForeignFileError
 from sengu.experiments.phrases import pluralise
-from sengu.experiments.spec.assumed_safeguards import assumed_safeguards
 from sengu.experiments.spec.catalogue import Document, find, is_path
 from sengu.experiments.spec.completion import format_assumptions, list_assumed_values
 from sengu.experiments.spec.profile import ProfileSpec
@@ -60,7 +59,6 @@ def describe_design(design: Design) -> str:
     lines += describe_paths(design)
     if assumed := format_assumptions(design.assumptions):
         lines.append(f"assumed: {assumed}")
-    lines += _describe_safeguards(design)
     return "\n    ".join(filter(None, lines))
 
 
@@ -80,14 +78,6 @@ def split_assumptions(design: Design) -> tuple[list[str], list[str]]:
     main = [*paths[:_MAX_PATHS], *(text for text in defaults if text.startswith("write-rate"))]
     others = [text for text in (*paths, *defaults) if text not in main]
     return main, others
-
-
-def _describe_safeguards(design: Design) -> list[str]:
-    return [
-        f"assumed safeguard: {safeguard.name} (not the program's default; "
-        f"if you lack it, write {safeguard.key}: {safeguard.absent})"
-        for safeguard in assumed_safeguards(design.spec, design.assumptions)
-    ]
 
 
 def document_of(source: str) -> Document:

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.commands.overview.guessed_rates import qualify_rates
 from sengu.experiments.fmea.tables.annual_rows import format_rate_range, write_downtime
-from sengu.experiments.fmea.verdict.assumed_safeguards import try_without_safeguards
 from sengu.experiments.fmea.verdict.verdict import is_partly_invented
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import write_probability
@@ -17,7 +16,6 @@ if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.api.designs import Profile
     from sengu.experiments.fixes.plan import Plan
-    from sengu.experiments.fmea.differences.evaluator import FixEvaluator
     from sengu.experiments.fmea.verdict.verdict import DesignVerdict
 
 
@@ -59,18 +57,11 @@ def describe_blocking_errors(plan: Plan, verdict: DesignVerdict) -> Iterator[str
         yield f"All this holds only once you fix: {'; '.join(titles)}."
 
 
-def describe_decisive_assumptions(evaluator: FixEvaluator, verdict: DesignVerdict) -> Iterator[str]:
-    """Yield the guesses and the assumed safeguards that decide a row of the table."""
+def describe_decisive_assumptions(verdict: DesignVerdict) -> Iterator[str]:
+    """Yield the guesses that decide a row of the table."""
     design = verdict.survival.design
     if design.provenance and design.provenance.decisive:
         guesses = join_words(design.provenance.decisive)
         yield f"The loss of a host is inconclusive: sengu guessed {guesses}."
     elif is_partly_invented(design):
         yield "This assumes the guesses at the top of the drafted design."
-
-    for safeguard, effect in try_without_safeguards(evaluator):
-        if effect:
-            yield (
-                f"This assumes {safeguard.name} (off by default). Without it, {effect}. "
-                f"If you lack it, write “{safeguard.key}: {safeguard.absent}”."
-            )

@@ -28,7 +28,6 @@ from sengu.experiments.fmea.findings.harm_coverage import measure_coverage
 from sengu.experiments.fmea.tables.annual_rows import list_annual_rows
 from sengu.experiments.fmea.tables.fault_table import format_findings
 from sengu.experiments.fmea.tables.source_table import format_sources
-from sengu.experiments.fmea.verdict.assumed_safeguards import describe_safeguards
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.study.analysis.assumed_rates import (
     describe_mistakes,
@@ -45,7 +44,6 @@ if TYPE_CHECKING:
     from sengu.experiments.config_files.base.findings import Finding as Violation
     from sengu.experiments.fixes.plan import Plan
     from sengu.experiments.fixes.text.before_after import BeforeAfter, Outlook
-    from sengu.experiments.fmea.differences.evaluator import FixEvaluator
     from sengu.experiments.fmea.findings.finding import Finding
     from sengu.experiments.fmea.tables.outcome_table import OutcomeTable
     from sengu.experiments.fmea.verdict.verdict import DesignVerdict
@@ -82,7 +80,7 @@ class Report(ABC):
         """Yield what the single faults show, if the annual estimate is interrupted or refused."""
 
     @abstractmethod
-    def format_answer(self, assessment: Assessment, evaluator: FixEvaluator) -> Iterator[Part]:
+    def format_answer(self, assessment: Assessment) -> Iterator[Part]:
         """Yield the annual figures and their causes."""
 
     @abstractmethod
@@ -131,11 +129,11 @@ class FirstScreen(Report):
         yield from format_brief_findings(findings[:SHOWN], self.design.spec)
         yield from format_headlines(self.violations)
 
-    def format_answer(self, assessment: Assessment, evaluator: FixEvaluator) -> Iterator[Part]:
+    def format_answer(self, assessment: Assessment) -> Iterator[Part]:
         verdict, findings, year = assessment
         unmodelled = describe_unmodelled(self.design.name, self.design.spec, self.profile.spec)
         self._remarks = [
-            *brief_remarks.describe_decisive_assumptions(evaluator, verdict),
+            *brief_remarks.describe_decisive_assumptions(verdict),
             *remark_on_year(year, brief=True),
             *format_notes([note for note in self._list_notes() if note != unmodelled]),
             *self._list_caveats(year),
@@ -202,11 +200,10 @@ class FullReport(Report):
         yield verdict.simulated
         yield from format_findings(findings, is_rated=False, everything=True)
 
-    def format_answer(self, assessment: Assessment, evaluator: FixEvaluator) -> Iterator[Part]:
+    def format_answer(self, assessment: Assessment) -> Iterator[Part]:
         verdict, findings, year = assessment
         profile = self.profile
         yield verdict.simulated
-        yield from describe_safeguards(evaluator)
         yield ""
 
         yield yearly_table(year, "Annual cost of each fault")

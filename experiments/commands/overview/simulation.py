@@ -167,7 +167,7 @@ class FirstLook:
         with collect_output() as printed, worker_map(self._workers) as map_over:
             evaluator = FixEvaluator(self._design, map_over, faults.outcomes, profile=profile)
             assessment = self._assess(evaluator, report)
-            emit(*report.format_answer(assessment, evaluator))
+            emit(*report.format_answer(assessment))
 
             # A single fault that is not survived matters more than any chain of faults.
             if everything or not assessment.verdict.worst_flaw:

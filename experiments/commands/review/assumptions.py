@@ -102,8 +102,6 @@ def list_caveats(review: Review) -> Iterator[Caveat]:
     if unmodelled:
         yield Caveat("Not modelled", f"{capitalise_first(unmodelled)}.")
 
-    for safeguard in review.designs[review.subject].safeguards:
-        yield Caveat("Safeguards", safeguard)
     yield from _list_write_caveats(review)
 
     if any(0 < summary.years < FEW_YEARS - 0.5 for summary in review.summaries):

@@ -35,7 +35,6 @@ from sengu.experiments.fmea.tables.contrast import QUOTED
 from sengu.experiments.fmea.tables.outcome_rows import DesignTrials, list_example_cases
 from sengu.experiments.fmea.tables.outcome_table import OutcomeTable, tabulate_outcomes
 from sengu.experiments.fmea.trials.survey import load_operators
-from sengu.experiments.fmea.verdict.assumed_safeguards import describe_safeguards
 from sengu.experiments.fmea.verdict.verdict import DesignVerdict
 from sengu.experiments.results.metrics import TROUBLE
 from sengu.experiments.simulation.maps import map_nested
@@ -69,7 +68,6 @@ class DesignReview(NamedTuple):
     findings: Sequence[Finding]
     verdict: DesignVerdict
     chains: Preview
-    safeguards: Sequence[str] = ()
 
     @property
     def survived_losses(self) -> list[str]:
@@ -289,7 +287,6 @@ def _review_design(
         findings=findings,
         verdict=verdict,
         chains=preview(spec, plan.design_arguments[name], plan.study.seed),
-        safeguards=list(describe_safeguards(evaluator, with_minor=False)),
     )
 
 

@@ -143,11 +143,11 @@ class Draft(Inventory):
         self.left_out.setdefault(config.name, []).append(f"{' and '.join(names)} ({reason})")
 
     def _complete_paths(self) -> None:
-        """Fill in what the files leave open about the clients' paths, as for a short design."""
-        context = BlockContext(_strip_origins(self.blocks), (), {}, frozenset())
+        """Fill in what the files leave open about the clients' paths, as for a design file."""
+        context = BlockContext(strip_origins(self.blocks), (), {}, frozenset())
         for uses in (self.stores, self.service_resolvers):
             for target, use in uses.items():
-                uses[target] = choose_path(context, target, _strip_origins(use)) | use
+                uses[target] = choose_path(context, target, strip_origins(use)) | use
 
     def _report_guessed_paths(self) -> None:
         """Report the path to each replicated store whose clients have no file.
@@ -164,7 +164,7 @@ class Draft(Inventory):
                 if use is None or len(store.hosts) < 2:
                     continue
 
-                resolver = _strip_origins(use["resolver"])
+                resolver = strip_origins(use["resolver"])
                 if resolver == "hosts" and "haproxy" not in use:
                     guess = f"that clients try each server of {store.name} until one is writable"
                     self.guesses.append(guess)
@@ -212,7 +212,7 @@ class Draft(Inventory):
             return
 
         accounted_for = {"pgbouncer"}
-        for use in _strip_origins(self.stores).values():
+        for use in strip_origins(self.stores).values():
             accounted_for.update(use)
             accounted_for.add(use["resolver"])
         if any("bypass HAProxy" in guess for guess in (*self.guesses, *self.decisive)):
@@ -373,10 +373,10 @@ class Draft(Inventory):
         return marks
 
 
-def _strip_origins(value: Any) -> Any:
+def strip_origins(value: Any) -> Any:
     """Return a value of a draft as plain data."""
     if isinstance(value, Sourced):
         value = value.value
     if isinstance(value, dict):
-        return {key: _strip_origins(inner) for key, inner in value.items()}
+        return {key: strip_origins(inner) for key, inner in value.items()}
     return value

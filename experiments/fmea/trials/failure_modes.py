@@ -313,12 +313,6 @@ def vary_restarts(design: DesignSpec, faults: Iterable[FailureMode]) -> Iterator
         yield clean_stop._replace(faults=(mode.fault._replace(kind=CLEAN_RESTART),))
 
 
-def lasting_stops(design: DesignSpec, processes: Sequence[str]) -> list[FailureMode]:
-    """Return the faults in which a process stops, and no supervisor starts it again."""
-    names = list_targets(design)
-    return [_Template("down", process, LASTING).build(names, REPAIRED_NS) for process in processes]
-
-
 def _operations(design: DesignSpec, names: TargetNames) -> Iterator[FailureMode]:
     """Yield the routine operations on whole data stores; a managed database has none.
 

@@ -11,7 +11,7 @@ from sengu.experiments.spec.catalogue import EXTENDS, is_path
 from sengu.experiments.spec.completion import complete_document
 from sengu.experiments.spec.load import override_value
 from sengu.experiments.spec.migrations import migrate_document
-from sengu.experiments.spec.nodes import MappingNode, to_node, to_plain
+from sengu.experiments.spec.nodes import MappingNode, to_plain
 from sengu.experiments.spec.ranges import expand_ranges
 from sengu.experiments.spec.rewriting.alignment import list_entries
 from sengu.experiments.spec.rewriting.layout import format_entry
@@ -30,16 +30,10 @@ def apply_settings(text: str, settings: Sequence[str]) -> str:
     """Apply settings as ``--set`` does; raises SpecError for an unknown path."""
     document = parse_document(text, "design")
     changed = migrate_document(document)
-    is_short = complete_document(changed, DesignSpec).short
     for setting in settings:
-        changed = override_value(changed, DesignSpec, setting, is_short)
+        changed = override_value(changed, DesignSpec, setting)
 
-    old = to_plain(document)
-    new = express_design(old, _expand(changed), is_short=is_short, may_renumber=False)
-    if _is_short(new, document) != is_short:
-        # Other values would be assumed for the edited file, so it must state the present ones.
-        completed = to_plain(complete_document(changed, DesignSpec, short=is_short).document)
-        new = express_design(old, completed, is_short=is_short, may_renumber=False)
+    new = express_design(to_plain(document), _expand(changed), may_renumber=False)
     return _write(text, new)
 
 
@@ -64,7 +58,7 @@ def edit_tree(text: str, change: Callable[[Tree], object]) -> str:
         if tree.get(key) == value:
             del tree[key]
 
-    new = express_design(to_plain(document), tree, is_short=completed.short, may_renumber=True)
+    new = express_design(to_plain(document), tree, may_renumber=True)
     return _write(text, new)
 
 
@@ -110,12 +104,6 @@ def locate_in_tree(tree: Tree, place: Path) -> tuple[Any, str | int]:
 def _expand(document: MappingNode) -> Tree:
     tree: Tree = to_plain(expand_short_forms(expand_ranges(document, DesignSpec), DesignSpec))
     return tree
-
-
-def _is_short(tree: Tree, original: MappingNode) -> bool:
-    document = to_node(tree, original.mark)
-    assert isinstance(document, MappingNode)
-    return complete_document(document, DesignSpec).short
 
 
 def _write(text: str, tree: Tree) -> str:

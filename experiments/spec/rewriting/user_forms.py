@@ -43,14 +43,12 @@ class _Place:
 
     Attributes:
         unnamed: the name of an unnamed block, by its table.
-        is_short: whether new values may use short forms.
         may_renumber: whether the names of processes, such as ``s1``, may change.
     """
 
     shape: Shape
     path: tuple[str, ...]
     unnamed: dict[str, str]
-    is_short: bool
     may_renumber: bool
 
     @property
@@ -95,17 +93,13 @@ class _Place:
         return {self.respell(key): self.enter(key)._reduce(inner) for key, inner in value.items()}
 
 
-def express_design(written: Tree, target: Tree, *, is_short: bool, may_renumber: bool) -> Tree:
-    """Return the document that expands to ``target``, and is most like the ``written`` one.
-
-    A complete design gets no short forms, since they would make sengu assume typical values.
-    """
+def express_design(written: Tree, target: Tree, *, may_renumber: bool) -> Tree:
+    """Return the document that expands to ``target``, and is most like the ``written`` one."""
     redis = target.get("redis")
     root = _Place(
         shape=(DesignSpec,),
         path=(),
         unnamed=name_unnamed_blocks(redis if isinstance(redis, dict) else ()),
-        is_short=is_short,
         may_renumber=may_renumber,
     )
     return _express_mapping(written, target, root)
@@ -125,7 +119,7 @@ def _express(written: Any, target: Any, place: _Place) -> Any:
 
 def _express_new(target: Any, place: _Place) -> Any:
     """Return a value that the file lacks: a host by its site, and a table as a list."""
-    if not (place.is_short and target and isinstance(target, dict)):
+    if not (target and isinstance(target, dict)):
         return target
 
     proposals: list[Any] = []

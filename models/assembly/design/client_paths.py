@@ -1,6 +1,6 @@
 """The path from a client to a data store or a called application: its resolver, proxy and name.
 
-Short designs and configuration files both state a path only in part. `choose_path` completes it.
+Designs and configuration files both state a path only in part. `choose_path` completes it.
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any, ClassVar
+from typing import Any, ClassVar, Literal
 
 from sengu.models.base.spec.base import Name, StrictModel
 from sengu.models.base.spec.sourced import DECISIVE, AssumedFix, describe_reading
@@ -16,6 +16,9 @@ class ProvenanceSpec(StrictModel):
     """
 
     kind: ClassVar[str] = "provenance"
+    format: Literal[2] = 2
+    """Leave this key in place. In a draft without it, an omitted `restart`, `check` or `operator`
+    means that there is none."""
     read: tuple[str, ...] = ()
     """The programs found in the files, with their hosts."""
     uncertain: tuple[str, ...] = ()
@@ -56,4 +59,4 @@ class ProvenanceSpec(StrictModel):
     def as_json(self) -> dict[str, Any]:
         """Return the summary and all fields as plain values."""
         summary = {"read_as": self.summary_line, "conclusive": not self.uncertain}
-        return summary | self.model_dump(mode="json")
+        return summary | self.model_dump(mode="json", exclude={"format"})

@@ -1,4 +1,4 @@
-"""Assumed defaults, shared by short designs and imported configuration files."""
+"""Assumed defaults, shared by design files and imported configuration files."""
 
 from __future__ import annotations
 

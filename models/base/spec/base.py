@@ -188,8 +188,8 @@ DistributionField = Annotated[
 SupervisorDelay = Annotated[
     DistributionField | None,
     Field(
-        description="The delay before a supervisor restarts the process after a crash. Without a "
-        "supervisor, the process stays down until its host reboots."
+        description="The delay before a supervisor restarts the process after a crash. With "
+        "`null`, there is no supervisor, and the process stays down until its host reboots."
     ),
 ]
 """The type of the `restart` key of every program."""

@@ -13,6 +13,9 @@ Values = Mapping[tuple[str, ...], str]
 MAX_HOSTS: Final = 500
 """The maximum number of hosts in a draft. More than this suggests a wrong number in the files."""
 
+DRAFT_FORMAT: Final = 2
+"""The value of ``provenance.format``. Such a draft states each absence, as in ``restart: null``."""
+
 ASSUMED: Final = "assumed"
 PLACED: Final = "--place"
 """The origin of hosts that the user assigned to a program."""

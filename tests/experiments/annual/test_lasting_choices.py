@@ -32,7 +32,7 @@ SHUFFLED = {
 WITNESS = {
     "hosts": {"dc": ["web", "db1", "db2"], "office": ["witness"]},
     "postgresql": {"orders": ["db1", "db2"]},
-    "patroni": ["orders"],
+    "patroni": {"orders": {"postgresql": {"use-pg-rewind": "yes"}}},
     "consul": ["db1", "db2", "witness"],
     "applications": {"web": {"instances": ["web"], "stores": {"orders": "hosts"}}},
 }

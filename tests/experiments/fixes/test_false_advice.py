@@ -34,13 +34,16 @@ pytestmark = pytest.mark.usefixtures("few_trials")
 PROXIED = """
 hosts: [a, b, c, x, y]
 %s
-haproxy: {lb: {hosts: [x, y], listen: {db: {of: db, check: %s}}}}
+haproxy: {lb: {hosts: [x, y], listen: {db: {of: db, check: %s, on-marked-down: shutdown-sessions}}}}
 applications: {shop: [x, y]}
 """
 GALERA = parse_design("""
 hosts: {g1: east, g2: west, app1: east, app2: west}
 galera: {orders: [g1, g2]}
-haproxy: {lb: [app1, app2]}
+haproxy:
+  lb:
+    hosts: [app1, app2]
+    listen: {orders: {of: orders, check: httpchk, on-marked-down: shutdown-sessions}}
 applications: {shop: [app1, app2]}
 """)
 ORCHESTRATOR = parse_design("""
@@ -59,7 +62,7 @@ applications: {shop: [mon]}
 SYNCHRONOUS = parse_design("""
 hosts: {pg1: a, pg2: b, pg3: c, app: a}
 postgresql: {db: [pg1, pg2, pg3]}
-patroni: {db: {synchronous-mode: yes, version: "3.0"}}
+patroni: {db: {synchronous-mode: yes, version: "3.0", postgresql: {use-pg-rewind: yes}}}
 etcd: [pg1, pg2, pg3]
 applications: {web: {instances: [app], stores: [db]}}
 """)
@@ -81,7 +84,12 @@ def complete(design, fault, harm="outage"):
             "restart redis@a",
             "string role:master",
         ),
-        ("postgresql: {db: [a, b, c]}\npatroni: {db: {}}", "pgsql-check", "down a", "GET /primary"),
+        (
+            "postgresql: {db: [a, b, c]}\npatroni: {db: {postgresql: {use-pg-rewind: yes}}}",
+            "pgsql-check",
+            "down a",
+            "GET /primary",
+        ),
     ],
     ids=["redis", "patroni"],
 )
@@ -121,7 +129,8 @@ def test_a_replaced_master_is_not_blamed():
     ("store", "fault", "words"),
     [
         (
-            "postgresql: {db: [a, b]}\npatroni: {db: {synchronous-mode: yes}}\netcd: [a, b]",
+            "postgresql: {db: [a, b]}\netcd: [a, b]\n"
+            "patroni: {db: {synchronous-mode: yes, postgresql: {use-pg-rewind: yes}}}",
             "down b",
             "a majority",
         ),

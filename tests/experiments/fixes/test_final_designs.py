@@ -68,8 +68,10 @@ def advise(path, profile, seed=0):
     "programs",
     [
         "redis: {db: [a, b]}\nsentinel: {db: [a, b, c]}",
-        "postgresql: {db: [a, b]}\npatroni: [db]\netcd: [a, b, c]",
-        "postgresql: {db: [a, b]}\npatroni: [db]\nconsul: [a, b, c]",
+        "postgresql: {db: [a, b]}\n"
+        "patroni: {db: {postgresql: {use-pg-rewind: yes}}}\netcd: [a, b, c]",
+        "postgresql: {db: [a, b]}\n"
+        "patroni: {db: {postgresql: {use-pg-rewind: yes}}}\nconsul: [a, b, c]",
         "redis: {db: [a, b]}\nsentinel: {db: [a, b, c]}\nconsul: [a, b, c]",
     ],
     ids=["sentinel", "etcd", "consul", "two majorities"],

@@ -27,7 +27,7 @@ pytestmark = pytest.mark.usefixtures("few_trials")
 PATRONI = parse_design("""
 hosts: {pg1: a, pg2: b, pg3: c, app: a}
 postgresql: {db: [pg1, pg2, pg3]}
-patroni: {db: {synchronous-mode: yes, version: "3.0"}}
+patroni: {db: {synchronous-mode: yes, version: "3.0", postgresql: {use-pg-rewind: yes}}}
 etcd: [pg1, pg2, pg3]
 applications: {web: {instances: [app], stores: [db]}}
 """)

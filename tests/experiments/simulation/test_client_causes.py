@@ -31,7 +31,8 @@ def find_cause(text: str, *faults: str) -> str:
         REDIS,
         REDIS + "\nsentinel: {db: [a, b, c]}",
         SEMISYNC,
-        SEMISYNC + "\norchestrator: {db: [a, b, c]}",
+        SEMISYNC.replace("master: a", "master: a, read-only: yes")
+        + "\norchestrator: {db: [a, b, c]}",
     ],
     ids=["redis", "sentinel", "mysql", "orchestrator"],
 )
@@ -53,7 +54,7 @@ def test_a_failover_is_not_blamed_for_clients_that_miss_it(resolver: str, expect
     """If this fails, a user would turn the failover off, and have the same outage."""
     design = f"""
     hosts: {{east: [db1, web1], west: [db2, web2, admin]}}
-    mysql: {{db: [db1, db2]}}
+    mysql: {{db: {{master: db1, slaves: [db2], read-only: yes}}}}
     orchestrator: {{db: [admin]}}
     consul: [db1, web1, admin]
     applications: {{shop: {{instances: [web1, web2], stores: {{db: {resolver}}}}}}}

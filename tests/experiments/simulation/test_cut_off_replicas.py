@@ -17,10 +17,11 @@ STORES = {
     "redis": REDIS + BY_HAND,
     "mysql": "mysql: {db: [a, b]}\n" + BY_HAND,
     "postgresql": "postgresql: {db: [a, b]}\n" + BY_HAND,
-    "patroni": "postgresql: {db: [a, b]}\npatroni: {db: {pause: yes}}\netcd: [c]\n",
+    "patroni": "postgresql: {db: [a, b]}\netcd: [c]\n"
+    "patroni: {db: {pause: yes, postgresql: {use-pg-rewind: yes}}}\n",
     "galera": "galera: {db: [a, b]}\n",
     "group": "group-replication: {db: [a, b]}\n",
-    "orchestrator": "mysql: {db: [a, b]}\n"
+    "orchestrator": "mysql: {db: {master: a, slaves: [b], read-only: yes}}\n"
     "orchestrator: {db: {hosts: [b], recover-master-cluster-filters: no}}\n",
 }
 CRASH = "down a at 60s"
@@ -68,7 +69,8 @@ def test_the_next_replica_is_promoted(tmp_path: Path, system: str) -> None:
 
 def test_a_route_through_a_proxy_counts(tmp_path: Path) -> None:
     """If this fails, operators wait for a link that no client uses."""
-    store = STORES["redis"] + "haproxy: {db: [c]}\n"
+    proxy = "haproxy: {db: {hosts: [c], listen: {db: {on-marked-down: shutdown-sessions}}}}\n"
+    store = STORES["redis"] + proxy
     assert find_masters(tmp_path, store, "cut b-web at 10s", CRASH, use="") == ["b"]
 
 

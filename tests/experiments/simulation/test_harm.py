@@ -29,7 +29,8 @@ CLIENT = "applications: {app: {instances: [web], stores: [shop]}}\n"
 STORES = {
     "redis": "redis: {shop: {master: a, replicas: [b], restart: null}}\n"
     "sentinel: {shop: [a, b, c]}\n",
-    "postgresql": "postgresql: {shop: [a, b]}\npatroni: [shop]\netcd: [a, b, c]\n",
+    "postgresql": "postgresql: {shop: [a, b]}\n"
+    "patroni: {shop: {postgresql: {use-pg-rewind: yes}}}\netcd: [a, b, c]\n",
     "redis-cluster": "redis-cluster: {shop: {shards: [[a, b], [c, d], [e, f]]}}\n",
 }
 SCRIPT = '''
@@ -111,7 +112,8 @@ def test_each_store_has_its_own_harm(tmp_path: Path) -> None:
     """Split brain and lost writes are attributed to the store in which they occur."""
     design = (
         "hosts: [a, b, c, web]\nredis: {sessions: [a, b]}\nsentinel: {sessions: [a, b, c]}\n"
-        "postgresql: {orders: [a, b]}\npatroni: [orders]\netcd: [a, b, c]\n"
+        "postgresql: {orders: [a, b]}\n"
+        "patroni: {orders: {postgresql: {use-pg-rewind: yes}}}\netcd: [a, b, c]\n"
         "applications: {shop: {instances: [web], stores: [sessions, orders]}}\n"
     )
     trial, harm = _simulate(design, tmp_path, "hang patroni@a at 60s", until="5min")
@@ -165,7 +167,8 @@ def test_a_partial_outage_reports_the_share_of_users(tmp_path: Path) -> None:
     file = tmp_path / "two-rooms.yaml"
     file.write_text(
         "hosts: {app1: a, app2: b, db1: a, db2: b, w: c}\n"
-        "postgresql: {orders: [db1, db2]}\npatroni: [orders]\netcd: [db1, db2, w]\n"
+        "postgresql: {orders: [db1, db2]}\n"
+        "patroni: {orders: {postgresql: {use-pg-rewind: yes}}}\netcd: [db1, db2, w]\n"
         "redis: {sessions: [db1, db2]}\nsentinel: {sessions: [db1, db2, w]}\n"
         "applications: {shop: {instances: [app1, app2], stores: [orders, sessions]}}\n"
     )

@@ -16,7 +16,7 @@ applications: {app: {instances: [app], calls: [web]}, web: [web]}
 ETCD = """
 hosts: [a, b, c, app]
 postgresql: {pg: [a, b, c]}
-patroni: [pg]
+patroni: {pg: {postgresql: {use-pg-rewind: yes}}}
 applications: {app: [app]}
 """
 

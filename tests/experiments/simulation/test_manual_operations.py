@@ -495,7 +495,7 @@ def test_operators_start_a_program_that_hit_its_start_limit() -> None:
 
 def test_operators_rebuild_a_required_synchronous_replica() -> None:
     """If this fails, strict synchronous mode is down for months after one failover."""
-    strict = "patroni.pg={synchronous-mode: yes, synchronous-mode-strict: yes}"
+    strict = "patroni.pg={synchronous-mode: yes, synchronous-mode-strict: yes, restart: null}"
     two = "postgresql.pg.replicas=[b]"
     world = OperatorWorld("patroni-3-hosts", strict, two, faults=("isolate a at 60s for 3min",))
     world.run_until(300.0)

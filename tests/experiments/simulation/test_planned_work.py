@@ -22,7 +22,13 @@ HANDED_OVER = [
     pytest.param("deck-redis", "foo", (), 0.0, 2.0, 1_000, id="sentinel"),
     pytest.param("deck-mysql", "foo-db", (), 1.0, 4.0, 0, id="mysql-by-hand"),
     pytest.param(
-        "patroni-3-hosts", "pg", ("patroni={}", "etcd=null"), 1.0, 4.0, 0, id="postgresql-by-hand"
+        "patroni-3-hosts",
+        "pg",
+        ("patroni={}", "etcd=null", "postgresql.pg.restart=null", "operator=null"),
+        1.0,
+        4.0,
+        0,
+        id="postgresql-by-hand",
     ),
     pytest.param("aurora", "orders", (), 25.0, 70.0, 0, id="managed"),
 ]

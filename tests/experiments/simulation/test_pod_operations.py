@@ -21,7 +21,7 @@ HOOKED = {
 ZALANDO = {
     "hosts": {f"p{n}": {"site": "dc", "pod": True} for n in range(2)} | {"k": "dc"},
     "postgresql": {"pg": ["p0", "p1"]},
-    "patroni": {"pg": {}},
+    "patroni": {"pg": {"postgresql": {"use-pg-rewind": "yes"}}},
     "kubernetes": ["k"],
     "applications": {"web": ["k"]},
 }

@@ -23,9 +23,13 @@ mysql:
     master: a
     slaves: [b]
 %s
+    version: "5.6"
+    restart: null
+operator: null
 applications:
   web:
     instances: {w: c}
+    restart: null
     stores:
       shop:
         resolver: fixed
@@ -114,7 +118,14 @@ def test_an_overloaded_first_hosts_line_is_explained() -> None:
 RENEWING = {
     "hosts": ["a", "b", "c"],
     "mysql": {"shop": ["a", "b"]},
-    "haproxy": {"lb": {"hosts": ["c"], "listen": {"db": {"of": "shop", "check": "connect"}}}},
+    "haproxy": {
+        "lb": {
+            "hosts": ["c"],
+            "listen": {
+                "db": {"of": "shop", "check": "connect", "on-marked-down": "shutdown-sessions"}
+            },
+        }
+    },
     "applications": {
         "web": {"instances": ["a", "c"], "stores": {"shop": {"max-lifetime": "30min"}}}
     },

@@ -12,7 +12,7 @@ from tests.support.short_trials import PROXIED_REDIS, downtime_s, parse_design, 
 BALANCED = """
 hosts: [lb1, lb2, web1, web2, app1, app2, spare]
 haproxy: {lb: {hosts: [lb1, lb2], listen: {web: {of: web}}}}
-keepalived: {address: [lb1, lb2]}
+keepalived: {address: {priority: [lb1, lb2], track-script: {haproxy: {of: lb}}}}
 applications:
   app: {instances: [app1, app2], calls: {web: {resolver: keepalived, haproxy: web}}}
   web: {instances: [web1, web2], traffic: internal}

@@ -22,7 +22,7 @@ def test_a_stale_address_is_not_blamed_on_the_client(asks, reconnects, reason):
     pool = {"resolver": "keepalived", "leaves-on-read-only": reconnects}
     document = {
         "hosts": ["db1", "db2", "admin", "web"],
-        "mysql": {"shop": ["db1", "db2"]},
+        "mysql": {"shop": {"master": "db1", "slaves": ["db2"], "read-only": "yes"}},
         "orchestrator": {"shop": ["admin"]},
         "keepalived": {"vip": {"priority": {"db1": 101, "db2": 100}, "track-script": script}},
         "applications": {"site": {"instances": ["web"], "stores": {"shop": pool}}},

@@ -77,7 +77,12 @@ def test_the_next_swap_swaps_back(design: str, store: str, old: str, new: str) -
 
 def test_a_database_without_patroni_is_swapped_by_hand() -> None:
     """If this fails, two primaries write after a swap, or the old one never follows."""
-    alone = ("patroni={}", "etcd=null", "operator.promote-by-hand=[pg]")
+    alone = (
+        "patroni={}",
+        "etcd=null",
+        "postgresql.pg.restart=null",
+        "operator.promote-by-hand=[pg]",
+    )
     world = OperatorWorld("patroni-3-hosts", swaps("pg"), *alone)
     world.run_until(EVERY_S + 300.0)
     assert masters(world, "pg") == ["postgresql@b"]

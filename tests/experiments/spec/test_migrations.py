@@ -66,3 +66,105 @@ def test_a_stored_era_becomes_a_version(has_version: bool) -> None:
     document = migrate({"format": FORMAT, "designs": {"talk": stored}}, Path("results"))
 
     assert from_json(document["designs"]["talk"], DesignSpec) == design
+
+
+OLD_DRAFT = """\
+provenance:
+  read: ["Redis on a, b (redis.conf)"]
+hosts:
+  a: {site: east, boot: 2min}
+  b: {site: east, boot: 2min}
+  web[1-3]: {site: east, boot: 2min}
+network: {within-site: 0.25ms}
+applications:
+  app:
+    instances: {app1: web1}
+    restart: &restart 100ms
+    stores:
+      shop: {resolver: fixed, haproxy: shop, write-rate: 50/s, client: ioredis}
+redis:
+  shop:
+    master: a  # redis.conf:1
+    replicas: [b]
+haproxy:
+  lb:
+    hosts: [web1]
+    timeout-connect: 5s
+    timeout-server: 1min
+    restart: *restart
+    listen:
+      shop: {of: shop}
+consul:
+  servers: [a]
+"""
+
+
+def list_typical(design: sengu.Design) -> list[bool]:
+    """Return whether the draft has a supervisor for Redis, a role check, and an operator."""
+    spec = design.spec
+    has_role_check = spec.haproxy["lb"].listen["shop"].check != "connect"
+    return [spec.redis["shop"].restart is not None, has_role_check, spec.operator is not None]
+
+
+def test_an_old_draft_still_lacks_what_it_omits() -> None:
+    """If this fails, a saved draft gets a supervisor or a check that its files do not have."""
+    draft = sengu.parse_design(OLD_DRAFT)
+
+    assert list_typical(draft) == [False, False, False]
+    assert draft.spec.consul.restart is not None
+
+
+def test_an_edited_old_draft_keeps_its_meaning_and_layout() -> None:
+    """If this fails, saving the advice for an old draft changes more than the advice."""
+    settings = ["hosts.c=west", "redis.shop.appendonly=yes"]
+    saved = apply_settings(OLD_DRAFT, settings)
+    changed = sengu.Design.of(sengu.parse_design(OLD_DRAFT), settings)
+
+    assert sengu.parse_design(saved).spec == changed.spec
+    assert list_typical(changed) == [False, False, False]
+    assert "web[1-3]:" in saved
+    assert "# redis.conf:1" in saved
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("provenance:\n", "provenance:\n  format: 2\n"),
+        ('provenance:\n  read: ["Redis on a, b (redis.conf)"]\n', ""),
+        ("{app1: web1}", "[web1]"),
+        ("network: {within-site: 0.25ms}\n", ""),
+    ],
+    ids=["new draft", "no draft", "short form", "required key"],
+)
+def test_only_a_complete_old_draft_is_migrated(old: str, new: str) -> None:
+    """If this fails, there are two sets of defaults, or an edited draft loses its supervisors."""
+    assert list_typical(sengu.parse_design(OLD_DRAFT.replace(old, new))) == [True, True, True]
+
+
+def test_a_new_draft_states_each_absence(tmp_path: Path) -> None:
+    """If this fails, a draft gets a supervisor or a check that its files do not have."""
+    files = {
+        "redis.conf": "replicaof 192.0.2.11 6379\n",
+        "redis.service": "[Service]\nExecStart=/usr/bin/redis-server /etc/redis.conf\n",
+        "haproxy.cfg": "listen shop\n  server a 192.0.2.11:6379 check\n"
+        "  server b 192.0.2.12:6379 check\n",
+    }
+    for name, text in files.items():
+        (tmp_path / name).write_text(text)
+
+    text = sengu.draft(tmp_path)
+    spec = sengu.parse_design(text).spec
+    (redis,) = spec.redis.values()
+    (proxy,) = spec.haproxy.values()
+
+    assert "restart: null" in text
+    assert "check: connect" in text
+    assert redis.restart is None
+    assert [section.check for section in proxy.listen.values()] == ["connect"]
+
+
+def test_a_key_can_be_set_in_a_block_that_is_turned_off() -> None:
+    """If this fails, `--set` and the advice cannot give an operator to a draft without one."""
+    draft = sengu.parse_design(OLD_DRAFT).set("operator.promote-by-hand", ["shop"])
+
+    assert draft.spec.operator.promote_by_hand == ("shop",)

@@ -159,15 +159,10 @@ def test_nothing_is_assumed_for_shipped_designs(name: str) -> None:
 @pytest.mark.filterwarnings("ignore::UserWarning")
 @SEEDS
 def test_nothing_is_assumed_for_complete_designs(seeds: range) -> None:
-    """If this fails, a complete design with unusual options would be treated as a short one."""
+    """If this fails, a design cannot turn off an assumed value."""
     valid = 0
     for seed in seeds:
         design = random_design(Random(seed))
-        for block in design.keys() & {
-            "consul",
-            "etcd",
-        }:  # blocks that list only hosts get `restart`
-            design[block].setdefault("restart", None)
         text = as_text(design)
         try:
             expected = DesignSpec.model_validate_json(text, by_alias=True, by_name=False)
@@ -276,14 +271,12 @@ def test_values_of_a_short_design_can_be_set(override: str, path: str, value: ob
 
 
 def test_a_changed_value_changes_no_other_assumption() -> None:
-    """If this fails, a sweep over the only value that a file omits would compare two different
-    systems.
-    """
+    """If this fails, writing down the last assumed value removes every supervisor."""
     complete = LONG_FORM.replace(", restart: 100ms", "").replace("    restart: 100ms\n", "")
-    assert parse_short_design(complete).redis["shop"].restart is None
-    assert parse_short_design(complete, "hosts.d=east").redis["shop"].restart is None
     lacking = complete.replace(", between-sites: 5ms", "")
-    assert parse_short_design(lacking).redis["shop"].restart is not None
+
+    assert parse_short_design(complete) == parse_short_design(LONG_FORM)
+    assert parse_short_design(lacking) == parse_short_design(LONG_FORM)
     assert parse_short_design(lacking, "network.between-sites=5ms") == parse_short_design(lacking)
 
 
@@ -325,7 +318,6 @@ applications:
              retry-interval: 1s}
 """
     complete = f"{text}network: {{within-site: {NETWORK['within-site']}}}\n"
-    assert not complete_document(parse_document(complete, "d.yaml"), DesignSpec).short
     assert parse_short_design(complete) == parse_short_design(text)
 
 

@@ -250,13 +250,12 @@ def test_sentinel_has_the_version_of_its_servers(
     assert parse_design(HOSTS + blocks + WEB).sentinel["kv"].version == version
 
 
-def test_a_complete_design_stays_complete_with_an_inherited_version() -> None:
-    """As a short design, it would get supervisors for all its programs."""
+def test_a_complete_design_gets_the_defaults_of_a_short_one() -> None:
+    """If this fails, deleting a line of `sengu show` does not restore its assumed value."""
     tree = YAML(typ="safe").load(resolved_yaml(parse_design(DESIGNS["sentinel"])))
     del tree["sentinel"]["kv"]["version"], tree["sentinel"]["kv"]["restart"]
 
-    sentinels = load(tree).sentinel["kv"]
-    assert (sentinels.version, sentinels.restart) == ("3.2", None)
+    assert load(tree) == parse_design(DESIGNS["sentinel"])
 
 
 @pytest.mark.parametrize(

@@ -28,9 +28,8 @@ def two_databases(sites: str, network: str = "{}", witness: str = "") -> DesignS
     """Return a design with two databases at the given sites, and an optional witness."""
     first, second = sites.split()
     hosts = f"{{db1: {first}, db2: {second}{f', w: {witness}' if witness else ''}}}"
-    text = (
-        f"hosts: {hosts}\nnetwork: {network}\npostgresql: {{shop: [db1, db2]}}\npatroni: [shop]\n"
-    )
+    text = f"hosts: {hosts}\nnetwork: {network}\npostgresql: {{shop: [db1, db2]}}\n"
+    text += "patroni: {shop: {postgresql: {use-pg-rewind: yes}}}\n"
     return parse_design(f"{text}applications: {{app: [db1, db2]}}\n").spec
 
 

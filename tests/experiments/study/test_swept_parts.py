@@ -68,7 +68,12 @@ def test_a_proxy_belongs_to_the_stores_of_its_sections():
     design = sengu.parse_design("""
         hosts: [a, b, c, d]
         redis: {one: [a, b], two: [c, d]}
-        haproxy: {lb: {hosts: [c], listen: {one: {of: one}, two: {of: two}}}}
+        haproxy:
+          lb:
+            hosts: [c]
+            listen:
+              one: {of: one, on-marked-down: shutdown-sessions}
+              two: {of: two, on-marked-down: shutdown-sessions}
         applications: {web: [c]}
     """)
     for option, stores in [("listen.two.inter", ["two"]), ("timeout-connect", ["one", "two"])]:

@@ -18,16 +18,19 @@ from tests.support.short_trials import downtime_s, parse_design, run_faults
 
 HOSTS: Final = "hosts: [a, b, c, d, e, f, k]\napplications: {app: {instances: [k], stores: [db]}}\n"
 MYSQL: Final = "mysql: {db: {version: '5.7', gtid-mode: yes, master: a, slaves: [b, c]}}\n"
+READ_ONLY_MYSQL: Final = MYSQL.replace("gtid-mode", "read-only: yes, gtid-mode")
 POSTGRESQL: Final = "postgresql: {db: [a, b, c]}\n"
 BY_HAND: Final = "operator: {promote-by-hand: [db]}\n"
-HAPROXY: Final = "haproxy: {lb: [k]}\n"
+HAPROXY: Final = "haproxy: {lb: {hosts: [k], listen: {db: {on-marked-down: shutdown-sessions}}}}\n"
 DESIGNS: Final = {
     "mysqlfailover": MYSQL + "mysqlfailover: {db: {host: d}}\n" + HAPROXY,
-    "orchestrator": MYSQL + "orchestrator: {db: [d, e, f]}\n" + HAPROXY,
+    "orchestrator": READ_ONLY_MYSQL + "orchestrator: {db: [d, e, f]}\n" + HAPROXY,
     "mysql-by-hand": MYSQL + BY_HAND + HAPROXY,
-    "patroni": POSTGRESQL + "patroni: {db: {}}\netcd: [d, e, f]\n" + HAPROXY,
+    "patroni": POSTGRESQL
+    + "patroni: {db: {postgresql: {use-pg-rewind: yes}}}\netcd: [d, e, f]\n"
+    + HAPROXY,
     "postgresql-by-hand": POSTGRESQL + BY_HAND,
-    "galera": "galera: {db: [a, b, c]}\n" + HAPROXY,
+    "galera": "galera: {db: [a, b, c]}\n" + HAPROXY.replace("{on-", "{check: httpchk, on-"),
     "group-replication": "group-replication: {db: [a, b, c]}\n" + HAPROXY,
     "redis": "redis: {db: [a, b, c]}\nsentinel: {db: [a, b, c]}\n",
 }

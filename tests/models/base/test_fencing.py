@@ -24,7 +24,8 @@ mysql: {db: {master: a, slaves: [b], io-thread-lag: 2ms, sql-thread-lag: 2ms, cr
 applications: {app: [w1, w2]}
 """
 MONITORED = f"{SERVERS}mysqlfailover:\n  m:\n    host: mon\n    daemon: yes\n"
-ORCHESTRATED = f"{SERVERS}orchestrator: {{db: [mon]}}\n"
+READ_ONLY_SERVERS = SERVERS.replace("slaves: [b]", "slaves: [b], read-only: yes")
+ORCHESTRATED = f"{READ_ONLY_SERVERS}orchestrator: {{db: [mon]}}\n"
 WITH_ADDRESS = MONITORED.replace(
     "[w1, w2]}", "{instances: [w1, w2], stores: {db: {resolver: address}}}}\naddress: {vip: [a, b]}"
 )

@@ -113,7 +113,7 @@ def test_service_follows_the_patroni_leader() -> None:
     design = {
         "hosts": ["a", "b", "c", "web"],
         "postgresql": {"pg": ["a", "b", "c"]},
-        "patroni": ["pg"],
+        "patroni": {"pg": {"postgresql": {"use-pg-rewind": "yes"}}},
         "endpoint": {"pg": "kubernetes"},
         "applications": {"app": {"instances": ["web"], "stores": stores}},
     }

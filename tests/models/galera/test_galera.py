@@ -35,7 +35,8 @@ def run_faults(
     more: dict[str, Any] = {}
     if proxy is not None:
         use = {"resolver": "fixed", "haproxy": "db", "write-rate": "30/s"}
-        more = {"haproxy": {"proxy": {"hosts": ["x"], "listen": {"db": proxy}}}}
+        section = {"on-marked-down": "shutdown-sessions", **proxy}
+        more = {"haproxy": {"proxy": {"hosts": ["x"], "listen": {"db": section}}}}
     design = sengu.design(
         {
             "hosts": dict.fromkeys("abcdex", "lan"),

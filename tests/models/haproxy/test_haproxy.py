@@ -192,7 +192,8 @@ applications:
   shop:
     instances: {shop: web}
     calls: {api: {resolver: fixed, haproxy: api, request-rate: 10/s}}
-  api: {instances: {a1: api1, a2: api2}, traffic: internal}
+    restart: null
+  api: {instances: {a1: api1, a2: api2}, traffic: internal, restart: null}
 """
 
 

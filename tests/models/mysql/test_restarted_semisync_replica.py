@@ -34,6 +34,8 @@ CRASH = "down mysql@a at 60s"
 
 
 def run(directory: Path, design: str, *faults: str, engine: Engine = "fast") -> OperatorWorld:
+    if "orchestrator:" in design:
+        design = design.replace("    master: a\n", "    master: a\n    read-only: yes\n")
     (path := directory / "design.yaml").write_text(design)
     world = OperatorWorld(str(path), faults=faults, on_call=False, engine=engine)
     world.run_until(900)

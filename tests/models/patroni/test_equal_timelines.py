@@ -12,7 +12,7 @@ from tests.support.short_trials import parse_design, run_faults
 DESIGN = """
 hosts: [a, b, e1, e2, e3, w]
 postgresql: {orders: [a, b]}
-patroni: [orders]
+patroni: {orders: {postgresql: {use-pg-rewind: yes}}}
 etcd: [e1, e2, e3]
 applications: {web: {instances: [w], stores: {orders: {resolver: hosts, max-lifetime: 1s}}}}
 """

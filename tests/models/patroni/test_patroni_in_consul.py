@@ -14,7 +14,7 @@ from sengu.sim.engine import Engine
 from sengu.sim.trace import Record
 from tests.support.patroni_trials import PatroniTrial
 
-IN_CONSUL = ("etcd=null", "consul={version: 1.19.2, servers: [k]}")
+IN_CONSUL = ("etcd=null", "consul={version: 1.19.2, servers: [k], restart: null}")
 
 
 def _in_consul() -> DesignSpec:
@@ -53,7 +53,7 @@ def test_stopping_the_local_agent_releases_the_leader_key() -> None:
     primary until the DCS was reachable again. The replicas see that the old primary still writes,
     stop following it, and so fall behind.
     """
-    consul = "consul={version: 1.19.2, servers: [k]}"
+    consul = "consul={version: 1.19.2, servers: [k], restart: null}"
     stopped = "down consul@a at 0s for 5min"
     result = PatroniTrial(stopped, sets=("version=3.0",), also=("etcd=null", consul), until_s=280)
     assert result.at("lease-expired", "consul") < 1
@@ -74,7 +74,7 @@ def test_session_ends_when_its_consul_server_is_deregistered() -> None:
     ``deleteNodeTxn`` of Consul 1.19.2 deletes a node's sessions, and autopilot removes an
     unresponsive server.
     """
-    consul = "consul={version: 1.19.2, raft-multiplier: 1, servers: [a, b, c]}"
+    consul = "consul={version: 1.19.2, raft-multiplier: 1, servers: [a, b, c], restart: null}"
     result = PatroniTrial("isolate a at 0s for 2min", also=("etcd=null", consul))
     gone = result.log.first("deregister")
     assert gone is not None

@@ -48,8 +48,12 @@ def run_faults(
             "title": "cluster",
             "hosts": {host: {"site": "lan", "boot": "1s"} for host in "abcdefx"},
             "network": {"within-site": delay},
-            "redis-cluster": {"cache": {"shards": shards, "cluster-node-timeout": "5s", **more}},
-            "applications": {"app": {"instances": {"app": "x"}, "stores": {"cache": use}}},
+            "redis-cluster": {
+                "cache": {"shards": shards, "cluster-node-timeout": "5s", "restart": None, **more}
+            },
+            "applications": {
+                "app": {"instances": {"app": "x"}, "restart": None, "stores": {"cache": use}}
+            },
             **({"operator": operator} if operator else {}),
         }
     ).spec

@@ -70,7 +70,10 @@ def answers(stores: dict[str, object], asks: list[tuple[str, str]]) -> list[obje
             },
         ),
         (
-            {"postgresql": {"orders": ["a", "b", "c"]}, "patroni": ["orders"]},
+            {
+                "postgresql": {"orders": ["a", "b", "c"]},
+                "patroni": {"orders": {"postgresql": {"use-pg-rewind": "yes"}}},
+            },
             {
                 ("postgresql@a", "SELECT pg_is_in_recovery();"): False,
                 ("postgresql@a", "select count(*) from pg_stat_replication"): 2,

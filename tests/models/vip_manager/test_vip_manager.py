@@ -128,7 +128,7 @@ def test_the_address_returns_when_consul_recovers() -> None:
     design = {
         "hosts": ["h1", "h2"],
         "postgresql": {"pg": ["h1"]},
-        "patroni": ["pg"],
+        "patroni": {"pg": {"postgresql": {"use-pg-rewind": "yes"}}},
         "vip-manager": {"pg-address": {"hosts": ["h1"], "interval": "1ms"}},
         "consul": ["h2"],
         "applications": {"app": {"instances": {"app2": "h1"}}},

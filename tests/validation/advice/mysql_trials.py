@@ -165,6 +165,17 @@ TRIALS: Final[Mapping[str, Trial]] = {
             Change("haproxy.cfg", "12:3306 check", "12:3306 check port 9200"),
         ),
     ),
+    "sessions-stay-on-node": Trial(
+        {"my.cnf": GALERA, "haproxy.cfg": _GALERA_PROXY},
+        (
+            Change(
+                "haproxy.cfg",
+                "option mysql-check",
+                "default-server on-marked-down shutdown-sessions\n  option mysql-check",
+            ),
+        ),
+        tried=NO_PROGRAM,
+    ),
     "several-nodes-written": Trial(
         {"my.cnf": GALERA, "haproxy.cfg": _GALERA_PROXY},
         (Change("haproxy.cfg", "12:3306 check", "12:3306 check backup"),),

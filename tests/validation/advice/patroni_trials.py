@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from tests.validation.advice.trial import A, B, C, Change, D, Trial
+from tests.validation.advice.trial import NO_PROGRAM, A, B, C, Change, D, Trial
 
 
 def patroni_file(more: str = "", *dynamic: str, name: str = "db1", host: str = A) -> str:
@@ -58,6 +58,11 @@ TRIALS: Final[Mapping[str, Trial]] = {
             )
         },
         (Change("patroni.yml", "ttl: 19", "ttl: 20"),),
+    ),
+    "no-rewind": Trial(
+        {"patroni.yml": patroni_file()},
+        (Change("patroni.yml", "data_dir: data", "use_pg_rewind: true\n  data_dir: data"),),
+        tried=NO_PROGRAM,
     ),
     "no-watchdog": Trial(
         {"patroni.yml": patroni_file("watchdog: {mode: automatic}\n", "ttl: 30")},

@@ -101,7 +101,7 @@ def _find_violation(design: Block, profile_block: Block, horizon_ns: int) -> tup
     check_design(loaded)
     order = RunConfig("random", loaded.spec, "storms", storms, horizon_ns=horizon_ns)
 
-    unplanned = {**design, "operator": {**design.get("operator", {}), "swaps": None}}
+    unplanned = {**design, "operator": {**(design.get("operator") or {}), "swaps": None}}
     fault_free = storms.model_copy(update={"faults": {}})
     unswapped = parse_design(json.dumps(unplanned)).spec
     run = simulate(replace(order, design=unswapped, profile=fault_free)).run

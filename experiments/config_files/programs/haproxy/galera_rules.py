@@ -52,6 +52,27 @@ def login_tells_nothing(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "warning",
+    "Clients stay connected to a node that fails its check",
+    happens="HAProxy routes only new connections to another node. Open connections hang if the "
+    "node is unresponsive, and their queries fail if it has left the primary component.",
+    source="https://docs.haproxy.org/2.6/configuration.html#5.2-on-marked-down",
+)
+def sessions_stay_on_node(deployment: Deployment) -> Iterator[Breach]:
+    """Find backends without ``on-marked-down``, except those that ``sessions-stay`` reports."""
+    for backend in _galera_backends(deployment):
+        if backend.check.passes == "leader" or not backend.has_known_defaults:
+            continue
+
+        for server in backend.checked_servers:
+            if server.option("on-marked-down") is None and server.has_known_options:
+                values = f"{backend.name} has no on-marked-down"
+                instead = "default-server on-marked-down shutdown-sessions, above the servers"
+                yield Breach(server.line.mark, values, instead)
+                break
+
+
+@rule(
+    "warning",
     "Clients write to several nodes at once",
     happens="When two nodes change the same row, one commit fails with error 1213 (deadlock), even "
     "for a single statement. An application that does not retry loses that write.",

@@ -460,9 +460,16 @@ def _build_server_edit(backend: Backend, server: ServerLine, key: str, value: st
     return Edit(backend.servers[0].line.mark, insert_line_before(wanted), wanted)
 
 
+_DESIGN_PORTS: Final = {
+    **STORE_PORTS,
+    **dict.fromkeys(("galera", "group_replication"), STORE_PORTS["mysql"]),
+}
+"""The usual port of each kind of store in a design."""
+
+
 def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the files that a design implies, with the sections for this data store."""
-    block = next((key for key in STORE_PORTS if store in getattr(writer.design, key)), "")
+    block = next((key for key in _DESIGN_PORTS if store in getattr(writer.design, key)), "")
     if store and not block:
         return
 
@@ -484,7 +491,10 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
 
 
 def _list_store_hosts(store: Any) -> tuple[str, ...]:
-    """Return the hosts of a store's primary and replicas, whatever its block calls them."""
+    """Return the hosts of a store's servers, whatever its block calls them."""
+    if store.short_form == ("members",):
+        return tuple(store.members)
+
     primary_key, replicas_key = store.short_form
     return (getattr(store, primary_key), *getattr(store, replicas_key))
 
@@ -519,11 +529,15 @@ def _build_listen_section(
     if block == "postgresql" and listen.check == "httpchk":
         options += ["port", "8008"]  # Patroni's REST API
     for option in writer.options(listen, path, SERVER):
-        options += option.words
+        if option.words[0] != "backup":
+            options += option.words
     lines.append(writer.line(path, "default-server", *options))
 
     for host in hosts:
-        lines.append(writer.line(path, "server", host, f"{host}:{STORE_PORTS[block]}"))
+        words = ["server", host, f"{host}:{_DESIGN_PORTS[block]}"]
+        if host in listen.backup:
+            words.append("backup")
+        lines.append(writer.line(path, *words))
     return writer.line(path, "listen", name, inside=lines)
 
 

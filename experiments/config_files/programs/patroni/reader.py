@@ -64,6 +64,7 @@ __all__ = [
     "TAGS",
     "TUNED",
     "WATCHDOG",
+    "dynamic_sections",
     "dynamic_setting",
     "format_setting_advice",
     "has_nofailover",
@@ -81,12 +82,16 @@ TUNED: Final = ("ttl", "loop-wait", "retry-timeout")
 """The timers that ``patronictl edit-config`` can set, by their keys in a design."""
 
 
-def dynamic_setting(deployment: Deployment, config: Config, name: str) -> Directive | None:
-    """Return a setting of a file's cluster, from ``show-config`` or else ``bootstrap.dcs``."""
+def dynamic_sections(deployment: Deployment, config: Config) -> list[Directive]:
+    """Return the dynamic configuration of a file's cluster; the last section wins."""
     scopes = ("", config.root.text("scope"))
     cluster = [file for file in deployment.of(PATRONI_FILES) if file.root.text("scope") in scopes]
+    return list_dynamic_sections(cluster, config)
 
-    for section in reversed(list_dynamic_sections(cluster, config)):
+
+def dynamic_setting(deployment: Deployment, config: Config, name: str) -> Directive | None:
+    """Return a setting of a file's cluster, from ``show-config`` or else ``bootstrap.dcs``."""
+    for section in reversed(dynamic_sections(deployment, config)):
         if line := section.last(name):
             return line
     return None
@@ -330,7 +335,12 @@ def _write_cluster_lines(writer: DesignFileBuilder, store: str) -> Iterator[Dire
     path = ("patroni", store)
     yield writer.line(path, "scope", store)
 
-    dcs = writer.line(path, "dcs", inside=writer.options(spec, path, DYNAMIC))
+    rewind_path = (*path, "postgresql")
+    rewind = writer.options(spec.postgresql, rewind_path, REWIND)
+    dynamic = writer.options(spec, path, DYNAMIC)
+    dynamic.append(writer.line(rewind_path, "postgresql", inside=rewind))
+
+    dcs = writer.line(path, "dcs", inside=dynamic)
     yield writer.line(path, "bootstrap", inside=[dcs])
 
     listen = writer.line(path, "listen", "0.0.0.0:8008")

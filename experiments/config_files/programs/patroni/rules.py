@@ -15,6 +15,7 @@ from sengu.experiments.config_files.base.values import (
     time_setting,
 )
 from sengu.experiments.config_files.programs.consul.reader import CONSUL_FILES
+from sengu.experiments.config_files.programs.patroni.dynamic import is_member_file
 from sengu.experiments.config_files.programs.patroni.instructions import (
     DEVICE_WARNING,
     RELOAD_WARNING,
@@ -22,6 +23,7 @@ from sengu.experiments.config_files.programs.patroni.instructions import (
 )
 from sengu.experiments.config_files.programs.patroni.reader import (
     PATRONI_FILES,
+    dynamic_sections,
     dynamic_setting,
     format_setting_advice,
     timer,
@@ -32,8 +34,15 @@ from sengu.sim.clock import NS_PER_S
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
     from sengu.experiments.config_files.assembly.deployment import Deployment
+    from sengu.experiments.config_files.base.directives import Directive
 
 _DOCS: Final = "https://patroni.readthedocs.io/en/latest"
+
+_REJOIN_OPTIONS: Final = ("use_pg_rewind", "remove_data_directory_on_diverged_timelines")
+_REWIND_WARNING: Final = (
+    "pg_rewind discards the writes that only the old primary has; it needs wal_log_hints or data "
+    "checksums"
+)
 
 _MINIMUM_S: Final = {
     "ttl": MIN_TIMERS.ttl_ns // NS_PER_S,
@@ -207,6 +216,40 @@ def _describe_watchdog(config: Config, mode: str) -> str:
     if mode.startswith("automatic"):
         description += ": a host that cannot open the device still leads"
     return description
+
+
+@rule(
+    "notice",
+    "After a failover, the old primary may not rejoin",
+    happens="A primary that fails usually has writes that no replica received. Patroni then cannot "
+    "make it a replica, so the cluster has one server fewer until an operator reinitialises it.",
+    source=f"{_DOCS}/yaml_configuration.html",
+)
+def no_rewind(deployment: Deployment) -> Iterator[Breach]:
+    """Find clusters that neither rewind nor reinitialise a server whose timeline has diverged."""
+    configs = deployment.of(PATRONI_FILES)
+    for config in list(filter(is_member_file, configs)) or configs:
+        is_single_pod = config.pod_set is not None and len(config.pod_set.pods) == 1
+        dynamic = next(reversed(dynamic_sections(deployment, config)), None)
+        if is_single_pod or dynamic is None:  # the DCS may have the setting
+            continue
+
+        lines = [_find_server_setting(deployment, config, name) for name in _REJOIN_OPTIONS]
+        if any(is_enabled(line) or not is_filled_in(line) for line in lines):
+            continue
+
+        line = lines[0] or dynamic.last("postgresql") or dynamic
+        values = "use_pg_rewind off" if lines[0] else "use_pg_rewind off (default)"
+        instead = "use_pg_rewind: true under postgresql"
+        yield Breach(line.mark, values, instead, warnings=(_REWIND_WARNING,))
+
+
+def _find_server_setting(deployment: Deployment, config: Config, name: str) -> Directive | None:
+    """Return a setting of the ``postgresql`` section; a local one overrides the cluster's."""
+    fragments = [file.root for file in deployment.of(PATRONI_FILES) if not is_member_file(file)]
+    roots = (*dynamic_sections(deployment, config), *fragments, config.root)
+    lines = (root.at("postgresql", name) for root in reversed(roots))
+    return next(filter(None, lines), None)
 
 
 @rule(

@@ -10,10 +10,10 @@ from __future__ import annotations
 import json
 import re
 import textwrap
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final
 
-from sengu.experiments.config_files.assembly.draft import Draft
+from sengu.experiments.config_files.assembly.draft import Draft, strip_origins
 from sengu.experiments.config_files.assembly.summary import Summary
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.spec.configs.drafts.sites import assign_sites
@@ -21,7 +21,7 @@ from sengu.experiments.spec.scalars import parse_plain_scalar
 from sengu.models.base.spec.assumed import BOOT, NETWORK, RATE, RESTART_DELAY, TIMEOUTS
 from sengu.models.base.spec.host_ranges import MIN_RANGE_HOSTS, compress_table, natural_key
 from sengu.models.base.spec.quantities import NAME_PATTERN, printable
-from sengu.models.base.spec.sourced import ASSUMED_HOSTS, RESTART, Sourced, as_name
+from sengu.models.base.spec.sourced import ASSUMED_HOSTS, DRAFT_FORMAT, RESTART, Sourced, as_name
 
 _WIDTH: Final = 98
 _MAX_INLINE: Final = 60
@@ -29,6 +29,8 @@ _MAX_INLINE: Final = 60
 
 _PLAIN: Final = re.compile(r"[&*]?[A-Za-z0-9][\w./%@ -]*")
 """Text that needs no quotes unless it is a number. & and * are YAML's anchor and alias."""
+
+_NOT_SET: Final = "not set in any file"
 
 SOURCES_HEADING: Final = "# From your files; each comment gives the source."
 
@@ -46,15 +48,40 @@ title: {title}
 def format_draft(draft: Draft, title: str) -> str:
     """Return the text of a drafted design."""
     names = [draft.label(config.name) for config in draft.deployment.configs]
-    assumptions = _format_blocks(_assumptions(draft))
+    assumed = _assumptions(draft)
+    blocks = assumed | draft.blocks
+    if not draft.outline:
+        blocks = _add_absences(blocks)
+
+    assumptions = _format_blocks({key: blocks[key] for key in assumed})
     head = _HEADER.format(
         names=printable(", ".join(dict.fromkeys(names))),
         title=title,
         provenance="".join(f"{line}\n" for line in _provenance(draft)),
     )
 
-    from_files = _format_blocks(draft.blocks)
+    from_files = _format_blocks({key: blocks[key] for key in blocks if key not in assumed})
     return f"{head}{assumptions}\n{SOURCES_HEADING}\n{from_files}"
+
+
+def _add_absences(blocks: dict[str, Any]) -> dict[str, Any]:
+    """Return the blocks with a value for each typical setting that the files lack."""
+    from sengu.experiments.spec.absences import list_absences  # An outline loads no spec.
+
+    for path, value in list_absences(strip_origins(blocks)):
+        blocks = _insert(blocks, path, value)
+    return blocks
+
+
+def _insert(block: Any, path: Sequence[str], value: Any) -> Any:
+    """Return a copy of a block with a new value. A block with an origin is written on one line."""
+    if isinstance(block, Sourced):
+        inner = _insert(block.value, path, value)
+        return Sourced(strip_origins(inner), block.origin)
+
+    key, *rest = path
+    child = _insert(block[key], rest, value) if rest else Sourced(value, _NOT_SET)
+    return {**block, key: child}
 
 
 def _provenance(draft: Draft) -> Iterator[str]:
@@ -84,6 +111,7 @@ def _provenance(draft: Draft) -> Iterator[str]:
                 break_long_words=False,
             )
     yield f"  assumed-hosts: {_format_inline(sorted(draft.assumed_hosts, key=natural_key))}"
+    yield f"  format: {DRAFT_FORMAT}"
 
 
 def _proxy_hosts(draft: Draft) -> list[str]:
@@ -225,6 +253,8 @@ def _format_inline(value: Any) -> str:
             return f"[{', '.join(map(_format_inline, value))}]"
         case None:
             return "null"
+        case bool():
+            return "yes" if value else "no"
         case str():
             return value if _is_plain(value) else json.dumps(value, ensure_ascii=False)
         case _:

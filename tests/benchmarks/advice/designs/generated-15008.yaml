@@ -6,14 +6,14 @@ postgresql:
     replicas: [a-web1, n15]
     synchronous-commit: remote_apply
 patroni:
-  orders: {}
+  orders: {postgresql: {use-pg-rewind: yes}}
 kubernetes:
   control-plane: [web2]
 haproxy:
   lb:
     hosts: [a-web1, web2]
     listen:
-      to-orders: {of: orders, inter: 3s}
+      to-orders: {of: orders, inter: 3s, on-marked-down: shutdown-sessions}
     timeout-server: 30s
 applications:
   web:

@@ -274,7 +274,7 @@ def test_more_users_without_service_is_worse() -> None:
     text = """
 hosts: {a: x, b: y, c: z, w1: x, w2: y}
 postgresql: {s: [a, b, c]}
-patroni: [s]
+patroni: {s: {postgresql: {use-pg-rewind: yes}}}
 applications: {shop: {instances: [w1, w2], stores: [s]}}
 """
     table = ask(make_board(text), "/faults", text=apply_edit(text, {"remove": "c"}), before=text)

@@ -8,7 +8,12 @@ import sengu
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 
 HOSTS = ["a", "b", "c"]
-PATRONI = {"postgresql": {"db": HOSTS}, "etcd": HOSTS, "patroni": {"db": {}}}
+REWIND = {"postgresql": {"use-pg-rewind": "yes"}}
+PATRONI = {
+    "postgresql": {"db": HOSTS},
+    "etcd": HOSTS,
+    "patroni": {"db": REWIND},
+}
 
 
 def build(blocks: dict[str, object]):
@@ -21,7 +26,7 @@ def build(blocks: dict[str, object]):
     ({"mysql": {"db": ["a"]}}, False),
     ({"mysql": {"db": HOSTS}}, False),
     ({"galera": {"db": HOSTS}}, True),
-    (PATRONI | {"patroni": {"db": {"synchronous-mode": "yes"}}}, True),
+    (PATRONI | {"patroni": {"db": {"synchronous-mode": "yes", **REWIND}}}, True),
 ])  # fmt: skip
 def test_only_synchronous_commits_take_longer(blocks: dict[str, object], is_slower: bool) -> None:
     """If this fails, a design would be called slower for a setting that it does not have."""

@@ -198,7 +198,7 @@ def test_stale_connections_are_reported() -> None:
 TWO_SITES = """
 hosts: {app1: fra, app2: ber, db1: fra, db2: ber, w: office}
 postgresql: {orders: [db1, db2]}
-patroni: [orders]
+patroni: {orders: {postgresql: {use-pg-rewind: yes}}}
 etcd: [db1, db2, w]
 applications: {shop: {instances: [app1, app2], stores: [orders]}}
 """
@@ -306,7 +306,8 @@ def test_the_downtime_threshold_does_not_favour_more_servers() -> None:
     design = (
         "hosts: {{db1: fra, db2: fra, 'app[1-{0}]': fra}}\npostgresql: {{shop: [db1, db2]}}\n"
         "applications: {{web: {{instances: 'app[1-{0}]', stores: [shop]}}}}\n"
-        "haproxy: {{local: {{hosts: 'app[1-{0}]', listen: {{shop: {{}}}}}}}}\n"
+        "haproxy: {{local: {{hosts: 'app[1-{0}]', "
+        "listen: {{shop: {{on-marked-down: shutdown-sessions}}}}}}}}\n"
     )
     first, shared, counted = contrast(few=design.format(10), many=design.format(21))
     assert first.startswith("No single fault ")

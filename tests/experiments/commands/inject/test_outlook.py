@@ -13,7 +13,8 @@ mysql: {db: [db1, db2]}
 hosts-file: {entries: {db: [db1]}}
 applications: {shop: {instances: [web], stores: {db: system}}}
 """
-MANAGED = UNMANAGED + "orchestrator: {db: [ops]}"
+READ_ONLY = UNMANAGED.replace("[db1, db2]}", "{master: db1, slaves: [db2], read-only: yes}}")
+MANAGED = READ_ONLY + "orchestrator: {db: [ops]}"
 
 
 @pytest.mark.parametrize(
@@ -36,7 +37,7 @@ def test_a_repair_is_promised_only_if_it_helps(design: str, fault: str, end: str
 CACHED_NAME = """
 hosts: {lan: [pg1, pg2, pg3, web]}
 postgresql: {catalog: [pg1, pg2, pg3]}
-patroni: [catalog]
+patroni: {catalog: {postgresql: {use-pg-rewind: yes}}}
 endpoint: {catalog: {leads-by: name, ttl: 12h}}
 applications: {web: {instances: [web], stores: [catalog]}}
 """

@@ -163,8 +163,11 @@ def test_moving_masters_add_no_extra_outages(outages: int, one_in: int) -> None:
 DESIGN = """\
 hosts: {pg1: a, pg2: b, pg3: c, web1: a, web2: b}
 postgresql: {orders: [pg1, pg2, pg3]}
-patroni: [orders]
-haproxy: {lb: [web1, web2]}
+patroni: {orders: {postgresql: {use-pg-rewind: yes}}}
+haproxy:
+  lb:
+    hosts: [web1, web2]
+    listen: {orders: {of: orders, on-marked-down: shutdown-sessions}}
 applications: {shop: {instances: [web1, web2], stores: [orders]}}
 """
 SELDOM = {

@@ -20,7 +20,6 @@ from sengu.experiments.config_files.base.instructions import caution, warn, warn
 from sengu.experiments.fixes.effects.credit import Credit
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.steps.step import PlanStep
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.remedy import Remedy
 from sengu.experiments.fmea.tables.annual_rows import write_downtime
 from sengu.experiments.fmea.trials.clauses import describe_any
@@ -78,7 +77,7 @@ def test_a_decisive_guess_is_stated_and_no_host_is_called_harmless():
     outcomes = [FaultOutcome(*modes_of(design, "down w"), "1h", 0, (make_trial(),))]
     verdict = design_verdict(design.spec, outcomes, [])
 
-    (line,) = describe_decisive_assumptions(FixEvaluator(design, map), verdict)
+    (line,) = describe_decisive_assumptions(verdict)
     assert line == "The loss of a host is inconclusive: sengu guessed the quorum."
     assert "any other host dies" not in outcome_rows(design, verdict)
 

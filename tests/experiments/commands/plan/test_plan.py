@@ -163,7 +163,7 @@ def test_a_manual_switchover_repoints_all_replicas() -> None:
     """If this fails, a third server would follow the old master, or a reboot would create two
     masters.
     """
-    sets = ("sentinel={}", "redis.shop.min-replicas-to-write=1")
+    sets = ("sentinel={}", "operator=null", "redis.shop.min-replicas-to-write=1")
     sets += ("applications.direct.stores.shop.resolver=fixed", "redis.shop.version=6.0.16")
     commands = list_switchover_commands(str(MEASURED), "shop", *sets)
     assert "redis-cli -h db3 REPLICAOF db2 6379" in commands
@@ -211,7 +211,8 @@ def test_mysql_without_gtids_gets_a_binlog_position() -> None:
 
 def test_postgresql_without_patroni_makes_its_old_primary_a_standby() -> None:
     """If this fails, the old primary stays down, or waits forever as an orphaned standby."""
-    commands = list_switchover_commands("patroni-3-hosts", "pg", "patroni={}", "etcd=null")
+    alone = ("patroni={}", "etcd=null", "postgresql.pg.restart=null", "operator=null")
+    commands = list_switchover_commands("patroni-3-hosts", "pg", *alone)
     stops, promotes, follows, starts, other = commands
     # Stopping postgresql.service would not wait until the WAL is sent.
     assert stops == "ssh a \"systemctl stop 'postgresql@*'\""
@@ -409,7 +410,7 @@ def test_a_consul_server_regains_its_vote_before_the_next_stops() -> None:
     design = sengu.parse_design("""
 hosts: {dc: [a, b, c, web]}
 postgresql: {orders: [a, b, c]}
-patroni: [orders]
+patroni: {orders: {postgresql: {use-pg-rewind: yes}}}
 consul: {servers: [a, b, c]}
 applications: {shop: {instances: [web], stores: [orders]}}
 """)

@@ -16,7 +16,7 @@ from tests.support.short_trials import run_faults
 OF_FILES_ALONE = (
     *("member-named-twice", "no-socket-timeout", "timeout-in-milliseconds", "takes-any"),
     *("nopreempt-without-effect", "no-answer-timeout", "no-connect-timeout"),
-    *("begins-a-new-cluster", "login-tells-nothing", "router-knows-no-primary"),
+    *("begins-a-new-cluster", "router-knows-no-primary"),
 )
 """What a design cannot say: it names each host once, has the time-outs that it means, begins in
 the steady state, and its Router always asks the group."""

@@ -122,7 +122,7 @@ def test_a_voter_moves_to_the_site_that_leaves_no_error():
     design = parse_design("""
         hosts: {pg1: east, pg2: west, pg3: north, ops: east}
         postgresql: {orders: [pg1, pg2, pg3]}
-        patroni: [orders]
+        patroni: {orders: {postgresql: {use-pg-rewind: yes}}}
         consul: [pg1, ops, pg2]
         applications: {shop: {instances: [pg2, pg3], stores: {orders: hosts}}}
     """)

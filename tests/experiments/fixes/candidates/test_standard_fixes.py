@@ -22,7 +22,10 @@ applications: {web: {instances: [a, b], stores: [shop]}}
 PROXIES = """
 hosts: [db1, db2, db3, lb1, lb2, app]
 galera: {orders: [db1, db2, db3]}
-haproxy: {lb: [lb1, lb2]}
+haproxy:
+  lb:
+    hosts: [lb1, lb2]
+    listen: {orders: {of: orders, check: httpchk, on-marked-down: shutdown-sessions}}
 keepalived: {vip: {priority: {lb1: 101, lb2: 100}, track-script: {}}}
 applications: {shop: [app]}
 """
@@ -34,7 +37,7 @@ applications: {web: {instances: [w], calls: [api]}, api: [x, y]}
 PATRONI = """
 hosts: [pg1, pg2, pg3, app]
 postgresql: {orders: [pg1, pg2, pg3]}
-patroni: {orders: {synchronous-mode: yes}}
+patroni: {orders: {synchronous-mode: yes, postgresql: {use-pg-rewind: yes}}}
 applications: {shop: [app]}
 """
 

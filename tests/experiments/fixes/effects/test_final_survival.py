@@ -18,8 +18,8 @@ PROXIED = parse_design("""
 hosts: [a, b, c]
 redis: {kv: {master: a, replicas: [b, c]}}
 sentinel: {kv: [a, b, c]}
-haproxy: {lb: [a, b]}
-keepalived: {vip: [a, b]}
+haproxy: {lb: {hosts: [a, b], listen: {kv: {of: kv, on-marked-down: shutdown-sessions}}}}
+keepalived: {vip: {priority: [a, b], track-script: {haproxy: {of: lb}}}}
 applications: {web: {instances: [a, b], stores: {kv: {connect-timeout: 2s, read-timeout: 2s}}}}
 """)
 VOLATILE = parse_design("""

@@ -35,7 +35,7 @@ applications: {web: {instances: [a, b], stores: [shop]}}
 LEDGER = parse_design("""
 hosts: [pg1, pg2, app]
 postgresql: {ledger: [pg1, pg2]}
-patroni: [ledger]
+patroni: {ledger: {postgresql: {use-pg-rewind: yes}}}
 etcd: [pg1, pg2, app]
 applications: {billing: {instances: [app], stores: {ledger: {client: psycopg, resolver: hosts}}}}
 """)

@@ -51,7 +51,7 @@ def cluster(shards: str, *settings: str) -> Design:
 
 PATRONI = """
 postgresql: {db: [a, b, c]}
-patroni: {db: {synchronous-mode: yes}}
+patroni: {db: {synchronous-mode: yes, postgresql: {use-pg-rewind: yes}}}
 etcd: [a, b, c]
 """
 VIP = design_with(f"{PATRONI}vip-manager: {{vip: [a, b, c]}}", f"resolver: vip-manager, {TIMEOUTS}")

@@ -70,7 +70,7 @@ def test_the_standard_fix_is_the_first_that_helps(text, fault, settings):
 
 def test_two_sentinels_on_one_of_two_hosts_get_a_third_host():
     """The error that `sengu check` reports first would have no fix."""
-    design = Design.of("sentinel-2-hosts", ["redis.foo={master: b, replicas: [a]}"])
+    design = Design.of("sentinel-2-hosts", ["redis.foo={master: b, replicas: [a], restart: null}"])
     outcomes = survey(design, "down b")
     evaluator = FixEvaluator(design, map, outcomes)
     finding = build_finding(outcomes[0], design.spec, "outage")

@@ -6,7 +6,7 @@ from sengu.experiments.fmea.trials.placements import Placement, list_exposed_mas
 
 DESIGN = sengu.parse_design("""
 hosts: [h1, h2, h3, h4]
-mysql: {db: {master: h1, slaves: [h2, h3], gtid-mode: yes}}
+mysql: {db: {master: h1, slaves: [h2, h3], gtid-mode: yes, read-only: yes}}
 orchestrator: {db: {hosts: [h4]}}
 applications: {web: {instances: [h2], stores: [db]}}
 """)

@@ -50,7 +50,7 @@ applications: {web: {instances: [web1, web2], stores: {db: consul-template}}}
 NO_FAILOVER_TAG = parse_design("""
 hosts: {pg1: dc, pg2: dc, w: dc}
 postgresql: {db: [pg1, pg2]}
-patroni: {db: {tags: {pg2: {nofailover: yes}}}}
+patroni: {db: {tags: {pg2: {nofailover: yes}}, postgresql: {use-pg-rewind: yes}}}
 etcd: [pg1, pg2, w]
 applications: {web: {instances: [w], stores: [db]}}
 """)
@@ -58,27 +58,33 @@ TWO_SENTINELS = Design.of(REDIS, ["sentinel.shop={processes: [a, b]}"])
 ONE_ETCD = parse_design("""
 hosts: [pg1, pg2, w, app]
 postgresql: {db: [pg1, pg2]}
-patroni: [db]
+patroni: {db: {postgresql: {use-pg-rewind: yes}}}
 etcd: [w]
 applications: {web: {instances: [app], stores: [db]}}
 """)
 PROXY_IN_MINORITY = parse_design("""
 hosts: {db1: east, db2: east, db3: west, lb: west, app1: east, app2: west}
 galera: {orders: [db1, db2, db3]}
-haproxy: {front: [lb]}
+haproxy:
+  front:
+    hosts: [lb]
+    listen: {orders: {of: orders, check: httpchk, on-marked-down: shutdown-sessions}}
 applications: {shop: {instances: [app1, app2], stores: [orders]}}
 """)
 VOLATILE = Design.of(REDIS, ["redis.shop.save=''"])
 PROXY_PAIR = parse_design("""
 hosts: [db1, db2, db3, lb1, lb2, app]
 galera: {orders: [db1, db2, db3]}
-haproxy: {front: [lb1, lb2]}
-keepalived: {vip: [lb1, lb2]}
+haproxy:
+  front:
+    hosts: [lb1, lb2]
+    listen: {orders: {of: orders, check: httpchk, on-marked-down: shutdown-sessions}}
+keepalived: {vip: {priority: [lb1, lb2], track-script: {haproxy: {of: front}}}}
 applications: {shop: {instances: [app], stores: [orders]}}
 """)
 ORCHESTRATED = parse_design("""
 hosts: {a: dc, b: dc, o: dc}
-mysql: {db: {master: a, slaves: [b], version: "8.0", gtid-mode: yes}}
+mysql: {db: {master: a, slaves: [b], version: "8.0", gtid-mode: yes, read-only: yes}}
 orchestrator: {db: {hosts: [o]}}
 applications: {web: {instances: [o], stores: [db]}}
 """)
@@ -91,9 +97,9 @@ applications: {web: {instances: [a, b], stores: [shop]}}
 PROXY_WITH_MAJORITY = parse_design("""
 hosts: {pg1: main, pg2: annex, w: main, lb: main, app1: main, app2: annex}
 postgresql: {db: [pg1, pg2]}
-patroni: [db]
+patroni: {db: {postgresql: {use-pg-rewind: yes}}}
 etcd: [pg1, pg2, w]
-haproxy: {front: [lb]}
+haproxy: {front: {hosts: [lb], listen: {db: {of: db, on-marked-down: shutdown-sessions}}}}
 applications: {web: {instances: [app1, app2], stores: [db]}}
 """)
 TIED_GROUP = parse_design("""
@@ -122,7 +128,7 @@ SHORT_SESSIONS = Design.of("innodb-cluster", ["applications.web.stores.db.max-li
 NO_SESSION_SHUTDOWN = parse_design("""
 hosts: [a, b, c, web1, web2]
 postgresql: {db: [a, b, c]}
-patroni: [db]
+patroni: {db: {postgresql: {use-pg-rewind: yes}}}
 etcd: [a, b, c]
 haproxy: {front: {hosts: [web1, web2], restart: 100ms, listen: {db: {on-marked-down: null}}}}
 applications: {web: {instances: [web1, web2], stores: {db: {client: activerecord, workers: 5}}}}
@@ -413,8 +419,8 @@ def test_a_single_proxy_is_a_finding_and_the_only_site_is_not():
     design = parse_design("""
 hosts: {pg1: dc, pg2: dc, pg3: dc, lb1: dc, app1: dc}
 postgresql: {db: [pg1, pg2, pg3]}
-patroni: [db]
-haproxy: {lb: [lb1]}
+patroni: {db: {postgresql: {use-pg-rewind: yes}}}
+haproxy: {lb: {hosts: [lb1], listen: {db: {of: db, on-marked-down: shutdown-sessions}}}}
 applications: {web: {instances: [app1], stores: [db]}}
 """)
     outcomes = survey(design, "down dc", "down lb1")

@@ -36,7 +36,7 @@ applications: {web: {instances: [web1, web2], stores: {billing: consul}}}
 SHOP = parse_design("""
 hosts: {east: [pg1, util, app1], west: [pg2, app2]}
 postgres: {orders: {primary: pg1, replicas: [pg2]}}
-patroni: {orders: {}}
+patroni: {orders: {postgresql: {use-pg-rewind: yes}}}
 etcd: {members: [pg1, pg2, util]}
 haproxy: {lb: {hosts: [app1, app2], listen: {orders: {on-marked-down: null}}}}
 applications: {shop: {instances: [app1, app2], stores: [orders]}}

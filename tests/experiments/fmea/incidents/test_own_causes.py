@@ -21,8 +21,11 @@ VIRTUAL_IP = parse_design("""
 hosts: [app1, app2, redis1, redis2, redis3]
 redis: {sessions: {master: redis1, replicas: [redis2, redis3]}}
 sentinel: {sessions: {down-after-milliseconds: 5s, processes: [redis1, redis2, redis3]}}
-haproxy: {lb: [app1, app2]}
-keepalived: {vip: [app1, app2]}
+haproxy:
+  lb:
+    hosts: [app1, app2]
+    listen: {sessions: {of: sessions, on-marked-down: shutdown-sessions}}
+keepalived: {vip: {priority: [app1, app2], track-script: {haproxy: {of: lb}}}}
 applications:
   portal: {instances: [app1, app2], stores: {sessions: {connect-timeout: 2s, read-timeout: 2s}}}
 """)

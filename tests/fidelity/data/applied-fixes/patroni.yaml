@@ -13,7 +13,7 @@ haproxy:
     timeout-check: 5s
     retries: 2
     listen:
-      primary: {of: shop, check: httpchk, uri: /primary, inter: 3s, fall: 3, rise: 2}
+      primary: {of: shop, check: httpchk, uri: /primary, inter: 3s, fall: 3, rise: 2, on-marked-down: shutdown-sessions}
 applications:
   app:
     instances: [app1, app2]

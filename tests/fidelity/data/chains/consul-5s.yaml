@@ -30,7 +30,7 @@ consul:
 names:
   hosts: [redis1, redis2, app1, app2]
   consul-template: {version: "0.39", restart: 1s}  # the lab ran 0.19.5
-  dnsmasq: {init: bare}
+  dnsmasq: {init: bare, restart: null}
 applications:
   web:
     instances: {web1: app1, web2: app2}
@@ -38,3 +38,4 @@ applications:
       # The untagged name comes from the hosts file, or from DNS if the file has no line for it.
       cache: {resolver: system, lookup: cache.service.dc1.consul, leaves-on-read-only: yes,
               write-rate: 10/s, connect-timeout: 1s, read-timeout: 1s, retry-interval: 1s}
+    restart: null

@@ -30,3 +30,4 @@ applications:
     stores:
       cache: {resolver: consul, leaves-on-read-only: yes,
               write-rate: 10/s, connect-timeout: 1s, read-timeout: 1s, retry-interval: 1s}
+    restart: null

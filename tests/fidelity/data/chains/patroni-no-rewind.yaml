@@ -49,6 +49,7 @@ haproxy:
         fall: 3
         rise: 2
         on-marked-down: shutdown-sessions
+    restart: null
 applications:
   app:
     instances: {writer: web}
@@ -61,3 +62,4 @@ applications:
         read-timeout: 5s
         retry-interval: 1s
         leaves-on-read-only: yes
+    restart: null

@@ -28,3 +28,4 @@ applications:
     instances: {writer: w}
     stores:
       shop: {resolver: sentinel, write-rate: 50/s, connect-timeout: 1s, read-timeout: 1s, retry-interval: 200ms, leaves-on-read-only: yes}
+    restart: null

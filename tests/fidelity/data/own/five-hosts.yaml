@@ -13,6 +13,7 @@ redis:
     save: ""
     master: a
     replicas: [b, c, d, e]
+    restart: null
 sentinel:
   foo:
     quorum: 3
@@ -22,6 +23,7 @@ sentinel:
     processes: {s1: a, s2: b, s3: c, s4: d, s5: e}
     started-apart: null
     started-ago: 0s
+    restart: null
 applications:
   app:
     instances: {writer: a}
@@ -33,3 +35,4 @@ applications:
         connect-timeout: 1s
         read-timeout: 15s
         retry-interval: 1s
+    restart: null

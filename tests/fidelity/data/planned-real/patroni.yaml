@@ -25,9 +25,12 @@ applications:
   direct:
     instances: {direct: app1}
     stores: {shop: {resolver: hosts, write-rate: 20/s, connect-timeout: 1s, read-timeout: 1s, retry-interval: 50ms}}
+    restart: null
   proxy:
     instances: {proxy: app1}
     stores: {shop: {resolver: fixed, haproxy: shop, write-rate: 20/s, connect-timeout: 10s, read-timeout: 924600ms, retry-interval: 50ms, leaves-on-read-only: yes}}
+    restart: null
   pool:
     instances: {pool: app1}
     stores: {shop: {resolver: fixed, haproxy: shop, write-rate: 20/s, connect-timeout: 10s, read-timeout: 924600ms, retry-interval: 50ms}}
+    restart: null

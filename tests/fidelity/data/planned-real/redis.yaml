@@ -23,9 +23,12 @@ applications:
   direct:
     instances: {direct: app1}
     stores: {shop: {resolver: sentinel, write-rate: 20/s, connect-timeout: 5s, read-timeout: 1s, retry-interval: 50ms, leaves-on-read-only: yes}}
+    restart: null
   proxy:
     instances: {proxy: app1}
     stores: {shop: {resolver: fixed, haproxy: shop, write-rate: 20/s, connect-timeout: 924600ms, read-timeout: 924600ms, retry-interval: 50ms, leaves-on-read-only: yes}}
+    restart: null
   pool:
     instances: {pool: app1}
     stores: {shop: {resolver: fixed, haproxy: shop, write-rate: 20/s, connect-timeout: 924600ms, read-timeout: 924600ms, retry-interval: 50ms}}
+    restart: null

@@ -26,3 +26,4 @@ applications:
   proxy:
     instances: {proxy: app1}
     stores: {shop: {resolver: keepalived, haproxy: shop, write-rate: 20/s, connect-timeout: 1s, read-timeout: 1s, retry-interval: 50ms}}
+    restart: null

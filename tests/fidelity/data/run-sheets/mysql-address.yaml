@@ -13,3 +13,5 @@ applications:
   direct:
     instances: {direct: app1}
     stores: {shop: {resolver: keepalived, write-rate: 20/s, connect-timeout: 1s, read-timeout: 1s, retry-interval: 50ms}}
+    restart: null
+operator: null

@@ -11,3 +11,5 @@ applications:
   direct:
     instances: {direct: app1}
     stores: {shop: {resolver: hosts, write-rate: 20/s, connect-timeout: 1s, read-timeout: 1s, retry-interval: 50ms}}
+    restart: null
+operator: null

@@ -6,8 +6,10 @@ hosts:
   app1: {site: lan, boot: 30s}
 network: {within-site: 50us}
 postgresql:
-  shop: {primary: db1, replicas: [db2, db3]}
+  shop: {primary: db1, replicas: [db2, db3], restart: null}
 applications:
   direct:
     instances: {direct: app1}
     stores: {shop: {resolver: hosts, write-rate: 20/s, connect-timeout: 1s, read-timeout: 1s, retry-interval: 50ms}}
+    restart: null
+operator: null

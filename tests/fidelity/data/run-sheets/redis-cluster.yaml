@@ -11,3 +11,4 @@ applications:
   web:
     instances: {web: app1}
     stores: {cache: {resolver: cluster, write-rate: 60/s, connect-timeout: 1s, read-timeout: 1s, retry-interval: 50ms}}
+    restart: null

@@ -1,6 +1,6 @@
 hosts: {a: east, b: west, c: third, web1: east, web2: west}
 postgresql: {pg: {primary: a, replicas: [b]}}
-patroni: {pg: {}}
+patroni: {pg: {postgresql: {use-pg-rewind: yes}}}
 etcd: {members: [a, b, c]}
 haproxy:
   local:

@@ -14,6 +14,7 @@ postgresql:
 patroni:
   db:
     postgresql: {use-pg-rewind: yes}
+    restart: null
 etcd:
   members: [e1, e2, e3]
 haproxy:
@@ -24,8 +25,10 @@ haproxy:
     timeout-server: 30min
     listen:
       primary: {of: db, check: httpchk, uri: /primary, inter: 3s, fall: 3, rise: 2, on-marked-down: shutdown-sessions}
+    restart: null
 applications:
   app:
     instances: {writer: k}
     stores:
       db: {resolver: fixed, haproxy: primary, write-rate: 10/s, connect-timeout: 2s, read-timeout: 30min, retry-interval: 500ms}
+    restart: null
