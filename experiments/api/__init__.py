@@ -23,6 +23,7 @@ distributions.py   SciPy distributions and series of Timedeltas, as values of a 
 configs.py         static checks of configuration files, and designs drafted from them
 design_input.py    the input of a command: a design or configuration files, and a profile
 profile_targets.py  fits one profile to designs with different sites and hosts
+added_targets.py   gives what the advice adds the faults of the parts that it copies
 prices.py          the cost of a host and of a minute of downtime
 provenance.py      reports the values that were read from files or assumed
 client_paths.py    how applications find their masters, as lines and as JSON rows

@@ -13,7 +13,7 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.kinds import resolve_target
 from sengu.models.assembly.faults.targets import Target
 
-_Cause = TypeVar("_Cause", FaultSpec, PlannedSpec)
+Cause = TypeVar("Cause", FaultSpec, PlannedSpec)
 
 _Role = tuple[str, str]
 """The system of a process, and the name of its block."""
@@ -35,23 +35,23 @@ def fit_profile(
     if not others or not listed:
         return profile
 
-    def fit_targets(spec: _Cause) -> Iterator[str]:
+    def fit_targets(spec: Cause) -> Iterator[str]:
         for text in spec.on:
-            if _resolve(design, spec, text):
+            if find_target(design, spec, text):
                 yield text
                 continue
 
-            origin = next((other for other in others if _resolve(other, spec, text)), None)
+            origin = next((other for other in others if find_target(other, spec, text)), None)
             if origin is None:
                 yield text
                 continue
 
             # A profile that names the new process as well already covers both designs.
-            successor = _find_successor(origin, design, _resolve(origin, spec, text))
+            successor = _find_successor(origin, design, find_target(origin, spec, text))
             if successor is not None and successor not in listed:
                 yield successor
 
-    def fit(specs: dict[str, _Cause]) -> dict[str, _Cause]:
+    def fit(specs: dict[str, Cause]) -> dict[str, Cause]:
         fitted = {}
         for name, spec in specs.items():
             if isinstance(spec.on, str):
@@ -67,7 +67,7 @@ def fit_profile(
     return profile.model_copy(update={"faults": faults, "planned": planned})
 
 
-def _resolve(design: DesignSpec, spec: FaultSpec | PlannedSpec, text: str) -> Target | None:
+def find_target(design: DesignSpec, spec: FaultSpec | PlannedSpec, text: str) -> Target | None:
     """Return a listed target in a design; None if it is unknown or ambiguous there."""
     names = list_targets(design)
     try:
@@ -91,10 +91,10 @@ def _find_successor(before: DesignSpec, after: DesignSpec, target: Target | None
     _, _, host = target.text.partition("@")
     if host not in after.hosts:
         return None
-    return dict(_list_moves(before, after)).get(target.text)
+    return dict(list_moves(before, after)).get(target.text)
 
 
-def _list_moves(before: DesignSpec, after: DesignSpec) -> Iterator[tuple[str, str]]:
+def list_moves(before: DesignSpec, after: DesignSpec) -> Iterator[tuple[str, str]]:
     """Pair the processes that a design loses with new ones of the same role."""
     new_processes = _group_by_role(after)
     for role, old in _group_by_role(before).items():

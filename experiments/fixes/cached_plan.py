@@ -23,7 +23,6 @@ from sengu.experiments.fixes.effects.before_purchase import estimate_before_purc
 from sengu.experiments.fixes.effects.credit import Credit, credit_steps
 from sengu.experiments.fixes.effects.residual import RemainingCost, Residual, find_residual
 from sengu.experiments.fixes.effects.rises import AnnualRise
-from sengu.experiments.fixes.effects.unlisted import UnlistedTargets
 from sengu.experiments.fixes.plan import CLOSING, SEARCH_STAGES, TRYING, Plan, search_plan
 from sengu.experiments.fixes.search.confirmation import estimate_effect
 from sengu.experiments.fixes.search.incident_sample import IncidentSample
@@ -53,7 +52,6 @@ _RECORDS: Final = (
     ErrorFix,
     CheckError,
     AnnualRise,
-    UnlistedTargets,
     Survival,
     FatalFault,
     FaultCase,

@@ -135,7 +135,9 @@ class FaultSpec(StrictModel):
     """The targets: a group, or a list of hosts (`a01`), processes (`mysql@db02`) or pairs
     (`east-west`, `a01-a02`). A group that the design does not have is skipped. In a comparison,
     a name that exists only in another design is skipped too. There, and in the search for
-    changes, a process that has moved to another host keeps its faults.
+    changes, a process that has moved to another host keeps its faults. A host, site or process
+    that the search adds gets the faults of the one whose role it copies; add it to the list when
+    you save the changed design.
     """
     together: YesNo = False
     """Whether all targets fail at the same time, as in a common-cause failure."""

@@ -173,8 +173,6 @@ class FirstScreen(Report):
         statements = list(format_outlook(self._outlook, plan, coverage))
 
         remarks = list(brief_remarks.describe_blocking_errors(plan, verdict))
-        if plan.residual and plan.residual.unlisted.targets:
-            remarks.append(plan.residual.unlisted.text)
         remarks += self._remarks
 
         for paragraph in filter(None, (statements, remarks)):

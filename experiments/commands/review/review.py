@@ -9,6 +9,7 @@ from itertools import product
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
+from sengu.experiments.api.added_targets import extend_profile
 from sengu.experiments.api.designs import Design, apply_change, get_display_title
 from sengu.experiments.api.profile_targets import fit_profile
 from sengu.experiments.api.progress import print_status, show_phase
@@ -291,14 +292,27 @@ def _review_design(
 
 
 def _estimate_years(
-    specs: Mapping[Key, DesignSpec], profiles: Iterable[str], plan: PagePlan, map_over: MapInOrder
+    specs: Mapping[Key, DesignSpec],
+    profiles: Iterable[str],
+    plan: PagePlan,
+    map_over: MapInOrder,
+    changed_from: DesignSpec | None = None,
 ) -> dict[tuple[Key, str], YearlyTotal]:
-    """Return the annual estimate of each design under each profile."""
+    """Return the annual estimate of each design under each profile.
+
+    ``changed_from`` is the design from which the advice made these, if it did.
+    """
     profile_specs = _collect_profiles(plan)
     originals = [design.spec for design in plan.designs.values()]
+
+    def fit(profile: ProfileSpec, design: DesignSpec) -> ProfileSpec:
+        if changed_from is None:
+            return fit_profile(profile, design, originals)
+        return extend_profile(fit_profile(profile, changed_from, originals), changed_from, design)
+
     keys = list(product(specs, profiles))
     jobs = [
-        (specs[key], fit_profile(profile_specs[profile], specs[key], originals), plan.study.seed)
+        (specs[key], fit(profile_specs[profile], specs[key]), plan.study.seed)
         for key, profile in keys
     ]
 
@@ -327,7 +341,7 @@ def _estimate_fixes(
     # The evaluator estimates changes under the first profile only.
     profiles = list(_collect_profiles(plan))
     first_profile, *other_profiles = profiles
-    annual = _estimate_years(specs, other_profiles, plan, evaluator.map_over)
+    annual = _estimate_years(specs, other_profiles, plan, evaluator.map_over, evaluator.design.spec)
 
     changed = {}
     for settings, spec in specs.items():

@@ -13,7 +13,6 @@ from sengu.experiments.fixes.candidates.errors import RemainingError, list_remai
 from sengu.experiments.fixes.effects.error_line import describe_errors
 from sengu.experiments.fixes.effects.final_survival import find_final_survival
 from sengu.experiments.fixes.effects.rises import AnnualRise, find_rises
-from sengu.experiments.fixes.effects.unlisted import UnlistedTargets, find_unlisted
 from sengu.experiments.fixes.steps.costs import replay_costs
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.differences.regressions import Regression
@@ -100,7 +99,6 @@ class Residual(NamedTuple):
         errors: the errors of `sengu check`, each with what it needs.
         survival: the closing verdict.
         costs: the most serious first. Annual figures omit those without a rate.
-        unlisted: the new parts that never fail in the annual figures.
         trade_off: the `PlanStep.annual_cost` of the last step, as a sentence; or empty.
         rises: the annual harms of single faults that the steps raise, the greatest rise first.
     """
@@ -108,7 +106,6 @@ class Residual(NamedTuple):
     errors: tuple[RemainingError, ...]
     survival: Survival
     costs: tuple[RemainingCost, ...]
-    unlisted: UnlistedTargets
     trade_off: str = ""
     rises: tuple[AnnualRise, ...] = ()
 
@@ -119,8 +116,6 @@ class Residual(NamedTuple):
 
         By default they have only the main costs, and refer to ``details`` for the others.
         """
-        if self.unlisted.targets:
-            yield self.unlisted.text
         if self.trade_off:
             yield self.trade_off
         if with_verdict:
@@ -202,7 +197,6 @@ class Residual(NamedTuple):
             ],
             "rises": [rise.to_json() for rise in self.rises],
             "trade_off": self.trade_off,
-            "unlisted_targets": [*self.unlisted.targets],
         }
 
 
@@ -232,7 +226,6 @@ def find_residual(
     ``findings`` are those of the unchanged design.
     """
     settings = steps[-1].settings
-    design = evaluator.require(Scenario(settings))
     costs = _find_costs(evaluator, steps)
     regressions = [cost.regression for cost in costs]
 
@@ -244,7 +237,6 @@ def find_residual(
         errors=list_remaining_errors(evaluator, settings),
         survival=find_final_survival(evaluator, settings, regressions, findings),
         costs=costs,
-        unlisted=find_unlisted(evaluator.design.spec, design, evaluator.profile),
         trade_off=trade_off,
         rises=find_rises(effect) if effect else (),
     )

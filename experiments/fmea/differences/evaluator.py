@@ -17,9 +17,9 @@ from functools import cached_property, partial
 from itertools import chain
 from typing import TYPE_CHECKING, Final, NamedTuple, Self
 
+from sengu.experiments.api.added_targets import extend_profile
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design, apply_change
-from sengu.experiments.api.profile_targets import fit_profile
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
@@ -172,8 +172,8 @@ class FixEvaluator:
         return self._profile or choose_profile(self.design, None).spec
 
     def profile_for(self, design: DesignSpec) -> ProfileSpec:
-        """Return the profile for a changed design: a target follows a process that has moved."""
-        return fit_profile(self.profile, design, [self.design.spec])
+        """Return the profile for a changed design: a moved or new part fails like its peers."""
+        return extend_profile(self.profile, self.design.spec, design)
 
     @cached_property
     def rates(self) -> FaultRates:

@@ -11,7 +11,6 @@ from sengu.experiments.commands.overview.brief_outlook import format_outlook
 from sengu.experiments.fixes.effects.credit import Credit
 from sengu.experiments.fixes.effects.final_survival import find_final_survival
 from sengu.experiments.fixes.effects.residual import Residual, find_residual
-from sengu.experiments.fixes.effects.unlisted import UnlistedTargets
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.steps.costs import assign_final_costs
 from sengu.experiments.fixes.steps.step import PlanStep
@@ -50,7 +49,7 @@ def _use_long_lines(monkeypatch):
 def make_plan(survival):
     """Return a plan of one step, which ends with this verdict."""
     step = PlanStep(Remedy(ProposedChange("Do it", ()), ""), (), example=None)
-    return Plan((step,), residual=Residual((), survival, (), UnlistedTargets()))
+    return Plan((step,), residual=Residual((), survival, ()))
 
 
 def summarise(before, after=None, examples=(), design=TWO):

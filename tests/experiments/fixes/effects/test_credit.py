@@ -16,7 +16,6 @@ from sengu.experiments.fixes.effects.residual import (
     _find_rated_fault,
 )
 from sengu.experiments.fixes.effects.rises import find_rises
-from sengu.experiments.fixes.effects.unlisted import UnlistedTargets
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.steps.step import PlanStep
 from sengu.experiments.fixes.text.proposals import describe_steps, describe_unfixed
@@ -36,7 +35,7 @@ from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import make_outcome, year_with
 
 TWO_SITES = parse_design("{hosts: {a: east, b: west}, redis: [a, b], applications: {web: [a]}}")
-NOTHING_LEFT = Residual((), Survival(TWO_SITES.spec), (), UnlistedTargets())
+NOTHING_LEFT = Residual((), Survival(TWO_SITES.spec), ())
 STEPS = tuple(PlanStep(Remedy(ProposedChange(text, ()), ""), (), None) for text in "ABC")
 
 

@@ -13,7 +13,6 @@ from sengu.experiments.fixes.advice import fix_worst_flaw
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.candidates.changes import proposed_changes
 from sengu.experiments.fixes.effects.residual import find_residual
-from sengu.experiments.fixes.effects.unlisted import find_unlisted
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.steps.costs import CLEAN_TRIALS, find_completion, replay_cost
 from sengu.experiments.fixes.steps.step import PlanStep, check_step
@@ -117,26 +116,6 @@ def test_a_cost_that_returns_is_not_removed(evaluator, guard):
     assert find_completion(evaluator, steps, 0, cost) == 2
     steps.append(step_with("redis.shop.min-replicas-to-write=2", REPLICA))
     assert find_completion(evaluator, steps, 0, cost) == 0
-
-
-@pytest.mark.parametrize(
-    ("kind", "targets", "expected"),
-    [
-        ("down", "hosts", ()),
-        ("down", ["a", "b", "c"], ("d",)),
-        ("down", ["a", "b"], ("c", "d")),
-        ("hang", ["redis@a", "redis@b"], ("redis@c", "redis@d")),
-        ("hang", ["sentinel@a"], ()),
-        ("down", ["east", "west"], ("north",)),
-        ("cut", ["east-west"], ("north",)),
-    ],
-)
-def test_a_new_part_that_never_fails_is_named(kind, targets, expected):
-    """The figures would promise no lost writes, since the master ends on a host without faults."""
-    changed = Design.of(SHOP, ["hosts.d={site: north}", "redis.shop.replicas=[b, c, d]"])
-    unlisted = find_unlisted(SHOP.spec, changed.spec, profile_of(kind, targets))
-    assert unlisted.targets == expected
-    assert ("by crash" in unlisted.text) == bool(expected)
 
 
 @pytest.mark.parametrize(
