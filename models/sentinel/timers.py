@@ -74,8 +74,6 @@ REOPENED_EVERY_NS: Final = MIN_RECONNECT_NS + MEAN_WAIT_NS + from_seconds(_MEAN_
 # +try-failover to +promoted-slave is 1.044 s, whereas 1 s plus the mean wait is 1.038 s).
 TURNAROUND_NS: Final = 6 * NS_PER_MS
 
-INFO_CYCLE_NS: Final = INFO_NS + TURNAROUND_NS + MEAN_WAIT_NS
-
 
 def periodic_ticks(period_ns: int, phase_ns: int, ticks: Ticks) -> Grid:
     """Return the ticks at which a periodic task runs; it is first due at ``phase_ns``.

@@ -27,6 +27,7 @@ from sengu.experiments.config_files.assembly.reading import (
     SUPPORTED,
     UNKNOWN,
     ForeignFileError,
+    ForeignManifestError,
     assign_clients,
     describe_skipped,
     parse_configs,
@@ -292,7 +293,8 @@ def _expand_containers(file_set: FileSet, files: list[str]) -> set[str]:
     """Add the configurations of pods; return the files that are inputs of any container."""
     configs = list(file_set.configs)
     for error in file_set.skipped:
-        configs += getattr(error, "manifests", ())
+        if isinstance(error, ForeignManifestError):
+            configs += error.manifests
     configs = expand_pods(configs, files)
 
     inputs: set[str] = set()

@@ -331,11 +331,11 @@ def test_an_operator_promotes_if_sentinel_rejects_every_replica() -> None:
 
 
 @pytest.mark.parametrize("forgets_role", ["none", "replicas"])
-def test_a_study_stores_the_option_only_if_it_is_set(forgets_role: str) -> None:
-    """If this fails, a study loses the option, or earlier releases of its format cannot read it."""
+def test_a_study_stores_the_option(forgets_role: str) -> None:
+    """If this fails, a study loses the option."""
     design = sengu.parse_design(DESIGN % forgets_role).spec
     document = to_json(design)
-    assert ("forgets-role" in document["redis"]["shop"]) == (forgets_role != "none")
+    assert document["redis"]["shop"]["forgets-role"] == forgets_role
     assert from_json(document, type(design)).redis["shop"].forgets_role == forgets_role
 
 

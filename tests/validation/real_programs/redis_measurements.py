@@ -13,7 +13,7 @@ from typing import Final
 from sengu.experiments.commands.inject.redis_milestones import get_sentinels
 from sengu.experiments.simulation.trials.event_log import Value
 from sengu.experiments.simulation.trials.trial import Attach, Trial
-from sengu.models.sentinel.timers import INFO_CYCLE_NS
+from sengu.models.sentinel.timers import INFO_NS, MEAN_WAIT_NS, TURNAROUND_NS
 from sengu.sim.clock import from_seconds
 from sengu.sim.watch import Watch
 
@@ -114,7 +114,8 @@ def make_info_phase_hook(measured: Measured) -> Attach:
         low_s, high_s = _INFO_AFTER_S
         after_s = stream.uniform() * (high_s - low_s) + low_s
         due_s = after_s - float(_get_measured_row(trial, measured)["settle"])
-        first_ns = (trial.fault_ns + from_seconds(due_s)) % INFO_CYCLE_NS
+        cycle_ns = INFO_NS + TURNAROUND_NS + MEAN_WAIT_NS
+        first_ns = (trial.fault_ns + from_seconds(due_s)) % cycle_ns
         for sentinel in get_sentinels(trial):
             for view in sentinel.views:
                 view.reschedule_info(first_ns)
