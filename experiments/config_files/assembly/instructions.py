@@ -104,7 +104,7 @@ def list_steps(
             steps += renderer.steps(options)
         except MissingTextError as error:
             steps.append(Step(f"{NO_TEXT} {block}: {error}"))
-        programs = _list_programs(after, block, change.name)
+        programs = _list_all_programs(after, block, change.name)
         if any(restarts.values()) and "restart" in renderer.warnings:
             steps.append(renderer.warn_about("restart"))
         services = [*_list_compose_steps(programs, restarts, deployment)]
@@ -113,6 +113,7 @@ def list_steps(
         if supervisor and any(restarts.values()) and not (change.is_new or services):
             steps.append(supervisor)
         steps += _list_front_steps(after, block, change)
+        steps += _list_registrations(before, after, change)
         steps += _list_risks(find_renderer(block), change)
     return tuple(
         heading._replace(lines=tuple(line for step in same for line in step.lines))
@@ -191,13 +192,18 @@ def _flatten(spec: StrictModel | None, *, exclude_unset: bool) -> dict[Path, Any
     return dict(walk(data, ()))
 
 
-def _list_programs(design: DesignSpec, block: str, name: str) -> list[PlacedProgram]:
-    """Return the programs of a block, without the agents that run on every host."""
-    programs = [
+def _list_all_programs(design: DesignSpec, block: str, name: str) -> list[PlacedProgram]:
+    """Return the programs of a block, with the agents that run on every host."""
+    return [
         program
         for program in design.programs()
         if file_key(str(program.place[0])) == block and (not name or program.place[1] == name)
     ]
+
+
+def _list_programs(design: DesignSpec, block: str, name: str) -> list[PlacedProgram]:
+    """Return the programs of a block, without the agents that run on every host."""
+    programs = _list_all_programs(design, block, name)
     return [program for program in programs if program.text] or programs
 
 
@@ -213,6 +219,8 @@ def _list_host_steps(before: DesignSpec, after: DesignSpec) -> Iterator[Step]:
             state = f"{subject} is at {host.site}"
             if host.site not in before.sites:
                 state += ", which shares neither power nor network with the other sites"
+            if before.consul and after.consul and name not in after.consul.servers:
+                state += "; it runs a Consul client agent, and resolves names as the others do"
             yield require(state)
     for name in (name for name in after.address if name not in before.address):
         hosts = ", ".join(after.address[name].hosts)
@@ -285,6 +293,26 @@ def _list_front_steps(design: DesignSpec, block: str, change: BlockChange) -> It
     )
     if fronts and serves:
         yield require(f"{' and '.join(fronts)} must include {', '.join(change.added)}")
+
+
+def _list_registrations(
+    before: DesignSpec, after: DesignSpec, change: BlockChange
+) -> Iterator[Step]:
+    """Yield the Consul services that a block's new servers or instances must register.
+
+    The step of a new service already covers all of its hosts.
+    """
+    if before.consul is None or after.consul is None:
+        return
+
+    for name, service in after.consul.services.items():
+        is_published = service.of == change.name and name in before.consul.services
+        blocks = (after.redis.get(service.of), after.applications.get(service.of))
+        if is_published and change.added and any(change.new is block for block in blocks):
+            yield require(
+                f"Consul's agent on {', '.join(change.added)} registers the service {name}, with "
+                "the same tags and check as on its other hosts"
+            )
 
 
 def _list_risks(renderer: Renderer, change: BlockChange) -> Iterator[Step]:

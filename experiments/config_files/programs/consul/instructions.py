@@ -69,8 +69,11 @@ class _ConsulRenderer(Renderer):
         if change.is_new:
             state = f"Consul servers run {change.where}, and an agent on every other host"
             yield require(state, self.procedure)
-        else:
-            yield from super().change_members(change)
+            return
+
+        yield from super().change_members(change)
+        if former := [host for host in change.removed if host not in change.added]:
+            yield require(f"Consul runs as a client agent on {', '.join(former)}")
 
     def write(self, change: BlockChange) -> Iterator[Step]:
         allows_stale = change.values.get(("dns-config", "allow-stale"))
