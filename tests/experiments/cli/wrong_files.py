@@ -16,13 +16,11 @@ redis:
   foo:
     master: a
     replicas: [b, c]
-    restart: null
 sentinel:
   foo:
     quorum: 2
     down-after-milliseconds: 5s
     processes: {s1: a, s2: b, s3: c}
-    restart: null
 applications:
   app:
     instances: {writer: a}
@@ -33,7 +31,6 @@ applications:
         connect-timeout: 1s
         read-timeout: 15s
         retry-interval: 1s
-    restart: null
 """
 
 PROFILE = """\
