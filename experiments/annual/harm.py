@@ -68,12 +68,13 @@ _BY_STORE: Final = (
     "episode_s",
     "subtracted_episode_s",
     "new_dumps",
+    "new_master_dumps",
     "new_masters",
     "data_saved",
 )
 """The harms of each data store. ``data_lost`` are its lost writes if it lost all its data.
 
-The last three concern a volatile store; see `mark_dumps` and `limit_data_loss`.
+The last four concern a volatile store; see `mark_dumps` and `limit_data_loss`.
 """
 
 MEAN_AGE_S: Final = SERVICE_LIFE_YEARS * YEAR_S / 2
@@ -218,13 +219,16 @@ def mark_data_loss(harm: Floats, write_rates: dict[str, float], erased: Containe
     harm[LOST] = lost.sum()
 
 
-def mark_dumps(harm: Floats, new_dumps: Floats, new_masters: Sequence[bool]) -> None:
-    """Enter each store's full resyncs per replica, and whether its master has changed.
+def mark_dumps(
+    harm: Floats, new_dumps: Floats, new_master_dumps: Floats, new_masters: Sequence[bool]
+) -> None:
+    """Enter each store's dumps per replica and on the master, and whether its master has changed.
 
     They save nothing in a store that has just lost all its data.
     """
     has_data = _by_store(harm, "data_lost") == 0
     _by_store(harm, "new_dumps")[:] = np.where(has_data, new_dumps, 0.0)
+    _by_store(harm, "new_master_dumps")[:] = np.where(has_data, new_master_dumps, 0.0)
     _by_store(harm, "new_masters")[:] = np.where(has_data, new_masters, 0.0)
 
 
@@ -240,14 +244,17 @@ def limit_data_loss(harms: Floats, frequencies: Floats, years: float) -> None:
 
     losses = np.maximum(frequencies @ np.sign(data_lost), _MIN_LOSSES / years)
     dumps = np.maximum(frequencies @ _by_store(harms, "new_dumps"), 0.0)
+    master_dumps = np.maximum(frequencies @ _by_store(harms, "new_master_dumps"), 0.0)
     promotions = np.maximum(frequencies @ _by_store(harms, "new_masters"), 0.0)
 
     # At a rate r, the last loss in T years is expected at T - (1 - exp(-rT)) / r.
     counts = years * losses
     p_overtaken = 1 + np.expm1(-counts) / counts
     p_lost = p_overtaken.copy()
-    for store in np.flatnonzero(dumps * promotions):
-        p_lost[store] = _find_p_lost(losses[store], dumps[store], promotions[store], years)
+    for store in np.flatnonzero(dumps * promotions + master_dumps):
+        p_lost[store] = _find_p_lost(
+            losses[store], dumps[store], master_dumps[store], promotions[store], years
+        )
 
     all_writes = data_lost * YEAR_S / (MEAN_AGE_S * losses)
     excess = data_lost - all_writes * p_lost
@@ -257,16 +264,20 @@ def limit_data_loss(harms: Floats, frequencies: Floats, years: float) -> None:
     harms[:, LOST] -= excess.sum(axis=1)
 
 
-def _find_p_lost(losses: float, dumps: float, promotions: float, years: float) -> float:
+def _find_p_lost(
+    losses: float, dumps: float, master_dumps: float, promotions: float, years: float
+) -> float:
     """Return the probability that a write to a volatile store is lost; the rates are per year.
 
-    A write is safe once a replica has dumped it in a full resync, and is then promoted. The time
-    that remains after a write is uniform, so the probability is an occupancy.
+    A write is safe once a replica has dumped it in a full resync, and is then promoted; or once the
+    master has dumped it. The time that remains after a write is uniform, so the probability is an
+    occupancy.
     """
     in_memory, dumped, safe, lost = range(4)
     rates = np.zeros((4, 4))
     rates[in_memory, dumped] = dumps
     rates[dumped, safe] = promotions
+    rates[[in_memory, dumped], safe] += master_dumps
     rates[[in_memory, dumped], lost] = losses
     return float(occupancy(rates, years)[lost])
 

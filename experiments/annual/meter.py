@@ -52,7 +52,8 @@ class IncidentMeter:
         mark_episodes(harm, [self._find_episode_s(store) for store in self._world.stores])
         if erased := self._count_total_losses() - self._losses_before:
             mark_data_loss(harm, read_write_rates(self._world), erased)
-        mark_dumps(harm, self._count_dumps() - self._dumps_before, self._find_new_masters())
+        dumps, master_dumps = self._count_dumps() - self._dumps_before
+        mark_dumps(harm, dumps, master_dumps, self._find_new_masters())
         return harm
 
     def _on_fault(self, fault: FaultOccurrence, began: bool) -> None:
@@ -72,7 +73,11 @@ class IncidentMeter:
         return Counter({name: store.total_losses for name, store in self._world.stores.items()})
 
     def _count_dumps(self) -> Floats:
-        return np.array([store.dumps_per_replica for store in self._world.stores.values()])
+        """Return two rows with an entry for each store: the dumps per replica, and of masters."""
+        stores = self._world.stores.values()
+        on_replicas = [store.dumps_per_replica for store in stores]
+        on_masters = [store.master_dumps for store in stores]
+        return np.array([on_replicas, on_masters], dtype=np.float64)
 
     def _find_new_masters(self) -> list[bool]:
         """Return for each store whether it is volatile, and has another master than before."""

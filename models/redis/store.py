@@ -70,6 +70,11 @@ class RedisStore(BranchingStore[RedisServer]):
             return 0.0
         return self.history.full_resyncs / replicas
 
+    @property
+    def master_dumps(self) -> int:
+        """The full resyncs of a volatile store so far that left a dump on the master."""
+        return self.history.full_resyncs if self.is_volatile and not self.spec.diskless else 0
+
     def spec_of(self, infra: Infrastructure, name: str) -> RedisGroupSpec:
         """Return the group's block in the design."""
         return infra.design.redis[name]

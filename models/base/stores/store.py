@@ -129,6 +129,11 @@ class StoreOf(Entity, Generic[S_co]):
         return 0.0
 
     @property
+    def master_dumps(self) -> int:
+        """The full resyncs of a volatile store so far that left a dump on the master."""
+        return 0
+
+    @property
     def replication_faults(self) -> list[ReplicationFaults]:
         """The replication faults of each server; empty if the model has none."""
         return [*filter(None, map(get_replication_faults, self.servers.values()))]

@@ -293,6 +293,23 @@ def test_the_dump_of_a_promoted_replica_survives_a_loss_of_all_data() -> None:
     assert lost.high == pytest.approx(1.05 * writes * p_lost(1), rel=0.04)
 
 
+def test_the_dump_of_a_master_survives_a_loss_of_all_data() -> None:
+    """With resyncs from disk, lost writes would be six times too high."""
+    redis = {"master": "a", "replicas": ["b"], "save": "", "restart": "1s", "version": "6.2.14"}
+    design = {
+        "hosts": ["a", "b", "c"],
+        "redis": {"shop": redis},
+        "applications": {"site": {"instances": ["c"], "stores": {"shop": {"write-rate": "2/s"}}}},
+    }
+    crashes = profile(
+        process=fault("kill", ["redis@a"], "0.5y"), host=fault("down", ["b"], "0.1y", "10min")
+    )
+    lost = estimate(design, crashes, rough=True).mean_of("writes_lost")
+
+    # A write is lost if one of two crashes a year precedes all ten full resyncs.
+    assert lost == pytest.approx(2 * YEAR_S * 2 / 12, rel=0.02)
+
+
 def test_equal_designs_do_not_differ() -> None:
     """The sampling error of a level would hide a difference that paired incidents show."""
     rates = profile(cut=fault("cut", "site-paths", "1y", {"law": "exponential", "mean": "1h"}))
