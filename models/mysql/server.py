@@ -247,11 +247,6 @@ class MySqlServer(Transactions):
         self.semisync.stall_if_applying()
         self.set_applying(self.sql_running and not self.semisync.is_stalled)
 
-    def stop_sql_thread(self) -> None:
-        """Stop the SQL thread with an error. The relay log grows until START SLAVE."""
-        self.set_applying(False)
-        self.sql_running = False
-
     def stop_at_bad_event(self, error: str) -> None:
         """Fail at an event of the master, and again after each start, until the server is moved."""
         self.has_bad_event = True

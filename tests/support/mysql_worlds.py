@@ -129,3 +129,9 @@ class MySqlWorld(ServerWorld):
     def reported_lost(self) -> int:
         """Return the number of lost writes that the trace has reported so far."""
         return sum(int(str(dict(record.fields)["count"])) for record in self.events("writes-lost"))
+
+
+def stop_sql_thread(server: MySqlServer) -> None:
+    """Stop the SQL thread, as an error does. The relay log grows until START SLAVE."""
+    server.set_applying(False)
+    server.sql_running = False

@@ -8,6 +8,7 @@ from sengu.experiments.simulation.recording.recorder import RecoveryDebt
 from sengu.experiments.simulation.world.service_state import AvailabilityClass
 from sengu.models.mysql.runbook import MySqlRunbook
 from sengu.sim.engine import Kernel
+from tests.support.mysql_worlds import stop_sql_thread
 from tests.support.people_worlds import ACKNOWLEDGE_S, FAILOVER_S, OperatorWorld
 
 ALERT_S = 120.0
@@ -253,7 +254,7 @@ def test_a_replica_with_stopped_threads_is_restored() -> None:
     world = OperatorWorld("deck-mysql", RESTORE)
     world.run_until(100.0)
     slave = world.world.stores["foo-db"].servers["mysql@db02"]
-    slave.stop_sql_thread()
+    stop_sql_thread(slave)
     world.world.kernel.settle()
     world.run_until(110.0 + RESTORE_S)
     assert slave.sql_running and slave.io_thread.is_receiving

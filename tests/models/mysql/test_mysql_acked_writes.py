@@ -8,7 +8,7 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from sengu.sim.distributions import Uniform
-from tests.support.mysql_worlds import MySqlWorld, make_mysql_spec, semi_sync
+from tests.support.mysql_worlds import MySqlWorld, make_mysql_spec, semi_sync, stop_sql_thread
 from tests.support.server_worlds import COMMON, Story, make_common_actions, stories
 
 NAMES = ("db01", "db02", "db03")
@@ -41,7 +41,7 @@ def act(world: MySqlWorld, name: str, target: int) -> None:
         "attach": (up, attach),
         "stop-slave": (server.listening, server.stop_slave),
         "start-slave": (server.listening, server.start_slave),
-        "sql-error": (server.listening and not server.is_master, server.stop_sql_thread),
+        "sql-error": (server.listening and not server.is_master, lambda: stop_sql_thread(server)),
     }
     possible, call = calls[name]
     if possible:

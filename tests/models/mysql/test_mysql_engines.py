@@ -10,7 +10,7 @@ from sengu.sim.distributions import Mixture, Uniform
 from sengu.sim.engine import Engine
 from sengu.sim.streams import Stream, Streams
 from sengu.sim.trace import Record
-from tests.support.mysql_worlds import MySqlWorld, make_mysql_spec
+from tests.support.mysql_worlds import MySqlWorld, make_mysql_spec, stop_sql_thread
 
 FAULTS_PER_RUN = 60
 RUN_S = 3000.0
@@ -70,7 +70,7 @@ def _schedule_fault(world: MySqlWorld, draw: Stream, at_s: float) -> None:
         "rebuild": lambda: server.rebuild_from(other),
         "fetch": lambda: server.fetch_from(other),
         "clients": lambda: setattr(clients, "rate_per_s", rate_per_s),
-        "sql-error": lambda: None if server.is_master else server.stop_sql_thread(),
+        "sql-error": lambda: None if server.is_master else stop_sql_thread(server),
         "kill-clients": server.kill_connections,
     }
     ends = {

@@ -8,7 +8,14 @@ from sengu.models.mysql.spec import MySqlSpec
 from sengu.models.mysql.versions import Version
 from sengu.sim.clock import from_seconds
 from sengu.sim.distributions import Fixed
-from tests.support.mysql_worlds import IO_LAG_S, RATE_PER_S, SQL_LAG_S, MySqlWorld, make_mysql_spec
+from tests.support.mysql_worlds import (
+    IO_LAG_S,
+    RATE_PER_S,
+    SQL_LAG_S,
+    MySqlWorld,
+    make_mysql_spec,
+    stop_sql_thread,
+)
 
 
 def test_an_asynchronous_crash_loses_rate_times_lag() -> None:
@@ -70,7 +77,7 @@ def test_a_stopped_sql_thread_is_not_waited_for() -> None:
     """If this fails, a tool would wait for transactions that are never applied."""
     world = MySqlWorld(2)
     world.run(100.0)
-    world.do(world["db02"].stop_sql_thread)
+    world.do(lambda: stop_sql_thread(world["db02"]))
     world.run(10.0)
     assert world["db02"].relay_wait_ns() is None
     received = world["db02"].received_gtids().count(world["db01"].own_stream)
