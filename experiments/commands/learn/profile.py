@@ -168,6 +168,40 @@ def merge_overlapping(outages: Iterable[Outage]) -> list[Outage]:
     return merged
 
 
+def _merge_by_host(outages: Iterable[Outage]) -> list[Outage]:
+    """Merge the overlapping records of each host. Of those without a host, drop only copies."""
+    by_host = defaultdict[object, list[Outage]](list)
+    for outage in outages:
+        host = outage.where.strip().casefold()
+        by_host[host or (outage.start, outage.end, outage.what)].append(outage)
+
+    merged = [outage for group in by_host.values() for outage in merge_overlapping(group)]
+    return sorted(merged, key=lambda outage: outage.start)
+
+
+def _merge_records(records: Sequence[Records], context: LearningContext) -> list[Outage]:
+    """Return the service's outages if there is a design, and else the faults of all hosts."""
+    outages = [outage for file in records for outage in file.outages]
+    if context.effects is None:
+        return _merge_by_host(outages)
+    return merge_overlapping(outages)
+
+
+def _describe_merging(records: Sequence[Records], context: LearningContext) -> Iterator[str]:
+    """Yield notes on the records that were merged, and on overlapping ones that were not."""
+    outages = _merge_records(records, context)
+    if merged := sum(len(file.outages) for file in records) - len(outages):
+        earlier = "an earlier one" if context.effects else "an earlier one of the same place"
+        yield f"Merged {_format_count(merged, 'record')} that overlapped {earlier}."
+
+    unplaced = [outage for outage in outages if not outage.where]
+    if overlapping := len(unplaced) - len(merge_overlapping(unplaced)):
+        yield (
+            f"Counted {_format_count(overlapping, 'record')} separately that overlapped an earlier "
+            "one; add a column named host to merge those of one host."
+        )
+
+
 def _classify(outages: Iterable[Outage], causes: CauseClassifier) -> _ClassifiedOutages:
     classified = _ClassifiedOutages()
     for outage in outages:
@@ -199,8 +233,7 @@ def _select_outages(
     records: Sequence[Records], causes: CauseClassifier, context: LearningContext
 ) -> tuple[_ClassifiedOutages, ObservationPeriod]:
     """Return the outages in the observation period, and that period."""
-    outages = merge_overlapping(outage for file in records for outage in file.outages)
-    recorded = _classify(outages, causes)
+    recorded = _classify(_merge_records(records, context), causes)
 
     starts = [outage.start for outage in recorded.fault_outages]
     try:
@@ -221,6 +254,7 @@ def _estimate_from_outages(
         f"{_format_count(len(outages), 'outage')} in {period.years:.3g} years, "
         f"from {period}{assumed}."
     ]
+    summary += _describe_merging(records, context)
     summary += filter(None, [describe_last_year(outages, period)])
     summary += filter(
         None, (describe_trend(cause, group, period) for cause, group in recorded.known.items())

@@ -80,3 +80,28 @@ def test_missing_input_is_requested(capsys: pytest.CaptureFixture[str]) -> None:
     )
     assert main(["learn", "cuts.csv", "--since", "03/04/2026"]) == 2
     assert "--since: expected a date such as 2024-01-31" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("hosts", "counted", "note"),
+    [
+        (("a", "b", "c"), 3, ""),
+        (("a", "A", "b"), 2, "Merged 1 record that overlapped an earlier one of the same place."),
+        (("", "", ""), 3, "Counted 2 records separately that overlapped an earlier one;"),
+    ],
+)
+def test_only_records_of_one_host_are_merged(
+    hosts: tuple[str, ...], counted: int, note: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """If this fails, a crash would not count while another host is being repaired."""
+    rows = [
+        f"2025-03-0{day} 10:00,2025-03-09 10:00,host crash,{host}\n"
+        for day, host in enumerate(hosts, 1)
+    ]
+    Path("faults.csv").write_text("".join(["start,end,cause,host\n", *rows]), encoding="utf-8")
+
+    assert main(["learn", "faults.csv", *YEARS, "--count", "hosts=12"]) == 0
+
+    summary = capsys.readouterr().err
+    assert f"sengu: {counted} outages in 3 years" in summary
+    assert note in summary and ("overlapped" in summary) == bool(note)
