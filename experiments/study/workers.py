@@ -102,7 +102,9 @@ def count_processors() -> int:
 
 
 def limit_workers(workers: int) -> int:
-    """Reduce a number of workers to the most that this platform can wait for."""
+    """Reduce a number of workers to the most that this process can start and wait for."""
+    if multiprocessing.current_process().daemon:
+        return 1  # A worker of a `multiprocessing.Pool` may have no children.
     return min(workers, _MAX_WINDOWS_WORKERS) if sys.platform == "win32" else workers
 
 
@@ -161,7 +163,7 @@ class WorkerPool(ProcessPoolExecutor):
     def __init__(self, workers: int, *, patient: bool = False) -> None:
         # Spawn, because a fork would copy locks that other threads have acquired.
         context = multiprocessing.get_context("spawn")
-        # Signal by closing a pipe; a killed worker could leave a shared lock acquired.
+        # Signal through a pipe; a killed worker could leave a shared lock acquired.
         stop, self._stop = context.Pipe(duplex=False)
         # This starts multiprocessing's resource tracker, which must outlive a closed terminal.
         with safe_path(), block_signals(_TERMINAL_SIGNALS):
@@ -179,7 +181,7 @@ class WorkerPool(ProcessPoolExecutor):
 
     def stop_work(self) -> None:
         """Abort all work with `WorkStopped`."""
-        self._stop.close()
+        request_stop(self._stop)
 
     def describe_failure(self) -> str:
         """Say how the worker that broke the pool ended; call this after `shutdown`."""
@@ -340,10 +342,20 @@ def _retry_abort(unraisable: sys.UnraisableHookArgs) -> None:
         sys.__unraisablehook__(unraisable)
 
 
+def request_stop(stop: Connection) -> None:
+    """Make the pipe that workers watch readable for good: none of them reads the message.
+
+    Closing it is not enough, because any process that was forked from this one keeps it open.
+    """
+    with suppress(OSError):  # It is closed already, or all workers have exited.
+        stop.send_bytes(b"")
+    stop.close()
+
+
 def init_worker(stop: Connection, patient: bool = False) -> None:
     """Initialise a worker: watch the parent, and collect garbage only between runs.
 
-    The parent closes ``stop`` to abort the worker's task.
+    The parent aborts the worker's task with `request_stop`.
     """
     if patient and hasattr(os, "nice"):
         os.nice(15)
