@@ -393,6 +393,11 @@ CASES = {
         "read_only = ON",
         files(server="[mysqld]\nread_only = OFF", monitor=MONITOR),
     ),
+    "old-master-not-fenced": Case(
+        files(server="[mysqld]\nread_only = OFF", monitor=MONITOR),
+        "no read_only = ON, and no --exec-before script that powers the old master off",
+        files(server="[mysqld]\nread_only = ON", monitor=MONITOR),
+    ),
     "log-not-synced": Case(
         files(server="[mysqld]\nsync_binlog = 0"),
         "sync_binlog = 0",

@@ -48,7 +48,7 @@ class Checked(Findings, Answer):
     Attributes:
         deployment: the configuration files.
         designs: the description and the findings of each design or profile.
-        strict: whether designs and notices also affect the exit code.
+        strict: whether notices, and warnings in designs, also affect the exit code.
         directories: the directory arguments, which the suggested command repeats.
         paths: how each application of the designs finds each of its dependencies.
     """
@@ -97,7 +97,8 @@ class Checked(Findings, Answer):
         """Yield notes on unread files and unsimulated options, and suggest the next command."""
         for source, (_, findings) in self.designs.items():
             if findings and source in self._files:  # No command selects a design from Python.
-                exit_note = "" if self.strict else "; they affect the exit code only with --strict"
+                is_counted = self.strict or findings.at_least("error")
+                exit_note = "" if is_counted else "; they affect the exit code only with --strict"
                 command = f"sengu faults {quote(source)}"
                 yield f"to see the impact of these findings: {command}{exit_note}"
         yield from self._deployment.notes
@@ -166,12 +167,19 @@ def check_files(
     unknown = [error for error in errors if isinstance(error, ForeignFileError)]
     if len(unknown) < len(errors) or len(unknown) == len(sources):
         answer.ending = ExitStatus(2)
-    # A design may break a rule on purpose, to measure the cost of doing so.
-    elif config_findings.at_least("notice" if strict else "warning") or (
-        strict and any(findings for _, findings in designs.values())
-    ):
+    elif _fails(config_findings, [findings for _, findings in designs.values()], strict=strict):
         answer.ending = ExitStatus(1)
     return answer
+
+
+def _fails(in_configs: Findings, in_designs: Sequence[Findings], *, strict: bool) -> bool:
+    """Return whether these findings give exit code 1."""
+    if strict:
+        return any((in_configs, *in_designs))
+
+    # A design may accept a warning on purpose, to measure what that costs.
+    has_design_error = any(findings.at_least("error") for findings in in_designs)
+    return has_design_error or in_configs.at_least("warning")
 
 
 def _check_design_file(

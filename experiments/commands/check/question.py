@@ -36,9 +36,9 @@ def check(
     Consul and consul-template. Design and profile files are checked too. ``-`` reads standard
     input, such as the output of ``helm template`` or ``docker compose config``.
 
-    The exit code is 1 if configuration files have errors or warnings. With ``--strict``, notices
-    and findings in designs count too. The exit code is 2 if a file is invalid or unreadable. Files
-    of unknown programs are listed and skipped.
+    The exit code is 1 for any error, and for warnings in configuration files. With ``--strict``,
+    every finding counts. The exit code is 2 if a file is invalid or unreadable. Files of unknown
+    programs are listed and skipped.
 
     Args:
         files: configuration files or their directories, designs or profiles (YAML files, or names
@@ -48,7 +48,7 @@ def check(
         ignore: a rule to skip.
         clients: the client library, such as ``"node-postgres"``, for URLs that do not specify it.
         places: where a program runs, if the files do not say: ``{"haproxy": ["lb1", "lb2"]}``.
-        strict: also exit with 1 for notices, and for findings in designs.
+        strict: also exit with 1 for notices, and for warnings in designs.
 
     Raises SpecError for a file that cannot be read, or belongs to no supported program.
     """

@@ -72,16 +72,12 @@ def test_designs_and_configs_are_checked_together(capsys: pytest.CaptureFixture[
     assert FOUND in out
 
 
-def test_design_findings_do_not_fail_a_build(capsys: pytest.CaptureFixture[str]) -> None:
-    """If this fails, a deliberately weak design would fail the build, or be reported as correct."""
+def test_a_design_prints_its_findings(capsys: pytest.CaptureFixture[str]) -> None:
+    """If this fails, a weak design would be reported as correct."""
     title = "error: No failover once one host is lost"
     code, out, err = run_check(capsys, "sentinel-2-hosts")
-    assert (code, out.startswith("design sentinel-2-hosts"), title in out) == (0, True, True)
-    assert err == (
-        "sengu: to see the impact of these findings: sengu faults sentinel-2-hosts; "
-        "they affect the exit code only with --strict\n"
-    )
-    assert run_check(capsys, "sentinel-2-hosts", "--strict")[0] == 1
+    assert (code, out.startswith("design sentinel-2-hosts"), title in out) == (1, True, True)
+    assert err == "sengu: to see the impact of these findings: sengu faults sentinel-2-hosts\n"
     code, out, _ = run_check(capsys, "sentinel-2-hosts", "--ignore", "too-few-sentinels-left")
     assert title not in out
 
@@ -341,3 +337,25 @@ def test_a_role_with_only_a_monitor_says_what_to_pass(capsys: pytest.CaptureFixt
     )
     code, _, err = run_check(capsys, "role")
     assert (code, "such as Orchestrator, pass the rendered file" in err) == (2, True)
+
+
+@pytest.mark.parametrize(
+    ("third", "options", "code"),
+    [
+        ("b", [], 1),
+        ("b", ["--ignore", "too-few-sentinels-left"], 0),
+        ("c", [], 0),
+        ("c", ["--strict"], 1),
+    ],
+)
+def test_an_error_in_a_design_fails_the_check(
+    third: str, options: list[str], code: int, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """If this fails, CI would pass a design that cannot fail over, or reject a mere warning."""
+    Path("shop.yaml").write_text(
+        "hosts: [a, b, c]\nredis: {shop: [a, b]}\napplications: {web: [c]}\n"
+        f"sentinel: {{shop: {{processes: [a, b, {third}]}}}}\n"
+    )
+    status, out, err = run_check(capsys, "shop.yaml", *options)
+    assert status == code and ": warning: " in out
+    assert ("only with --strict" in err) == (code == 0)

@@ -229,6 +229,11 @@ TRIALS: Final[Mapping[str, Trial]] = {
         (Change("monitor.sh", "--master", "--exec-after=/bin/true --master", in_words=True),),
         tried=MYSQLFAILOVER_DATA,
     ),
+    "old-master-not-fenced": Trial(
+        {"my.cnf": f"{_MYSQL}{_GTIDS}", "monitor.sh": MONITOR},
+        (Change("monitor.sh", "--master", "--exec-before=/bin/true --master", in_words=True),),
+        tried=NO_PROGRAM,
+    ),
     "log-not-synced": Trial(
         {"my.cnf": f"{_MYSQL}sync_binlog = 0\ninnodb_flush_log_at_trx_commit = 2\n"},
         (

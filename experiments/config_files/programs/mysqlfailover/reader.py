@@ -30,7 +30,7 @@ from sengu.experiments.config_files.programs.mysqlfailover.command_line import (
     find_commands,
     spellings,
 )
-from sengu.models.base.fencing.names import MAKE_WRITABLE
+from sengu.models.base.fencing.names import MAKE_WRITABLE, POWER_OFF
 from sengu.models.base.spec.quantities import file_key
 from sengu.models.base.spec.sourced import ASSUMED, Sourced
 from sengu.sim.clock import to_seconds
@@ -390,7 +390,9 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
             lines.append(writer.line([*path, "host"], _ON_SERVER, monitor.host))
         if monitor.candidates:
             lines.append(writer.line([*path, "candidates"], "candidates", *monitor.candidates))
-            lines.append(writer.line(path, "failover-mode", monitor.failover_mode))
+        lines.append(writer.line(path, "failover-mode", monitor.failover_mode))
+        if POWER_OFF in monitor.actions:
+            lines.append(writer.line(path, "exec-before", POWER_OFF))
         if MAKE_WRITABLE in monitor.actions:
             lines.append(writer.line(path, "exec-after", MAKE_WRITABLE))
         if monitor.exec_fail_check is not None and monitor.master_fail_retry is not None:

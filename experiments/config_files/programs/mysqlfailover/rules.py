@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.config_files.base.findings import Breach, Level, rule
+from sengu.experiments.config_files.base.placeholders import is_filled_in
 from sengu.experiments.config_files.programs.mysql.instructions import (
     READ_ONLY_WARNING,
     format_gtid_warning,
@@ -139,6 +140,37 @@ def promoted_slave_stays_read_only(deployment: Deployment) -> Iterator[Breach]:
                 instead = "a script for --exec-after that sets read_only = OFF"
                 values = f"{name.replace('-', '_')} = ON"
                 yield Breach(line.mark, values, instead, unless=member.find_doubt(name))
+
+
+@rule(
+    "warning",
+    "After a failover, the old master returns and accepts writes",
+    happens="mysqlfailover does not fence the old master. When that restarts or is reachable "
+    "again, it accepts writes from every client that still uses it, and these are lost.",
+    source=f"{_TOOL}/common/topology.py",
+)
+def old_master_not_fenced(deployment: Deployment) -> Iterator[Breach]:
+    """Find servers that start without ``read_only``, unless a script may power them off."""
+    monitors = [
+        monitor.root
+        for monitor in deployment.of(MYSQLFAILOVER_FILES)
+        if monitor.root.text("failover-mode") != "fail"
+    ]
+    if all(monitor.last("exec-before") for monitor in monitors):
+        return
+
+    for member in list_members(deployment):
+        lines = (member.options.last(name) for name in ("read-only", "super-read-only"))
+        if any(line and (is_on(line) or not is_filled_in(line)) for line in lines):
+            continue
+
+        yield Breach(
+            member.options.mark,
+            values="no read_only = ON, and no --exec-before script that powers the old master off",
+            instead="an --exec-before script that powers the old master off; or read_only = ON "
+            "on all servers, and an --exec-after script that makes the new master writable",
+            warnings=(READ_ONLY_WARNING,),
+        )
 
 
 @rule(

@@ -231,6 +231,7 @@ ELSEWHERE = {
     # test_draft_agreement.py
     *("role-check-only-warns", "replica-deregistered"),
     "promoted-slave-stays-read-only",  # test_design_findings.py
+    "old-master-not-fenced",  # test_design_findings.py
     "monitor-on-watched-server",  # test_monitor_placement.py
     "candidates-stop-monitor",  # test_candidates.py
     "relay-log-discarded",  # test_orchestrator.py

@@ -88,6 +88,10 @@ UNAPPLIED = {"apply-mysql-promotion-after-master-failover": "no"}
             {"post-failover-processes": WRITABLE},
         ),
         (
+            *("old-master-not-fenced", "no", "mysqlfailover", {}),
+            {"exec-before": POWER_OFF, "fencing": {"power-control": "out-of-band"}},
+        ),
+        (
             *("old-source-starts-writable", "no", "orchestrator", {}),
             {"pre-failover-processes": POWER_OFF, "fencing": {"power-control": "out-of-band"}},
         ),
