@@ -210,6 +210,10 @@ class _FormatReference:
 
 def _describe_number(field: Schema) -> str:
     kind = "whole number" if field["type"] == "integer" else "number"
+    if field["type"] != "integer" and "exclusiveMinimum" in field:
+        at_most = f", at most {field['maximum']}" if "maximum" in field else ""
+        return f"{kind} above {field['exclusiveMinimum']}{at_most}"
+
     low = field.get("minimum", field.get("exclusiveMinimum", -1) + 1)
     if "maximum" in field:
         return f"{kind}, {low} to {field['maximum']}"

@@ -36,6 +36,9 @@ _EXPECTED = {
     "string_type": "text",
     "none_required": "nothing",
 }
+_NUMBERS = {"int_type": re.compile(r"-?\d+"), "float_type": re.compile(r"-?\d+(?:\.\d+)?")}
+"""The quoted values that would be valid without their quotes, by the kind of error."""
+
 _BOUNDS: dict[str, tuple[str, str]] = {
     "greater_than": ("more than {}", "gt"),
     "greater_than_equal": ("{} or more", "ge"),
@@ -184,7 +187,7 @@ def _describe_value(node: Node, kind: str) -> str:
         case ListNode():
             return "a list"
         case ScalarNode(value=value):
-            if kind == "int_type" and isinstance(value, str) and value.isdecimal():
+            if kind in _NUMBERS and isinstance(value, str) and _NUMBERS[kind].fullmatch(value):
                 return f"{format_value(value)}; write it without quotes"
             if kind == "string_type" and value is not None:
                 return f"{format_value(value)}; write it in quotes"

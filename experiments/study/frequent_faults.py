@@ -6,7 +6,6 @@ from collections import defaultdict
 from collections.abc import Iterator
 from typing import Final
 
-from sengu.experiments.annual.estimator import FULL
 from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
@@ -30,13 +29,22 @@ def describe_frequent_faults(
     per_year = defaultdict[str, float](float)
     for source in list_sources(point.design, point.profile):
         per_year[source.cause] += source.per_year
-    if (total := sum(per_year.values())) > limit:
-        cause = max(per_year, key=per_year.__getitem__)
-        yield (
-            f"{point.profile_name} implies about {float(f'{total:.2g}'):,.0f} faults a year in "
-            f"{point.design_name}; check the mtbf of '{cause}'. Simulating {FULL.years} whole "
-            f"years may take {format_seconds(FULL.years * total * _FAULT_S)} of CPU time, or more"
-        )
+
+    total = sum(per_year.values())
+    if total <= limit:
+        return
+
+    suspects = f"the mtbf of '{max(per_year, key=per_year.__getitem__)}'"
+    scale = point.profile.scale
+    if scale > 1:
+        is_only_scale = total / scale <= _MANY_FAULTS_PER_YEAR
+        suspects = f"its scale of {scale:,.10g}" + ("" if is_only_scale else f" and {suspects}")
+
+    yield (
+        f"{point.profile_name} implies about {float(f'{total:.2g}'):,.0f} faults a year in "
+        f"{point.design_name}; check {suspects}. Each simulated year may take "
+        f"{format_seconds(total * _FAULT_S)} of CPU time, or more"
+    )
 
 
 def refuse_frequent_faults(study: Study) -> None:

@@ -22,6 +22,7 @@ from sengu.experiments.api.arguments import (
 from sengu.experiments.api.configs import check_design
 from sengu.experiments.api.design_input import DesignInput
 from sengu.experiments.api.designs import Design, Profile
+from sengu.experiments.api.planning import read_variations
 from sengu.experiments.api.progress import emit, show_progress
 from sengu.experiments.commands.tune.choices import (
     BEST,
@@ -101,7 +102,7 @@ _BOUND: Final = re.compile(r"([0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:/(year|y|month))?"
 def tune_timeouts(
     design_input: DesignInput,
     profile: Profile,
-    vary: str | Sequence[str],
+    vary: str | Sequence[str] | Mapping[str, Sequence[object]],
     keep: str | Sequence[str],
     at_most: Bounds | None,
     seed: int,
@@ -111,7 +112,7 @@ def tune_timeouts(
     design = design_input.design
     refuse_large_design(design.name, design.spec)
     design.require_service()
-    timeouts = _select_timeouts(design_input, as_list(vary), as_list(keep))
+    timeouts = _select_timeouts(design_input, _list_varied(vary), as_list(keep))
     bounds = dict(_parse_bounds(at_most))
     current_values = tuple(timeout.today for timeout in timeouts)
     builder, first_seed = _DesignBuilder(design, timeouts), read_integer("seed", seed)
@@ -204,6 +205,18 @@ def _is_editable(design_input: DesignInput, timeout: TunableOption) -> bool:
         find_timeout_edits(design_input.deployment, path, timeout.tried[0])
         for path in timeout.paths
     )
+
+
+def _list_varied(vary: str | Sequence[str] | Mapping[str, Sequence[object]]) -> list[str]:
+    """Return each name to vary, with its candidates if it has any, as ``--vary`` takes them."""
+    if isinstance(vary, Mapping):
+        variations = read_variations(vary) if vary else []
+        return [f"{variation.path}={','.join(variation.values)}" for variation in variations]
+
+    entries = as_list(vary)
+    if not all(isinstance(entry, str) for entry in entries):
+        raise ArgumentError("vary", "expected a name, a list of names, or a dict of candidates")
+    return entries
 
 
 def _select_timeouts(

@@ -42,7 +42,7 @@ Bounds = Mapping[str, float] | Sequence[str]
 def tune(
     *files: DesignLike,
     profile: ProfileLike | None = "evidence-2026",
-    vary: str | Sequence[str] = (),
+    vary: str | Sequence[str] | Mapping[str, Sequence[object]] = (),
     keep: str | Sequence[str] = (),
     at_most: Bounds | None = None,
     sites: Mapping[str, str] | None = None,

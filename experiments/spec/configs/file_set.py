@@ -167,7 +167,16 @@ def read_files(inputs: Iterable[str | Path]) -> FileSet:
 
     file_set.errors[:0] = log.refusals
     file_set.gaps = [*log.gaps, *_report_outside_files(file_set.configs, arguments)]
+    file_set.skipped = [_explain_by_gap(error, log.gaps) for error in file_set.skipped]
     return file_set
+
+
+def _explain_by_gap(error: ForeignFileError, gaps: Sequence[Gap]) -> ForeignFileError:
+    """Give the real reason for a file that a reader recognised, such as too large an inventory."""
+    for gap in gaps:
+        if error.message.startswith(UNKNOWN) and error.file in gap.affects:
+            return ForeignFileError(error.file, 0, 0, gap.place)
+    return error
 
 
 def _report_outside_files(configs: Sequence[Config], arguments: Sequence[str]) -> Iterator[Gap]:

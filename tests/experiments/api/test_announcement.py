@@ -146,7 +146,7 @@ def test_a_very_high_rate_gets_a_note_with_the_time() -> None:
     """If this fails, a rate just below the limit keeps a user waiting for hours without a word."""
     rates = sengu.parse_profile("faults: {crash: {fault: down, on: hosts, mtbf: 30min, mttr: 1s}}")
     (note,) = sengu.run(sengu.parse_design(LONE), rates, years=1, horizon="1min").notes[:1]
-    assert "check the mtbf of 'crash'. Simulating 100 whole years may take" in note
+    assert "check the mtbf of 'crash'. Each simulated year may take" in note
 
 
 def test_a_mistyped_rate_is_reported_before_any_simulation(
@@ -165,3 +165,13 @@ def test_a_mistyped_rate_is_reported_before_any_simulation(
     design, rates = sengu.parse_design(LONE), sengu.parse_profile(text)
     notes = sengu.run(design, rates, years=1, horizon="1min").notes
     assert any("about 450,000 faults a year" in note and "'crash'" in note for note in notes)
+
+
+def test_a_large_scale_is_blamed_for_too_many_faults(capsys: pytest.CaptureFixture[str]) -> None:
+    """If this fails, users would check an MTBF that is right, or look for an option `years`."""
+    words = ["run", "sentinel-3-hosts", "--profile", "two-regions", "--set", "profile.scale=1e4"]
+    assert main([*words, "--workers", "1"]) == 2
+
+    refusal = capsys.readouterr().err.splitlines()[-1]
+    assert "check its scale of 10,000." in refusal
+    assert refusal.endswith("with --years or --horizon")

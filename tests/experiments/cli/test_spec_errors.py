@@ -13,6 +13,7 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
+import sengu
 from sengu.experiments.config_files.base.contents import MAX_BYTES
 from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.spec.json_schema import json_schema
@@ -248,3 +249,9 @@ def test_schema_accepts_what_the_loader_accepts() -> None:
     parse_spec(json.dumps(document), "d.yaml", Design)
     with pytest.raises(jsonschema.ValidationError, match="30"):
         jsonschema.validate({**document, "load": {"faults": 30}}, schema)
+
+
+def test_a_quoted_fraction_gets_a_hint() -> None:
+    """If this fails, a user would read that 2.5 is not a number."""
+    with pytest.raises(sengu.SpecError, match=r"got '2\.5'; write it without quotes"):
+        sengu.parse_profile('scale: "2.5"\nfaults: {crash: {fault: down, on: hosts, mtbf: 1y}}')

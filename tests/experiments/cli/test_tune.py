@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+import sengu
 from sengu.experiments.cli import main
 
 SENTINEL = """\
@@ -90,3 +91,16 @@ def test_mistakes_are_reported_before_the_search(
     """If this fails, the user would learn of a typo only after a minute."""
     assert main(["tune", *words]) == 2
     assert expected in capsys.readouterr().err
+
+
+def test_vary_takes_a_dict() -> None:
+    """If this fails, the form that `sweep` takes would raise an AttributeError in `tune`."""
+    rates = sengu.parse_profile(
+        "faults: {crash: {fault: down, on: redis-hosts, mtbf: 1y, mttr: 1h}}"
+    )
+    with pytest.raises(sengu.SenguError, match="vary: expected a name"):
+        sengu.tune("sentinel-3-hosts", profile=rates, vary=[5])
+
+    vary = {"down-after-milliseconds": ["2s", "3s"]}
+    tuned = sengu.tune("sentinel-3-hosts", profile=rates, vary=vary, workers=1)
+    assert [timeout.tried for timeout in tuned.time_outs] == [("2s", "3s")]

@@ -217,7 +217,7 @@ def read_hosts(
     if len(hosts) > _MAX_HOSTS:
         reason = f"the inventory has {len(hosts):,} hosts; the limit is {_MAX_HOSTS:,}"
         remedy = "pass an inventory of the data store's hosts"
-        report_gap(Gap(f"the hosts of {file}", reason, remedy))
+        report_gap(Gap(f"the hosts of {file}", reason, remedy, affects=(file,)))
         return None
 
     defines_groups = inventory.group_vars or inventory.children

@@ -150,6 +150,9 @@ def test_an_oversized_inventory_names_the_limit(tmp_path: Path) -> None:
     files = playbook() | FAST | {"hosts.ini": "[redis]\nc1\nc2\n[web]\nweb[1:6000]\n"}
     assert "6,002 hosts; the limit is 5,000" in read(write(tmp_path, files))[1]
 
+    (left_out,) = sengu.check(tmp_path).deployment.unread
+    assert left_out.endswith("(the inventory has 6,002 hosts)")
+
 
 def test_example_values_are_a_guess(tmp_path: Path) -> None:
     """Values from ``.env.example``, which Compose never reads, are not treated as facts."""
