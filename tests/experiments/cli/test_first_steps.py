@@ -56,7 +56,7 @@ def test_a_profile_among_the_files_is_used(source: str, profile: str, first_look
 
 def test_each_lost_majority_names_its_program(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, two errors look like one that is printed twice."""
-    assert main(["check", "shop.yaml"]) == 0
+    assert main(["check", "shop.yaml"]) == 1
     out = capsys.readouterr().out
     assert "shop.yaml:3: error: Sentinel: no failover once east is lost [" in out
     assert "shop.yaml:6: error: Consul: no failover once east is lost [" in out
