@@ -225,7 +225,10 @@ def _stratified_uniforms(name: str) -> Floats:
 def _sample_rate_ratio(parts: Parts, uncertainty: RateUncertainty) -> Floats:
     """Sample the average rate ratio, weighted by each cause's contribution, if any has one."""
     if parts and not any(part.estimate for part in parts.values()):
-        return sum(map(uncertainty.rate_ratios, parts), np.zeros(DRAWS)) / len(parts)
+        average = np.zeros(DRAWS)
+        for cause in parts:
+            average += uncertainty.rate_ratios(cause) / len(parts)
+        return average
 
     rescaled = np.zeros(DRAWS)
     total = np.zeros(DRAWS)
