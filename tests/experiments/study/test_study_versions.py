@@ -82,12 +82,8 @@ def test_an_unfinished_study_can_be_ended(
     assert main(["resume", str(directory), "--as-is", "--json"]) == 0
     assert len(read_tables(directory).runs) == saved_runs
     document = json.loads(capsys.readouterr().out)
-    # It is a study of 0.1.0, which reported the requested years.
-    assert (
-        document["years"]
-        == study.replications
-        > max(summary["runs"] for summary in document["summaries"])
-    )
+    simulated_years = max(summary["runs"] for summary in document["summaries"])
+    assert document["years"] == simulated_years < study.replications
     assert load_if_complete(directory, study) is None
 
 
