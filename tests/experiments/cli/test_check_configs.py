@@ -130,6 +130,7 @@ def test_an_invalid_value_is_reported(capsys: pytest.CaptureFixture[str]) -> Non
     }.items():
         Path("patroni.yml").write_text(
             f"bootstrap:\n dcs:\n  ttl: {value}\n  loop_wait: 5\nscope: a\n"
+            "postgresql: {use_pg_rewind: true}\nwatchdog: {mode: required}\n"
         )
         _, out, err = run_check(capsys, "patroni.yml")
         assert out.startswith("inconclusive: sengu had to guess the value of ttl")
