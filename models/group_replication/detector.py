@@ -166,7 +166,7 @@ class Detector(Entity):
         """
         now, joining = self.kernel.now, self.group.joining[expelled[0]]
         reachable = self.group.is_connected(self.member, joining.member)
-        if reachable and joining.sends_request_between(now - DETECTOR_NS, now):
+        if reachable and joining.draw_request_between(now - DETECTOR_NS, now):
             admitted_ns = max(now, joining.admission_ns(now - DETECTOR_NS))
             self.removal_timer.set(admitted_ns, partial(self._readmit, expelled))
         else:

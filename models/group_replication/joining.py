@@ -35,6 +35,10 @@ _RETRY_PERIOD_NS: Final = 5 * NS_PER_S + _XCOM_START_NS
 """The interval between refused requests (``join_sleep_time`` in ``plugin.cc``)."""
 _REQUESTING_NS: Final = from_seconds(0.5)
 """How long one attempt keeps retrying a refused request (measured)."""
+_P_REQUEST_DURING_EXPULSION: Final = 3 / 12
+"""A fit to the quick restarts in ``tests/fidelity/data/mysql-group``. Real retries were 6.2 to
+7.1 s apart, so the start-up time does not determine which one meets the expulsion.
+"""
 _POLLS_NS: Final = tuple(accumulate(from_seconds(0.1 + step) for step in range(10)))
 _LONGEST_POLL_NS: Final = 10 * NS_PER_S
 """The polling backoff (``INITIAL_CONNECT_WAIT``, ``CONNECT_WAIT_INCREASE`` and
@@ -144,10 +148,22 @@ class JoinProcedure(Entity):
         missed = self.redialled and drawn < _P_MISSED_POLL
         return _next_poll_ns(closed_ns, poll_ns) if missed else poll_ns
 
-    def sends_request_between(self, from_ns: int, to_ns: int) -> bool:
-        """Return whether the member sends a join request in this interval."""
-        requests = Regular(self.first_request_ns, _RETRY_PERIOD_NS)
-        return self.requesting and requests.first_tick_after(from_ns - _REQUESTING_NS) <= to_ns
+    def draw_request_between(self, from_ns: int, to_ns: int) -> bool:
+        """Return whether the member sends a join request during the second of its expulsion.
+
+        The time of its first request is known, but whether a repeated one is sent then is drawn.
+        """
+        if not self.requesting:
+            return False
+        if self.first_request_ns + _REQUESTING_NS > from_ns:
+            return self.first_request_ns <= to_ns
+
+        drawn = self.kernel.stream(self.path, "repeated-request").uniform_at(self.first_request_ns)
+        if drawn >= _P_REQUEST_DURING_EXPULSION:
+            return False
+
+        self.first_request_ns += (from_ns - self.first_request_ns) % _RETRY_PERIOD_NS
+        return True
 
     def is_admissible(self) -> bool:
         """Return whether the member is trying to join and the group would accept it."""
