@@ -9,6 +9,7 @@ edited_file.py     a user's design file with some edits, for ``show --short`` an
 cache_keys.py      the cache keys of whole answers
 fields.py          labelled fields for a terminal
 outputs.py         output files and directories, and the overwrite guard
+default_outputs.py protects the files whose names the user did not choose
 display.py         tables for a terminal, and as HTML for Jupyter
 hints.py           rewords command-line hints for Python
 markdown.py        escaping and tables for Markdown

@@ -7,8 +7,6 @@ import textwrap
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
-from rich.cells import cell_len
-
 _UNIT: Final = r"(?:(?:ms|s|min|h|d|days?|years?|million|billion|writes?)\b|[%秒分時日年回件])"
 _BEFORE_UNIT: Final = re.compile(
     rf"(?<=\d) (?={_UNIT})|(?<=\d h) (?=\d+ min)|(?<=\d min) (?=\d+ s\b)|(?<=,) (?={_UNIT}$)"
@@ -63,7 +61,7 @@ def _split_to_fit(
     preferred, *fallbacks = breaks
     for word in words:
         for piece in preferred.split(word):
-            if cell_len(piece) > width and fallbacks:
+            if _count_columns(piece) > width and fallbacks:
                 yield from _split_to_fit([piece], width, fallbacks)
             else:
                 yield piece
@@ -75,7 +73,13 @@ def _pad(character: str) -> str:
 
 def is_wide(character: str) -> bool:
     """Return whether a character takes two columns, as in Japanese."""
-    return cell_len(character) == 2
+    return not character.isascii() and _count_columns(character) == 2
+
+
+def _count_columns(text: str) -> int:
+    from rich.cells import cell_len  # `sengu check` wraps text, and starts faster without Rich.
+
+    return cell_len(text)
 
 
 def keep_units_attached(text: str) -> str:

@@ -4,6 +4,7 @@ It is independent of any program. Each one has its reader and lint rules in ``pr
 
 contents.py       read a file, with a size limit
 errors.py         positions in files, and errors at a position
+credentials.py    keeps passwords and tokens out of all output
 gaps.py           the parts of the input that were skipped or guessed
 syntax_errors.py  helpful messages for YAML syntax errors
 directives.py     the syntax tree of every configuration file

@@ -163,9 +163,21 @@ def test_a_replica_that_stays_behind_loses_all_writes_since():
     """If this fails, a replica that gave up years ago would count as weeks behind."""
     design = {
         "hosts": ["db1", "db2", "admin", "web"],
-        "mysql": {"shop": {"master": "db1", "slaves": ["db2"], "master-retry-count": 3}},
+        "mysql": {
+            "shop": {
+                "master": "db1",
+                "slaves": ["db2"],
+                "master-retry-count": 3,
+                "read-only": "yes",
+            }
+        },
         "orchestrator": {"shop": ["admin"]},
-        "haproxy": {"lb": ["web"]},
+        "haproxy": {
+            "lb": {
+                "hosts": ["web"],
+                "listen": {"shop": {"of": "shop", "on-marked-down": "shutdown-sessions"}},
+            }
+        },
         "applications": {"web": {"instances": ["web"], "stores": {"shop": {"write-rate": "50/s"}}}},
     }
     rates = profile(

@@ -17,7 +17,7 @@ from sengu.experiments.api import progress
 from sengu.experiments.api.hints import reword_hints
 
 SHORT: Any = {"horizon": "5d", "workers": 1}
-ARGUMENTS: Any = {"designs": "deck-redis", "profiles": "cloud-2015", "years": 6, **SHORT}
+ARGUMENTS: Any = {"designs": "deck-redis", "profile": "cloud-2015", "years": 6, **SHORT}
 
 
 class Interrupting(progress.Progress):

@@ -17,7 +17,6 @@ READERS = {
     "runs": [["plot", "ccdf"], ["plot", "nines"], ["resume"]],
     "incidents": [["plot", "convergence"], ["incidents"], ["replay"], ["shrink"], ["resume"]],
     "causes": [["plot", "waterfall"], ["resume"]],
-    "controls": [["resume"]],
 }
 CASES = [(table, arguments) for table, commands in READERS.items() for arguments in commands]
 

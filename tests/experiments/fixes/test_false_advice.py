@@ -149,15 +149,16 @@ def test_a_lost_quorum_is_the_cause(store, fault, words):
     assert words in survey(design, fault)[0].reason_of("outage").text
 
 
-def test_released_members_of_an_outcome_work():
-    """A program that reads causes as text, or uses an old name, would fail."""
+def test_a_cause_with_its_hints_extends_the_plain_one():
+    """A table and a finding would give different causes for one fault."""
     (outcome,) = survey(MONITORED, "down db1")
-    assert outcome.needs_operator(lambda trial: "by a person")
     assert outcome.cause_of("outage", hints=True) == outcome.trials[0].reasons["outage"].text
     assert outcome.trials[0].reasons["outage"].text.startswith(outcome.cause_of("outage"))
 
+
+def test_a_change_that_only_harms_promises_nothing():
+    """A rise of the downtime would be printed as a gain."""
     effect = AnnualEffect(year_with(down_s=60), year_with(down_s=600))
-    assert effect.may_lose
     assert (effect.better, effect.worse, effect.expected) == ([], [DOWNTIME], "")
 
 

@@ -57,7 +57,7 @@ applications: {web: {instances: [c], stores: {pg: {resolver: hosts, leaves-on-re
 CLUSTER = """
 hosts: {a: lan, b: lan, c: lan}
 redis-cluster: {k: {shards: [[a, b, c], [b, c, a], [c, a, b]], appendonly: yes}}
-applications: {web: {instances: [a], stores: {k: {write-rate: 30/s}}}}
+applications: {web: {instances: [a], traffic: internal, stores: {k: {write-rate: 30/s}}}}
 """
 FOUR_SITES = """
 hosts: {a: east, b: east, c: west, d: north, e: south}
