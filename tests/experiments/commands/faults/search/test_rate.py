@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from itertools import product
 
+import numpy as np
 import pytest
 
 import sengu
@@ -56,7 +57,24 @@ def test_a_fault_that_the_profile_lacks_is_named() -> None:
     assert rate.assumed == ("isolate b",)
     # The master must die within some 50 s of the one partition a year: 365 * 50 s / 1 y.
     assert 1 / 3 < rate.per_year / 5.8e-4 < 3
-    assert rate.low < 5.8e-4 < rate.high < 100 * rate.low
+
+
+def test_the_interval_contains_the_rate_from_a_grid() -> None:
+    """The weights of the samples would be biased, or their interval too narrow."""
+    experiment = Experiment(sengu.design(DESIGN).spec, GOALS["lost-writes"].with_threshold(LOST))
+    rate = yearly_rate(experiment, profile(down=("1d", "5min")).spec, CHAIN)
+
+    # Try each time of the master's death in the partition, with quantiles of its duration.
+    partition, death = CHAIN.steps
+    harmful = []
+    for gap_s, p_longer in product(range(1, 60, 2), np.arange(0.05, 1, 0.1)):
+        at_ns = partition.at_ns + gap_s * NS_PER_S
+        lasts_ns = round(-300 * np.log(p_longer)) * NS_PER_S
+        chain = Chain((partition, death._replace(at_ns=at_ns, lasts_ns=lasts_ns)), seed=0)
+        harmful.append(experiment.is_harmful(experiment.run(chain)))
+
+    deaths_in_partition = 60 / (24 * 3600)
+    assert rate.low < deaths_in_partition * np.mean(harmful) < rate.high < 5 * rate.low
 
 
 @pytest.mark.slow
