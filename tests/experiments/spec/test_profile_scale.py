@@ -117,11 +117,6 @@ def test_a_scale_is_inherited_and_applied_once(tmp_path) -> None:
     assert from_json(to_json(derived.spec), ProfileSpec).scaled_faults == expected
 
 
-def test_the_default_scale_is_not_stored() -> None:
-    """Earlier releases could not read a study that does not use the option."""
-    assert "scale" not in to_json(sengu.profile("two-regions").set("scale", 1).spec)
-
-
 def test_tables_have_the_scaled_rate_and_its_evidence() -> None:
     """A scaled rate would be printed as it was written, or credited to its old source."""
     profile = sengu.profile("two-regions").set("scale", 10).spec

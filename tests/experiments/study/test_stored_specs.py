@@ -31,7 +31,7 @@ def stored(tmp_path: Path) -> Path:
     """A study from a release whose profile had no `felt-from`."""
     _run(1, tmp_path, f"{FELT_FROM}=null")
     document = json.loads((tmp_path / SPEC).read_text())
-    del document["profiles"]["evidence-2026"]["faults"]["live-migration"]["felt-from"]
+    del document["profile"]["evidence-2026"]["faults"]["live-migration"]["felt-from"]
     _save_as_release(tmp_path, document)
     return tmp_path
 
@@ -59,7 +59,7 @@ def test_a_value_that_the_user_sets_is_never_dropped(stored: Path, setting: str)
 
 def test_a_shipped_value_that_was_unset_stays_unset(tmp_path: Path) -> None:
     """If this fails, a released program that runs a shipped design again would be refused."""
-    study = {"profiles": "clean-lab", "horizon": "20d", "workers": 1, "out": tmp_path}
+    study = {"profile": "clean-lab", "horizon": "20d", "workers": 1, "out": tmp_path}
     sengu.run("patroni-3-hosts", years=1, settings=["applications.app.restart=null"], **study)
     _save_as_release(tmp_path, json.loads((tmp_path / SPEC).read_text()))
     with pytest.warns(UserWarning, match="continuing with the stored design .*restart"):
