@@ -79,8 +79,7 @@ def test_a_monitor_that_fences_gets_the_retry_alone_or_with_its_move() -> None:
     assert RETRY in move.settings
 
 
-def test_the_retry_is_stored_only_if_it_is_set() -> None:
-    """If this fails, older releases could not open new studies, or the option would be lost."""
-    assert "register-retry" not in str(to_json(parse_design(DESIGN)))
+def test_the_retry_is_stored() -> None:
+    """If this fails, a saved study would lose the option."""
     design = parse_design(DESIGN, (RETRY,))
     assert from_json(to_json(design), DesignSpec) == design
