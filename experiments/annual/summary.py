@@ -66,7 +66,7 @@ def summarise_year(
 
     # The interval of a percentile is costly, and a sweep prints none.
     percentiles = {
-        f"unserved_minutes_p{100 * p:.0f}": partial(_estimate_percentile, year.distribution, p)
+        f"downtime_min_p{100 * p:.0f}": partial(_estimate_percentile, year.distribution, p)
         for p in PERCENTILES
     }
 
@@ -87,7 +87,7 @@ def summarise_year(
         numbers=LazyValues[str, Interval]({**numbers, **percentiles, **derived}),
         harm_by_cause={metric.number: _split_by_cause(year, metric) for metric in _DATA_METRICS},
         stores=summarise_stores(year, long_split_brain_s),
-        unserved_minutes_by_cause=_split_by_cause(year, DOWNTIME),
+        downtime_by_cause=_split_by_cause(year, DOWNTIME),
         long_split_brain_s=long_split_brain_s,
         risk_by_cause=year.risk_by_cause(long_split_brain_s),
     )

@@ -5,11 +5,13 @@ from __future__ import annotations
 from abc import abstractmethod
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.arguments import ArgumentTypeError
 from sengu.experiments.results.metrics import (
+    AVAILABILITY,
     DETECTION_TIME,
     DOWNTIME,
     FAILOVERS_NEEDLESS,
@@ -23,7 +25,6 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.named_values import NamedValues
 from sengu.experiments.results.statistics.interval import PROBABILITY, Interval
-from sengu.experiments.results.swept_values import parse_swept_values
 from sengu.experiments.study.analysis.sweep.grid import (
     parse_durations_s,
     parse_numeric_values,
@@ -40,17 +41,14 @@ if TYPE_CHECKING:
     from sengu.experiments.results.estimates import StoreHarm
     from sengu.experiments.results.summary import DesignSummary
 
-_HEADLINE_COLUMNS: Final = {
-    metric.frame_column: metric.number for metric in (DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST)
-}
-"""The first columns, with their keys in `DesignSummary.numbers`."""
+_HEADLINE_COLUMNS: Final = (DOWNTIME.number, SPLIT_BRAIN_RISK.number, WRITES_LOST.number)
 
-_OTHER_COLUMNS: Final = {
-    "availability": "uptime",
-    SPLIT_BRAIN.frame_column: SPLIT_BRAIN.number,
-    "downtime_min_p50": "unserved_minutes_p50",
-    **{metric.frame_column: metric.number for metric in (WORST_YEAR, FAILOVERS_NEEDLESS, PAGES)},
-}
+_OTHER_COLUMNS: Final = (
+    AVAILABILITY,
+    SPLIT_BRAIN.number,
+    "downtime_min_p50",
+    *(metric.number for metric in (WORST_YEAR, FAILOVERS_NEEDLESS, PAGES)),
+)
 
 _OPTIONAL: Final = (DETECTION_TIME, FAILOVER_OUTAGE, *REPORTED_COUNTERS, *LOAD_METRICS)
 """The metrics that have a column only if they were measured."""
@@ -63,6 +61,7 @@ class PointNumbers(NamedTuple):
     profile: str
     numbers: Mapping[str, Interval]
     stores: Mapping[str, StoreHarm]
+    swept_values: Mapping[str, str] = MappingProxyType({})
 
 
 class Estimates(NamedValues[Any, Interval]):
@@ -124,7 +123,7 @@ class AnnualResults(Answer):
     @property
     def availability(self) -> Interval | Estimates:
         """The share of the time in which users are served, from 0 to 1."""
-        return self._select("uptime", PROBABILITY)
+        return self._select(AVAILABILITY, PROBABILITY)
 
     @property
     def split_brain_risk(self) -> Interval | Estimates:
@@ -148,15 +147,17 @@ class AnnualResults(Answer):
         import pandas as pd
 
         names: dict[str, list[str]] = {"design": [], "profile": []}
+        values = []
         stores = []
         rows = []
         for point in self._list_points():
             for store, harm in point.stores.items():
                 names["design"].append(point.design)
                 names["profile"].append(point.profile)
+                values.append(point.swept_values)
                 stores.append(store)
                 rows.append(_build_store_row(harm.numbers))
-        labels = pd.DataFrame(names | _list_swept_columns(names["design"]) | {"store": stores})
+        labels = pd.DataFrame(names | _list_swept_columns(values) | {"store": stores})
         columns = None if rows else list(_build_store_row({}))
         return labels.join(pd.DataFrame(rows, columns=columns, dtype=float))
 
@@ -183,7 +184,8 @@ class AnnualResults(Answer):
         names = {key: [getattr(point, key) for point in points] for key in ("design", "profile")}
         rows = [_build_row(point.numbers, [*SWEPT, *requested], required) for point in points]
         numbers = pd.DataFrame(rows, dtype=float)
-        return pd.DataFrame(names | _list_swept_columns(names["design"])).join(numbers)
+        values = [point.swept_values for point in points]
+        return pd.DataFrame(names | _list_swept_columns(values)).join(numbers)
 
 
 def _build_row(
@@ -200,30 +202,24 @@ def _build_row(
     def read_bounds(column: str, name: str) -> dict[str, float | None]:
         return {f"{column}_{end}": read(name, end) for end in ("low", "high")}
 
-    def read_rate_range(column: str, name: str) -> dict[str, float | None]:
+    def read_rate_range(name: str) -> dict[str, float | None]:
         ranged = f"{name}_with_unknown_rates"
-        return read_bounds(f"{column}_rates", ranged) if ranged in numbers else {}
+        return read_bounds(f"{name}_rates", ranged) if ranged in numbers else {}
 
-    measured = [each for each in _OPTIONAL if each.number in numbers or each in required]
-    others = _OTHER_COLUMNS | {each.frame_column: each.number for each in measured}
-    requested = {_name_column(each): each.number for each in metrics if each.number in numbers}
+    measured = [each.number for each in _OPTIONAL if each.number in numbers or each in required]
+    others = [*_OTHER_COLUMNS, *measured]
+    requested = [each.number for each in metrics if each.number in numbers]
 
     row: dict[str, float | None] = {}
-    for column, name in _HEADLINE_COLUMNS.items():
-        row |= {column: read(name)} | read_bounds(column, name)
-    row |= {column: read(name) for column, name in others.items()}
-    for column, name in _HEADLINE_COLUMNS.items():
-        row |= read_rate_range(column, name)
-    row |= {column: read(name) for column, name in requested.items()}
-    for column, name in (others | requested).items():
-        row |= read_bounds(column, name) | read_rate_range(column, name)
+    for name in _HEADLINE_COLUMNS:
+        row |= {name: read(name)} | read_bounds(name, name)
+    row |= {name: read(name) for name in others}
+    for name in _HEADLINE_COLUMNS:
+        row |= read_rate_range(name)
+    row |= {name: read(name) for name in requested}
+    for name in (*others, *requested):
+        row |= read_bounds(name, name) | read_rate_range(name)
     return row
-
-
-def _name_column(metric: Metric) -> str:
-    columns = {name: column for column, name in (_HEADLINE_COLUMNS | _OTHER_COLUMNS).items()}
-    column = columns.get(metric.total.number, metric.total.number)
-    return f"{column}:{metric.store}" if metric.store else column
 
 
 def _build_store_row(numbers: Mapping[str, Interval]) -> dict[str, float | None]:
@@ -235,11 +231,10 @@ def _build_store_row(numbers: Mapping[str, Interval]) -> dict[str, float | None]
     return {column: value for column, value in row.items() if column.startswith(tuple(prefixes))}
 
 
-def _list_swept_columns(designs: Sequence[str]) -> dict[str, Sequence[Any]]:
+def _list_swept_columns(points: Sequence[Mapping[str, str]]) -> dict[str, Sequence[Any]]:
     """Return the values of each swept setting; a duration also gets a column in seconds."""
-    points = [parse_swept_values(design) for design in designs]
     columns: dict[str, Sequence[Any]] = {}
-    for name in points[0] if len({tuple(point) for point in points}) == 1 else ():
+    for name in next(iter(points), {}):
         texts = [point[name] for point in points]
         if seconds := parse_durations_s(texts):
             columns |= {name: texts, f"{name}_s": seconds}

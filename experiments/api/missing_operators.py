@@ -18,11 +18,12 @@ _UNATTENDED_SHARE: Final = 0.1
 def describe_missing_operators(study: Study, result: StudyResult) -> Iterator[str]:
     """Yield a warning for each profile whose lack of `people` leaves the system unrepaired."""
     unattended = [point for point in study.points if point.profile.people is None]
-    if not unattended or result.stored_years is None:
+    years = result.own_years
+    if not unattended or years is None:
         return
     failovers = ["failovers_true", "failovers_false"]
     columns = ("design", "profile", "status", "good_s", "unprotected_s", "horizon_s", *failovers)
-    all_runs = result.stored_years.load_columns("runs", columns)
+    all_runs = years.stored.load_columns("runs", columns)
     for name in sorted({point.profile_name for point in unattended}):
         runs = all_runs[(all_runs["profile"] == name) & (all_runs["status"] == "ok")]
         if not runs[failovers].sum().sum():

@@ -31,6 +31,7 @@ from sengu.experiments.api.designs import Design, Profile, format_yaml_value, li
 from sengu.experiments.api.profile_targets import fit_profile
 from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.phrases import join_words
+from sengu.experiments.results.metrics import to_word
 from sengu.experiments.results.statistics.stopping import FIRST_CHECK_SIZE
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.trials.trial import list_targets
@@ -42,7 +43,7 @@ from sengu.experiments.simulation.world.faults import (
 from sengu.experiments.simulation.world.unmodelled import describe_unmodelled_faults
 from sengu.experiments.spec.catalogue import restore_profile_prefix, split_overrides
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.study.analysis.sweep.grid import Variation, read_variation
+from sengu.experiments.study.analysis.sweep.grid import Variation, name_values, read_variation
 from sengu.experiments.study.decision import DECIDABLE, DEFAULT_MARGIN, MIN_YEARS, Decision, Goal
 from sengu.experiments.study.frequent_faults import describe_frequent_faults
 from sengu.experiments.study.plan import Study, StudyPoint
@@ -146,7 +147,7 @@ def build_study(
     if decide is not None:
         if goal is not None:
             raise make_conflict_error("precision", "decide")
-        goal = _read_decision(decide, request.worth, years, len(as_list(designs)))
+        goal = _read_decision(to_word(decide), request.worth, years, len(as_list(designs)))
     if goal is not None:
         replications = read_integer("max_years", max_years, years, MAX_YEARS)
     seed, horizon_ns = read_integer("seed", request.seed), read_duration("horizon", request.horizon)
@@ -184,13 +185,19 @@ def build_varied_study(
     points: Iterable[tuple[str, Sequence[str]]],
     request: StudyRequest,
     note: Note = lambda text: None,
+    *,
+    is_sweep: bool = False,
 ) -> Study:
-    """Like `build_study` for one design, with a point for each ``(name, overrides)`` pair."""
+    """Like `build_study` for one design, with a point for each ``(name, overrides)`` pair.
+
+    The points of a sweep record their overrides as their values.
+    """
     named = []
     for name, changes in points:
         changed = replace(request, settings=[*request.settings, *changes])
         study = build_study(design, profile, changed, note)
-        named.append(replace(study.points[0], design_name=name))
+        values = name_values(changes) if is_sweep else {}
+        named.append(replace(study.points[0], design_name=name, values=values))
     return replace(study, points=tuple(named))
 
 
@@ -215,7 +222,7 @@ def read_variations(vary: Varied, name: str = "vary") -> list[Variation]:
 
 
 def _read_precision(error_share: float, metrics: Sequence[str], years: int) -> Precision:
-    wanted = tuple(dict.fromkeys(as_list(metrics)))
+    wanted = tuple(dict.fromkeys(map(to_word, as_list(metrics))))
     if not wanted or not {*wanted} <= {*PRECISION_ESTIMATORS}:
         unknown = ", ".join(
             str(metric)[:60] for metric in wanted if metric not in PRECISION_ESTIMATORS

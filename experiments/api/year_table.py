@@ -45,10 +45,9 @@ if TYPE_CHECKING:
 
 
 _TYPICAL_YEAR: Final = WORST_YEAR._replace(
-    number="unserved_minutes_p50",
+    number="downtime_min_p50",
     word="typical-year",
     name="downtime in a typical year",
-    frame_key="downtime_min_p50",
     heading="downtime, median {period}, min",
     meaning="half of the {period}s have more downtime",
 )

@@ -21,7 +21,6 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.study.analysis.design_choice import choose_designs, has_different_outages
 from sengu.experiments.study.analysis.sweep.changes import SweptPoints
 from sengu.experiments.study.analysis.sweep.conclusion import describe_deaths, describe_fatal_hosts
-from sengu.experiments.study.analysis.sweep.grid import list_swept_keys
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.analysis.sweep.labels import label_name
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE
@@ -76,10 +75,8 @@ class Alternatives:
         self._study = study
         self._asked = asked
 
-        has_values = all(summary.swept_values for summary in points.summaries)
-        parameters = list_swept_keys([summary.point for summary in points.summaries])
-        is_sweep = parameters or list_swept_keys([summary.point for summary in study.summaries])
-        self.record = judge_sweep(points, asked) if is_sweep and has_values else None
+        is_sweep = all(summary.swept_values for summary in points.summaries)
+        self.record = judge_sweep(points, asked) if is_sweep else None
         self.words = name_swept(study.document, self.record.parameters) if self.record else {}
 
     @cached_property

@@ -28,7 +28,7 @@ from sengu.experiments.figures.ticks import format_tick, set_log_ticks
 from sengu.experiments.phrases import capitalise_first, join_words
 from sengu.experiments.results.estimates import complement
 from sengu.experiments.results.formatting import Formatter, short_number
-from sengu.experiments.results.metrics import HARM, RECOVERY_DEBT
+from sengu.experiments.results.metrics import FAILED_REQUESTS, HARM, RECOVERY_DEBT, REQUEST_SUCCESS
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.wording import choose_formatter, metric_title
 
@@ -41,14 +41,14 @@ if TYPE_CHECKING:
 
 _SUMMARY_KEYS: Final = {
     **{metric.word: metric.number for metric in HARM},
-    "availability": "availability",
+    FAILED_REQUESTS: REQUEST_SUCCESS,
     RECOVERY_DEBT.word: RECOVERY_DEBT.number,
 }
 """The key in `DesignSummary.numbers` of each metric, by its name on the command line."""
 
 LABELS: Final = {
     **{word: metric_title(key) for word, key in _SUMMARY_KEYS.items()},
-    "availability": "share of requests that failed",
+    FAILED_REQUESTS: "share of requests that failed",
 }
 """Axis labels of the metrics that a stopping rule can use (`sengu.experiments.study.precision`)."""
 
@@ -142,7 +142,7 @@ def _read_printed_mean(summary: DesignSummary, metric: str) -> Interval:
     mean = summary.numbers[key]
     if mean.needed is not None or summary.is_undersampled(key):
         mean = replace(mean, low=None, high=None)
-    if metric != "availability":
+    if metric != FAILED_REQUESTS:
         return mean
     return complement(mean, 1.0)
 
@@ -274,7 +274,7 @@ def _final_rows(table: pd.DataFrame) -> pd.DataFrame:
 
 
 def _fit_unit(table: pd.DataFrame, metric_word: str) -> PanelUnit | None:
-    """Return the unit that suits the final estimates; None for the availability."""
+    """Return the unit that suits the final estimates; None for the failed requests."""
     for metric in (*HARM, RECOVERY_DEBT):
         if metric.word == metric_word:
             return PanelUnit.fit(metric, _final_rows(table)["estimate"])

@@ -457,7 +457,7 @@ def mark_clipped(ax: Axes, x: float, y: float, colour: str, **options: Any) -> N
 
 def summary_names(summaries: Sequence[DesignSummary]) -> list[str]:
     """Return the name of each design, plus its profile if the summaries have several profiles."""
-    labels = label_names(summary.design for summary in summaries)
+    labels = label_names({summary.design: summary.swept_values for summary in summaries})
     profiles = {summary.profile for summary in summaries}
     if len(profiles) > 1:
         return [f"{labels[summary.design]}, {label_name(summary.profile)}" for summary in summaries]
@@ -466,7 +466,7 @@ def summary_names(summaries: Sequence[DesignSummary]) -> list[str]:
 
 def point_names(table: pd.DataFrame) -> list[str]:
     """Return the design name of each row, plus its profile if the table has several profiles."""
-    labels = label_names(table["design"].unique())
+    labels = {design: label_name(design) for design in table["design"].unique()}
     if table["profile"].nunique() > 1:
         points = zip(table["design"], table["profile"], strict=True)
         return [f"{labels[design]}, {label_name(profile)}" for design, profile in points]

@@ -22,7 +22,7 @@ from sengu.experiments.figures.style import figure_style, harm_colour
 from sengu.experiments.figures.text_size import text_width_px, wrap_name
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.formatting import format_availability
-from sengu.experiments.results.metrics import DOWNTIME, Metric
+from sengu.experiments.results.metrics import AVAILABILITY, DOWNTIME, Metric
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_LIMIT, TRIAL_METRICS
@@ -168,7 +168,7 @@ def _read_column(points: Sequence[NamedPoint], metric: Metric, *, has_uptime: bo
         elif value is None:
             cells.append(_Cell(value=None, label="no value", remark=""))
         else:
-            uptime = point.summary.estimate("uptime") if has_uptime else None
+            uptime = point.summary.estimate(AVAILABILITY) if has_uptime else None
             remark = _choose_remark(value, unit, end, uptime)
             cells.append(_Cell(value=value, label=unit.estimate(value), remark=remark))
     return _Column(unit=unit, cells=cells, end=end)

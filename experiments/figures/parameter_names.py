@@ -10,6 +10,7 @@ from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.study.analysis.sweep.grid import find_swept_paths, parse_numeric_values
 from sengu.experiments.study.analysis.sweep.labels import collect_values, quote_label, varies_shape
+from sengu.experiments.study.spec_json import read_swept_values
 from sengu.models.assembly.systems import SYSTEMS
 
 _FAULT_SETTING: Final = re.compile(r"([^.]+)\.(every|mtbf|lasts|mttr)(?:\.(\w+))?")
@@ -96,7 +97,7 @@ def name_distinctly(paths: Iterable[str]) -> list[str]:
 def name_swept(document: Mapping[str, Any], keys: Iterable[str]) -> dict[str, str]:
     """Name the parameters of a sweep, given its ``spec.json`` and the ends of their paths."""
     paths = find_swept_paths(document, keys)
-    for key, texts in collect_values(document["designs"]).items():
+    for key, texts in collect_values(read_swept_values(document).values()).items():
         if key in paths and varies_shape(texts):
             paths[key] += ".distribution"
     return dict(zip(paths, name_distinctly(paths.values()), strict=True))

@@ -8,7 +8,6 @@ sample, outages       per-run data of one design, reduced to what a summary need
 metrics               every metric, with its column, names, labels and unit
 estimates             the estimator of each metric of a summary
 summary               all estimates for a design; summary_table formats them
-swept_values          the values of a sweep's point, from its stored name
 downtime_breakdown    downtime by stage of the outage and by cause
 formatting            durations, rates and rounded numbers
 estimate_text         an estimate as text, with "rough" and "none seen"

@@ -30,7 +30,7 @@ A late effect waits for a boot, a TTL, a cron job or an operator. Those take min
 IS_LATE: Final = "is_late"
 """An extra column of ``incidents``: the row continues the one before it, whose cause it has."""
 
-_AMOUNTS: Final = ("downtime_s", "unserved_s", "split_brain_s", "writes_lost")
+_AMOUNTS: Final = ("class_down_s", "total_downtime_s", "split_brain_s", "writes_lost")
 """The columns of ``causes`` and ``stores`` that are divided among the causes."""
 
 _TRACED: Final = {
@@ -102,8 +102,8 @@ class _LateEffects:
                 self._origins[row["replication"], row["incident"]] = origin
             cause = AFTERMATH if origin is None else origin.cause
             for column in _AMOUNTS:
-                # An old study lacks ``unserved_s``.
-                amount = row["downtime_s"] if row[column] is None else row[column]
+                # An old study lacks ``total_downtime_s``.
+                amount = row["class_down_s"] if row[column] is None else row[column]
                 if amount > 0:
                     self._harms[row["replication"], column][cause] += amount
 

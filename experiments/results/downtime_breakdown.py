@@ -69,8 +69,8 @@ def _read_breakdown(directory: Path, table: str, part: str) -> pd.DataFrame:
     import pandas as pd
 
     # Stages cover only the class "down"; the sample attributes the rest to the split brain.
-    unserved = "downtime_s" if part == "stage" else DOWNTIME.column
-    wanted = ["replication", part, "downtime_s", unserved]
+    unserved = "class_down_s" if part == "stage" else DOWNTIME.column
+    wanted = ["replication", part, "class_down_s", unserved]
     columns = {name: NEEDED[name] for name in ("runs", "incidents")}
     columns[table] = tuple(dict.fromkeys(wanted))
 

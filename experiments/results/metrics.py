@@ -2,10 +2,6 @@
 
 Other modules derive their tables from these records. Most metrics are a column of ``runs``, scaled
 to a year; those are additive over incidents, and lower is better.
-
-The total downtime is `DOWNTIME`, and its part outside a split brain is `CLASS_DOWN`. Refer to them
-by these names, since the released name ``down_s`` means the first as a harm of the annual model,
-and the second as a key of a row.
 """
 
 from __future__ import annotations
@@ -21,16 +17,15 @@ class Metric(NamedTuple):
 
     Attributes:
         column: the column name in ``runs``.
-        label: the name and unit in JSON output, which must remain stable across releases.
+        label: its name and unit.
         scale: column units per reported unit, such as 60 for seconds reported as minutes.
-        number: the key of its mean in `DesignSummary.numbers`.
+        number: the name of its estimate in data frames, JSON and `DesignSummary.numbers`.
         word: its name on the command line.
         name: its name in sentences.
         unit: the suffix of a formatted mean; empty for counts.
         store: the data store that it is restricted to; its column is then in ``stores``.
         harm: the name of its total in the annual model, as in `YearlyTotal.mean_of`.
         row_key: its key in a JSON row of the annual harm by fault, before ``_per_year``.
-        frame_key: its column in `Results.frame`, if that differs from ``number``.
         heading: its name and unit in tables, if they differ from ``label``. ``{period}`` is a
             placeholder for "year" or "run".
         meaning: a short definition, for the review page.
@@ -48,7 +43,6 @@ class Metric(NamedTuple):
     store: str = ""
     harm: str = ""
     row_key: str = ""
-    frame_key: str = ""
     heading: str = ""
     meaning: str = ""
     hide_if_zero: bool = False
@@ -62,7 +56,6 @@ class Metric(NamedTuple):
             name=f"{self.name} in {store}",
             store=store,
             harm=f"{self.harm}:{store}",
-            frame_key=f"{self.frame_column}:{store}",
             heading="",
         )
 
@@ -77,11 +70,6 @@ class Metric(NamedTuple):
     def title(self) -> str:
         """The name and unit shown in tables and figures."""
         return self.heading or self.label
-
-    @property
-    def frame_column(self) -> str:
-        """The name of its column in `Results.frame`."""
-        return self.frame_key or self.number
 
     @property
     def unit_s(self) -> float | None:
@@ -124,16 +112,15 @@ Even in a good design, a former master accepts writes for about 10 s after it co
 # Downtime ----------------------------------------------------------------------------------------
 
 DOWNTIME: Final = Metric(
-    column="unserved_s",
+    column="total_downtime_s",
     label="downtime, min/year",
     scale=60.0,
-    number="unserved_minutes_per_year",
+    number="downtime_min_per_year",
     word="downtime",
     name="downtime",
     unit=" min",
     harm="down_s",
     row_key="unserved_s",
-    frame_key="downtime_min_per_year",
     meaning="time during which too few requests succeed, including during a split brain",
 )
 """The headline downtime: all time in which users are not served, including split brain."""
@@ -142,28 +129,27 @@ WORST_YEAR: Final = Metric(
     column="",
     label=DOWNTIME.label,
     scale=DOWNTIME.scale,
-    number="unserved_minutes_p95",
+    number="downtime_min_p95",
     word="worst-year",
     name="downtime in a bad year",
     unit=DOWNTIME.unit,
-    frame_key="downtime_min_p95",
     heading="downtime, p95 {period}, min",
     meaning="1 {period} in 20 has more downtime",
 )
 """The downtime that one year in twenty exceeds; it is in summaries, but has no column."""
 
 CLASS_DOWN: Final = Metric(
-    column="downtime_s",
+    column="class_down_s",
     label="downtime outside split brain, min/year",
     scale=60.0,
-    number="downtime_minutes_per_year",
+    number="class_down_min_per_year",
     word="downtime",
     name="downtime outside split brain",
     unit=" min",
     harm="class_down_s",
     row_key="down_s",
 )
-"""The time in the class "down" only, as in the columns and JSON keys named ``downtime_*``."""
+"""The time in the service class "down": the downtime outside a split brain."""
 
 ESCALATED: Final = Metric(
     column="escalated_s",
@@ -177,6 +163,15 @@ TROUBLE: Final = Metric(column="", label="down or split, s/year", unit=" s", har
 
 STUCK: Final = Metric(column="", label="stuck, s/year", unit=" s", harm="stage:stuck")
 """The downtime in the stage "stuck"; only the annual model has it."""
+
+AVAILABILITY: Final = "availability"
+"""The name of the share of the time without downtime."""
+
+REQUEST_SUCCESS: Final = "request_success_share"
+"""The name of the share of the requests that succeed, in a summary and in ``runs``."""
+
+FAILED_REQUESTS: Final = "failed-requests"
+"""The name of the other requests on the command line."""
 
 # Split brain and lost writes ---------------------------------------------------------------------
 
@@ -194,20 +189,19 @@ SPLIT_BRAIN: Final = Metric(
 SPLIT_BRAIN_RISK: Final = Metric(
     column="",
     label="split-brain risk",
-    number="p_long_split_brain",
+    number="split_brain_risk",
     word="split-brain-risk",
     name="split-brain risk",
     harm="long_split_brains",
-    frame_key="split_brain_risk",
     heading="P(long split brain in a {period})",
     meaning="the share of {period}s with such an incident",
 )
 """The probability of a long split brain in a year; it is in summaries, but has no column."""
 
 SPLIT_UNSERVED: Final = Metric(
-    column="split_brain_unserved_s",
+    column="split_brain_downtime_s",
     label="  split, unserved, s/year",
-    number="split_brain_unserved_s_per_year",
+    number="split_brain_downtime_s_per_year",
     harm="split_unserved_s",
     heading="split brain while down, s/year",
     meaning="a split brain in which too few requests succeed",
@@ -421,6 +415,13 @@ COMPARED: Final = (
     INTERVENTIONS,
 )
 """The metrics by which designs are ranked."""
+
+
+def to_word(name: str) -> str:
+    """Return the command-line name of a metric's column; any other name is returned unchanged."""
+    metrics = (*ESTIMATED, SPLIT_BRAIN_RISK, WORST_YEAR, RECOVERY_DEBT, *REPORTED_COUNTERS)
+    matches = (metric.word for metric in metrics if name and name in (metric.number, metric.column))
+    return next(matches, name)
 
 
 def parse_metric(word: str) -> Metric:

@@ -22,13 +22,13 @@ Floats = NDArray[np.float64]
 Ints = NDArray[np.int64]
 Columns = tuple[str, ...]
 
-FAILING_CLASSES: Final = ("downtime_s", "split_brain_s")
+FAILING_CLASSES: Final = ("class_down_s", "split_brain_s")
 """The columns of the availability classes in which requests may fail."""
 
 _WEIGHTS: Final[tuple[Columns, ...]] = (
-    ("downtime_s",),
+    ("class_down_s",),
     ("split_brain_s",),
-    ("unserved_s",),
+    ("total_downtime_s",),
     FAILING_CLASSES,
     ("longest_split_s",),
     ("failover_fault_s",),
@@ -105,7 +105,7 @@ class Outages:
     @property
     def count(self) -> int:
         """The number of incidents with downtime."""
-        return int(self._sums["downtime_s",].events.sum())
+        return int(self._sums["class_down_s",].events.sum())
 
     def longest_s(self, column: str) -> Floats:
         """Return the largest value of a column in any incident of each run; shape (runs,)."""

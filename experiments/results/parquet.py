@@ -15,7 +15,7 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Any, Final, NamedTuple, Self, cast
 
 from sengu.experiments.results.checksums import belongs_to_study, matches_checksum
-from sengu.experiments.results.schema import ADDED, ADDED_TABLES, TABLES, ResultsError
+from sengu.experiments.results.schema import ADDED, ADDED_TABLES, RENAMED, TABLES, ResultsError
 from sengu.experiments.results.tables import Tables, conform, table_from_rows
 
 if TYPE_CHECKING:
@@ -23,8 +23,8 @@ if TYPE_CHECKING:
 
 _POINT: Final = ("design", "profile")
 
-_UNSERVED_FROM: Final = ("downtime_s", "split_brain_s", "split_brain_unserved_s")
-"""The columns from which ``unserved_s`` is derived in a table that lacks it."""
+_DOWNTIME_FROM: Final = ("class_down_s", "split_brain_s", "split_brain_downtime_s")
+"""The columns from which ``total_downtime_s`` is derived in a table that lacks it."""
 
 ROWS_PER_GROUP: Final = 1 << 15
 """The number of rows in a row group; that many incidents take about 6 MB of memory."""
@@ -100,27 +100,31 @@ class TableWriter:
 
 
 def fill_added_columns(name: str, table: Any, columns: Sequence[str]) -> Any:
-    """Select columns of a stored table, filling in any that an older study lacks (see `ADDED`)."""
+    """Select columns of a stored table, under their current names.
+
+    Those that an older study lacks are filled in; see `ADDED`.
+    """
     import pyarrow as pa
 
     schema = arrow_schema(name)
+    table = table.rename_columns([RENAMED.get(column, column) for column in table.column_names])
     for column in columns:
         if column not in table.column_names and (name, column) in ADDED:
             constant = pa.repeat(ADDED[name, column], table.num_rows)
-            values = _derive_unserved(table) if column == "unserved_s" else constant
+            values = _derive_downtime(table) if column == "total_downtime_s" else constant
             table = table.append_column(column, values.cast(schema.field(column).type))
     return table.select(list(columns))
 
 
-def _derive_unserved(table: Any) -> Any:
-    """Compute ``unserved_s``; it is null where a split brain's unserved time is unknown."""
+def _derive_downtime(table: Any) -> Any:
+    """Compute ``total_downtime_s``; it is null where the downtime in a split brain is unknown."""
     from pyarrow import compute
 
-    if "split_brain_unserved_s" in table.column_names:
-        return compute.add(table["downtime_s"], table["split_brain_unserved_s"])
+    if "split_brain_downtime_s" in table.column_names:
+        return compute.add(table["class_down_s"], table["split_brain_downtime_s"])
 
     has_no_split_brain = compute.equal(table["split_brain_s"], 0)
-    return compute.if_else(has_no_split_brain, table["downtime_s"], None)
+    return compute.if_else(has_no_split_brain, table["class_down_s"], None)
 
 
 def iter_batches(
@@ -156,16 +160,17 @@ def iter_batches(
             start = end
 
 
-def _select_stored_columns(name: str, columns: Sequence[str], stored: Sequence[str]) -> list[str]:
+def _select_stored_columns(name: str, columns: Sequence[str], in_file: Sequence[str]) -> list[str]:
     """Return the stored columns that provide ``columns``; raise ValueError if one is missing."""
+    stored = {RENAMED.get(column, column): column for column in in_file}
     missing = [column for column in columns if column not in stored and (name, column) not in ADDED]
     if missing:
         raise ValueError(f"missing column {', '.join(missing)}")
 
     needed = list(columns)
-    if "unserved_s" in columns and "unserved_s" not in stored:
-        needed += _UNSERVED_FROM
-    return [column for column in dict.fromkeys(needed) if column in stored]
+    if "total_downtime_s" in columns and "total_downtime_s" not in stored:
+        needed += _DOWNTIME_FROM
+    return [stored[column] for column in dict.fromkeys(needed) if column in stored]
 
 
 def count_rows(directory: Path, name: str) -> int:

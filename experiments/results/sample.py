@@ -20,6 +20,7 @@ from sengu.experiments.results.metrics import (
     DOWNTIME,
     FAILOVER_COUNTERS,
     HARM,
+    REQUEST_SUCCESS,
     STATE_DURATIONS,
     WRITES_LOST,
 )
@@ -44,7 +45,7 @@ Causes = dict[str, dict[str, Floats]]
 _MEASURED: Final = (
     "horizon_s",
     "service_year",
-    "availability",
+    REQUEST_SUCCESS,
     *CLASS_COLUMNS.values(),
     DOWNTIME.column,
     *(metric.column for metric in (*FAILOVER_COUNTERS, WRITES_LOST, *COUNTERS, *STATE_DURATIONS)),
@@ -55,7 +56,7 @@ NEEDED: Final = {
     "incidents": (
         "replication",
         *FAILING_CLASSES,
-        "unserved_s",
+        "total_downtime_s",
         "cause",
         "writes_lost",
         "duration_s",
@@ -65,7 +66,7 @@ NEEDED: Final = {
         "faults",
         *FaultClass._fields,
     ),
-    "causes": ("replication", "cause", "downtime_s", "unserved_s"),
+    "causes": ("replication", "cause", "class_down_s", "total_downtime_s"),
     "stores": ("replication", "store", "cause", "split_brain_s", "writes_lost"),
 }
 """The columns that a summary reads from each table."""
@@ -279,7 +280,7 @@ def read_sample(
     failed, numbers, columns = _read_runs(runs, measured)
     outages = Outages(numbers)
     attributed: Causes = {
-        column: {} for column in ("downtime_s", "unserved_s", *ATTRIBUTED_COLUMNS)
+        column: {} for column in ("class_down_s", "total_downtime_s", *ATTRIBUTED_COLUMNS)
     }
 
     longest_s = 0.0
@@ -301,10 +302,10 @@ def read_sample(
             _add_by_cause(attributed, harmful, outages, column)
 
     for batch in causes:
-        _add_by_cause(attributed, batch, outages, "downtime_s")
-        _add_by_cause(attributed, _fill_unserved(batch), outages, "unserved_s")
-    if "split_brain_unserved_s" in columns:
-        _attribute_remainder(attributed["unserved_s"], columns)
+        _add_by_cause(attributed, batch, outages, "class_down_s")
+        _add_by_cause(attributed, _fill_downtime(batch), outages, "total_downtime_s")
+    if "split_brain_downtime_s" in columns:
+        _attribute_remainder(attributed["total_downtime_s"], columns)
 
     return Sample(
         failed=failed,
@@ -340,37 +341,37 @@ def _add_by_run(sums: Floats, incidents: Any, outages: Outages, column: str) -> 
 def _read_seconds(incidents: Any) -> dict[str, Floats]:
     """Return the durations that `Outages` accumulates.
 
-    Earlier versions did not record ``unserved_s`` and ``longest_split_s``. The totals of the
+    Earlier versions did not record ``total_downtime_s`` and ``longest_split_s``. The totals of the
     availability classes take their place.
     """
     from pyarrow import compute
 
     columns = {name: incidents[name] for name in FAILING_CLASSES}
-    failing_s = compute.add(incidents["downtime_s"], incidents["split_brain_s"])
-    columns["unserved_s"] = compute.coalesce(incidents["unserved_s"], failing_s)
+    failing_s = compute.add(incidents["class_down_s"], incidents["split_brain_s"])
+    columns["total_downtime_s"] = compute.coalesce(incidents["total_downtime_s"], failing_s)
     episode_s = incidents["longest_split_s"]
     columns["longest_split_s"] = compute.coalesce(episode_s, incidents["split_brain_s"])
 
     failovers = compute.add(incidents["failovers_true"], incidents["failovers_false"])
     # A fault that is over at once, such as a kill, lasts as long as its outage.
-    fault_s = compute.max_element_wise(incidents["longest_fault_s"], incidents["downtime_s"])
+    fault_s = compute.max_element_wise(incidents["longest_fault_s"], incidents["class_down_s"])
     columns["failover_fault_s"] = compute.if_else(compute.greater(failovers, 0), fault_s, 0.0)
 
     return {name: _to_numpy(column, np.float64) for name, column in columns.items()}
 
 
-def _fill_unserved(batch: Any) -> Any:
-    """Fill missing values of ``unserved_s`` with ``downtime_s``."""
+def _fill_downtime(batch: Any) -> Any:
+    """Fill missing values of ``total_downtime_s`` with ``class_down_s``."""
     from pyarrow import compute
 
-    filled = compute.coalesce(batch["unserved_s"], batch["downtime_s"])
-    return batch.drop_columns("unserved_s").append_column("unserved_s", filled)
+    filled = compute.coalesce(batch[DOWNTIME.column], batch["class_down_s"])
+    return batch.drop_columns(DOWNTIME.column).append_column(DOWNTIME.column, filled)
 
 
 def _attribute_remainder(by_cause: dict[str, Floats], columns: dict[str, Floats]) -> None:
     """Attribute to `IN_SPLIT_BRAIN` any unserved split-brain time that has no cause."""
-    remainder_s = columns["unserved_s"] - sum(by_cause.values())
-    remainder_s = np.minimum(remainder_s, columns["split_brain_unserved_s"])
+    remainder_s = columns["total_downtime_s"] - sum(by_cause.values())
+    remainder_s = np.minimum(remainder_s, columns["split_brain_downtime_s"])
     # Summing a year of seconds leaves a rounding error of up to a millisecond.
     remainder_s[remainder_s < 1e-3] = 0.0
 

@@ -5,7 +5,7 @@ are validated against them on reading and writing, so every column is documented
 
 Each second of a run has exactly one class, with the priority split-brain > down > degraded >
 unprotected > good. The five `CLASS_COLUMNS` therefore add up to `horizon_s`. The headline downtime
-is `unserved_s`: class down, plus the part of class split-brain in which users are not served.
+is `total_downtime_s`: class down, plus the part of class split-brain in which users are not served.
 """
 
 from __future__ import annotations
@@ -65,12 +65,12 @@ CLASS_COLUMNS = {
     "good": "good_s",
     "unprotected": "unprotected_s",
     "degraded": "degraded_s",
-    "down": "downtime_s",
+    "down": "class_down_s",
     "split-brain": "split_brain_s",
 }
 """The `RUNS` column for each service class, from best to worst."""
 
-_ESCALATED = _seconds("escalated_s", "part of unserved_s that only an escalation ended")
+_ESCALATED = _seconds("escalated_s", "part of total_downtime_s that only an escalation ended")
 
 RUNS = (
     *POINT,
@@ -78,7 +78,7 @@ RUNS = (
     _text("error", "the phase and traceback of a failed run; otherwise empty"),
     _seconds("horizon_s", "simulated time"),
     Column(
-        "availability",
+        "request_success_share",
         "number",
         "share",
         "share of all application requests that succeeded",
@@ -89,12 +89,12 @@ RUNS = (
         "time in the class 'unprotected': all requests succeed, but no replica is ready",
     ),
     _seconds("degraded_s", "time in the class 'degraded': some requests fail or wait"),
-    _seconds("downtime_s", "time in the class 'down': too many requests fail"),
+    _seconds("class_down_s", "time in the class 'down': too many requests fail"),
     _seconds(
         "split_brain_s", "time in the class 'split-brain': two or more masters would accept writes"
     ),
     _seconds(
-        "split_brain_unserved_s", "part of split_brain_s during which too many requests failed"
+        "split_brain_downtime_s", "part of split_brain_s during which too many requests failed"
     ),
     _seconds("split_brain_written_s", "time during which two or more masters received writes"),
     _count("failovers_true", "promotions while no other master accepted writes"),
@@ -131,9 +131,8 @@ RUNS = (
     _count("incidents", "incidents; each lasts from its first fault until full recovery"),
     _count("kernel_events", "events that the simulation kernel processed"),
     _seconds(
-        "unserved_s",
-        "the headline downtime (in Python also total_downtime_s): "
-        "downtime_s plus split_brain_unserved_s",
+        "total_downtime_s",
+        "the downtime: class_down_s plus split_brain_downtime_s",
     ),
     Column(
         "service_year",
@@ -155,11 +154,12 @@ AFTERMATH: Final = "aftermath"
 CAUSES = (
     *POINT,
     _text("cause", "name of the fault to which the time is attributed"),
-    _seconds("downtime_s", "time in the class 'down' that is attributed to the cause"),
+    _seconds("class_down_s", "time in the class 'down' that is attributed to the cause"),
     _seconds("split_brain_s", "time in the class 'split-brain' that is attributed to the cause"),
     _count("incidents", "incidents that began with this cause"),
     _seconds(
-        "unserved_s", "time during which users were not served, including during a split brain"
+        "total_downtime_s",
+        "time during which users were not served, including during a split brain",
     ),
 )
 
@@ -195,7 +195,7 @@ INCIDENTS = (
     _text("cause", "name of the first fault"),
     _text("target", "target of the first fault"),
     _count("faults", "faults that started during the incident"),
-    _seconds("downtime_s", "time in the class 'down' during the incident"),
+    _seconds("class_down_s", "time in the class 'down' during the incident"),
     _seconds("split_brain_s", "time in the class 'split-brain' during the incident"),
     _seconds("degraded_s", "time in the class 'degraded' during the incident"),
     _seconds("unprotected_s", "time in the class 'unprotected' during the incident"),
@@ -203,7 +203,8 @@ INCIDENTS = (
     _count("failovers_true", "promotions while no other master accepted writes"),
     _count("failovers_false", "promotions while another master accepted writes"),
     _seconds(
-        "unserved_s", "time during which users were not served, including during a split brain"
+        "total_downtime_s",
+        "time during which users were not served, including during a split brain",
     ),
     _ESCALATED,
     _seconds(
@@ -224,8 +225,8 @@ STAGES = (
     *POINT,
     _count("incident", "index of the incident within its run, starting at 0"),
     _text("stage", "stage of the outage"),
-    Column("downtime_ns", "integer", "ns", "exact time in the class 'down' during the stage"),
-    _seconds("downtime_s", "downtime_ns converted to seconds"),
+    Column("class_down_ns", "integer", "ns", "exact time in the class 'down' during the stage"),
+    _seconds("class_down_s", "class_down_ns converted to seconds"),
 )
 
 CONTROLS = (
@@ -274,12 +275,21 @@ RETIRED_TABLES: Final = ("controls",)
 ADDED_TABLES: Final = ("stores",)
 """The tables that older studies lack. For such a study, these tables are read as empty."""
 
+RENAMED: Final = {
+    "availability": "request_success_share",
+    "downtime_ns": "class_down_ns",
+    "downtime_s": "class_down_s",
+    "split_brain_unserved_s": "split_brain_downtime_s",
+    "unserved_s": "total_downtime_s",
+}
+"""The current name of each column that had another before format 10."""
+
 ADDED: Final[Mapping[tuple[str, str], float | str | None]] = {
     ("runs", "failovers_needless"): None,
     ("runs", "false_removals"): None,
-    ("runs", "unserved_s"): None,
+    ("runs", "total_downtime_s"): None,
     ("runs", "service_year"): 1,
-    ("incidents", "unserved_s"): None,
+    ("incidents", "total_downtime_s"): None,
     ("runs", "escalated_s"): None,
     ("runs", "masters"): None,
     ("incidents", "escalated_s"): None,
@@ -287,14 +297,14 @@ ADDED: Final[Mapping[tuple[str, str], float | str | None]] = {
     ("incidents", "longest_fault_s"): None,
     ("incidents", "stale_s"): None,
     ("incidents", "writes_missed"): None,
-    ("causes", "unserved_s"): None,
+    ("causes", "total_downtime_s"): None,
     ("loads", "takeover_per_s"): None,
 }
 """The value of each added column in studies that were stored without it, by table and column.
 
 Every column that is added to a table needs an entry, so that earlier studies can still be read.
-None means that those studies have no value, so their summaries omit the metric. `unserved_s` is
-derived from the other columns where possible: for every run, and for the incidents and causes
+None means that those studies have no value, so their summaries omit the metric. `total_downtime_s`
+is derived from the other columns where possible: for every run, and for the incidents and causes
 without a split brain.
 """
 

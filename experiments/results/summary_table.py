@@ -19,6 +19,7 @@ from sengu.experiments.results.wording import (
     METRICS,
     choose_formatter,
     format_probability,
+    is_probability,
     strip_time_unit,
 )
 
@@ -34,7 +35,7 @@ _RATE_UNCERTAINTY_KEYS = ("unknown", "least_known", "range_told", "harm_by_cause
 def _cell(summary: DesignSummary, name: str, value: Interval | None) -> str:
     if value is not None and summary.is_undersampled(name):
         return write_estimate(value, choose_formatter(name), is_undersampled=True).join()
-    if name.startswith("p_"):
+    if is_probability(name):
         return format_probability(value)
     return number_cell(value, number=choose_formatter(name))
 

@@ -44,7 +44,6 @@ def _describe_columns() -> str:
         "",
         "In a sweep, each table also has a column per varied parameter (durations in s). In",
         "incidents, month is the month of the run in which the incident began, starting at 1.",
-        "In runs and incidents, total_downtime_s repeats unserved_s, the printed downtime.",
     ]
 
     for name, columns in TABLES.items():

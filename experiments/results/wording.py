@@ -15,6 +15,7 @@ from sengu.experiments.results.formatting import (
     short_number,
 )
 from sengu.experiments.results.metrics import (
+    AVAILABILITY,
     BOTH_WRITTEN,
     CLASS_DOWN,
     COUNTERS,
@@ -22,6 +23,7 @@ from sengu.experiments.results.metrics import (
     FAILOVER_COUNTERS,
     INTERVENTIONS,
     PAGES,
+    REQUEST_SUCCESS,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
     SPLIT_UNSERVED,
@@ -58,28 +60,23 @@ def _texts_of(*metrics: Metric) -> dict[str, MetricText]:
 
 
 METRICS: Final = {
-    "uptime": MetricText(
-        "availability (of time)", "the share of time during which users are served"
-    ),
-    "uptime_nines": MetricText(
+    AVAILABILITY: MetricText("availability", "the share of time during which users are served"),
+    "availability_nines": MetricText(
         "nines", "3 nines are 99.9 %, or 526 minutes a year; 4 nines are 53 minutes"
     ),
     **_texts_of(DOWNTIME),
     f"{DOWNTIME.number}_with_unknown_rates": MetricText(
         "downtime, uncertain rates, min/year", hide_if_zero=True
     ),
-    "unserved_minutes_p50": MetricText(
+    "downtime_min_p50": MetricText(
         "downtime, median {period}, min", "half of all {period}s have more downtime"
     ),
     **_texts_of(WORST_YEAR),
-    "unserved_minutes_p99": MetricText(
+    "downtime_min_p99": MetricText(
         "downtime, p99 {period}, min", "1 {period} in 100 has more downtime"
     ),
     **_texts_of(CLASS_DOWN),
-    "availability": MetricText(
-        "availability (of requests)", "the share of the requests that succeed"
-    ),
-    "nines": MetricText("nines (of requests)"),
+    REQUEST_SUCCESS: MetricText("successful requests", "the share of the requests that succeed"),
     **_texts_of(*FAILOVER_COUNTERS, SPLIT_BRAIN),
     f"{SPLIT_BRAIN.number}_with_unknown_rates": MetricText(
         "split brain, uncertain rates, s/year", hide_if_zero=True
@@ -146,11 +143,16 @@ def strip_time_unit(label: str) -> str:
     return re.sub(r", (min|s)$", "", label)
 
 
+def is_probability(name: str) -> bool:
+    """Return whether a summary metric is the probability of an event in a period."""
+    return name.startswith(("p_", SPLIT_BRAIN_RISK.number))
+
+
 def choose_formatter(name: str) -> Formatter:
     """Return the formatter for a summary metric, according to the unit in its name."""
-    if name.startswith("p_") or name in ("availability", "uptime"):
+    if is_probability(name) or name in (AVAILABILITY, REQUEST_SUCCESS):
         return format_percent
-    if "_minutes" in name:
+    if "_min_" in name or "_minutes" in name:
         return format_minutes
 
     is_in_seconds = re.search(r"(?<!_per)_s(_per_year|$)", name)

@@ -142,12 +142,12 @@ def estimate_study(
 
     Where the model does not apply, whole years take its place; this is the only fallback. Any other
     error of the model is raised, and StudyError if a file cannot be written. Tables are read and
-    saved beside stored years. ``sources`` are those of each point, if they are known.
+    saved in the study's directory. ``sources`` are those of each point, if they are known.
     """
     study = years.study
     if study is None or study.estimator == "years":
         return StudyResult.from_years(years, context)
-    directory = years.directory if isinstance(years, StoredYears) else None
+    directory = years.directory
     try:
         tasks = _plan_tables(study, directory, sources, min_levels, rough=rough)
         missing = {
@@ -163,7 +163,8 @@ def estimate_study(
         names = [(point.design_name, point.profile_name) for point in study.points]
         by_point = dict(zip(names, totals, strict=True))
         versions = [task.version for task in tasks.values() if isinstance(task, Tabulation)]
-        estimates = ModelEstimates(by_point, context.long_split_brain_s, versions)
+        values = {point.design_name: point.values for point in study.points}
+        estimates = ModelEstimates(by_point, context.long_split_brain_s, versions, values)
         known_errors = tuple(_describe_wrongly_shared(study, tasks))
         return StudyResult(years, estimates, context, known_errors=known_errors)
     return StudyResult.from_years(years, context, fallback=reason)
@@ -314,7 +315,8 @@ def _save(directory: Path | None, first: int, tabulation: Tabulation) -> None:
             [{name: getattr(source, name) for name in _SOURCE_FIELDS} for source in sources]
             for sources in tabulation.sources
         ]
-    content = gzip.compress(json.dumps(document, default=np.ndarray.tolist).encode(), mtime=0)
+    text = json.dumps(document, default=np.ndarray.tolist)
+    content = gzip.compress(text.encode(), compresslevel=3, mtime=0)
     with skip_if_read_only(directory):
         (directory / ANNUAL).mkdir(exist_ok=True)
         with atomic_replace(_path_of(directory, first), synced=True) as path:

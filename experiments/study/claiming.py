@@ -20,6 +20,7 @@ from sengu.experiments.study.storage import (
     TABLE_FILES,
     describe_os_error,
     is_unfinished,
+    lacks_tables,
     read_document,
     read_json_object,
     refuse_protected_study,
@@ -80,6 +81,8 @@ def contains_unfinished(directory: Path, study: Study) -> bool:
 def _refuse_other_study(directory: Path, study: Study) -> None:
     try:
         document = read_document(directory)
+        if lacks_tables(directory):
+            document["years"] = study.replications
         changes = describe_changes(document, study, directory, may_have_fewer_years=True)
     except StudyRefused as error:
         raise StudyRefused(f"{error}; {describe_choices(directory)}") from None

@@ -17,6 +17,8 @@ from sengu.experiments.annual.harm import Floats
 from sengu.experiments.results.atomic_write import atomic_replace
 from sengu.experiments.results.checksums import digest
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
+from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.study.analysis.loads import Balance
 from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.failover_outages import FailoverOutages
 from sengu.experiments.study.spec_json import SPEC
@@ -34,6 +36,8 @@ class StudyContext:
         metrics: for a sweep, the requested metrics, as ``--metric`` names them.
         needs_outages: whether ``outages`` are still to be measured.
         outages: for a sweep or a comparison, the outage per failover at each point.
+        needs_loads: whether ``loads`` are still to be measured.
+        loads: for a sweep of the annual model, the load on the instances at each point.
         base: for a sweep, the name of its design.
         paths: for a sweep, the varied keys.
         caption: for a sweep of a changed or untitled design, the text that replaces its title.
@@ -44,6 +48,8 @@ class StudyContext:
     metrics: tuple[str, ...] = ()
     needs_outages: bool = False
     outages: FailoverOutages | None = None
+    needs_loads: bool = False
+    loads: tuple[Balance, ...] = ()
     base: str = ""
     paths: tuple[str, ...] = ()
     caption: str = ""
@@ -88,6 +94,8 @@ def read_context(directory: Path) -> StudyContext:
         metrics=tuple(map(_migrate_metric, values["metrics"])),
         needs_outages=values["needs_outages"],
         outages=_read_outages(values["outages"]),
+        needs_loads=values.get("needs_loads", False),
+        loads=tuple(map(_read_balance, values.get("loads", ()))),
         base=values.get("base", ""),
         paths=tuple(values.get("paths", ())),
         caption=values.get("caption", ""),
@@ -122,6 +130,12 @@ def _read_outages(stored: Mapping[str, Any] | None) -> FailoverOutages | None:
         write_seconds=read_trials("write_seconds"),
         worst_first_s=stored.get("worst_first_s", {}),
     )
+
+
+def _read_balance(stored: Mapping[str, Any]) -> Balance:
+    names = ("busiest_percent", "takeover_per_s", "overload_minutes")
+    intervals = {name: Interval(**stored[name]) for name in names if stored[name]}
+    return Balance(**{**stored, **intervals})
 
 
 def _compute_checksum(directory: Path, values: Mapping[str, Any]) -> str:

@@ -29,7 +29,6 @@ from sengu.experiments.simulation.trials.waits import (
     measure_host_loss,
     measure_waits_s,
 )
-from sengu.experiments.study.analysis.sweep.labels import label_names
 from sengu.experiments.study.swept_parts import find_first_hosts, find_swept_stores
 from sengu.experiments.study.worker_map import worker_map
 
@@ -104,10 +103,10 @@ class FailoverOutages(NamedTuple):
         """Return the outage per failover of a point, in seconds."""
         return quantile(self.seconds[point], 0.5, period="trial")
 
-    def describe_slow_trials(self, points: Sequence[str]) -> str:
+    def describe_slow_trials(self, labels: Mapping[str, str]) -> str:
         """Warn, by its label, of the point whose median hides the most slow trials, if any."""
         cases = {}
-        for point, label in label_names(points).items():
+        for point, label in labels.items():
             is_usually_fast = point in self.seconds and self.median(point).estimate <= SLOW_S
             if is_usually_fast and (case := find_slow_case(self.seconds[point])):
                 cases[label] = case

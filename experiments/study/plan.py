@@ -40,7 +40,8 @@ class StudyPoint:
     """A design under a profile, with the names that identify them in the tables.
 
     ``written`` is the design as the user wrote it. ``arguments`` select both on the command line,
-    if they are known. These two are used for notes, and do not affect results.
+    if they are known. ``values`` has the text of each parameter that a sweep varies, by its short
+    name. These three do not affect results.
     """
 
     design_name: str
@@ -49,6 +50,7 @@ class StudyPoint:
     profile: ProfileSpec
     written: Completed | None = field(default=None, compare=False, repr=False)
     arguments: tuple[str, ...] = field(default=(), compare=False, repr=False)
+    values: Mapping[str, str] = field(default_factory=dict, compare=False)
 
 
 @dataclass(frozen=True)

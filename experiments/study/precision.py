@@ -8,12 +8,13 @@ from dataclasses import asdict, dataclass
 from typing import Any, Final, NamedTuple
 
 from sengu.experiments.results.estimates import (
+    downtime_min,
     recovery_debt_s,
+    request_failure_share,
     split_brain_s,
-    unavailability,
-    unserved_minutes,
     writes_lost,
 )
+from sengu.experiments.results.metrics import FAILED_REQUESTS, REQUEST_SUCCESS
 from sengu.experiments.results.sample import Sample
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.stopping import (
@@ -24,20 +25,16 @@ from sengu.experiments.results.statistics.stopping import (
 )
 
 PRECISION_ESTIMATORS: Final[Mapping[str, Callable[[Sample], Interval]]] = {
-    "downtime": unserved_minutes,
+    "downtime": downtime_min,
     "split-brain": split_brain_s,
     "writes-lost": writes_lost,
-    "availability": unavailability,
+    FAILED_REQUESTS: request_failure_share,
     "recovery-debt": recovery_debt_s,
 }
-"""The metrics that a precision target can apply to.
-
-For availability, the target applies to the unavailability, since a few years give the availability
-itself to five digits.
-"""
+"""The metrics that a precision target can apply to."""
 
 MEASURED: Final = (
-    *("horizon_s", "good_s", "availability", "unserved_s", "split_brain_s", "writes_lost"),
+    *("horizon_s", "good_s", REQUEST_SUCCESS, "total_downtime_s", "split_brain_s", "writes_lost"),
     "recovery_debt_s",
 )
 """The columns of ``runs`` that these metrics need."""

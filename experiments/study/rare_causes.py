@@ -14,7 +14,14 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.results.estimates import MINUTES_PER_YEAR, HarmByCause, uptime_numbers
 from sengu.experiments.results.formatting import format_minutes, format_seconds
-from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, SPLIT_BRAIN, WRITES_LOST
+from sengu.experiments.results.metrics import (
+    AVAILABILITY,
+    CLASS_DOWN,
+    DOWNTIME,
+    REQUEST_SUCCESS,
+    SPLIT_BRAIN,
+    WRITES_LOST,
+)
 from sengu.experiments.results.statistics.interval import INCIDENT, UNDERSAMPLED_CAUSES, Interval
 from sengu.experiments.results.statistics.unknown_rates import (
     NO_OVERLAPS,
@@ -136,7 +143,7 @@ _MIN_DOWNTIME_SHARE: Final = 0.1
 """Heuristic: a cause matters if it could add at least this share of the downtime."""
 
 DOWNTIME_METRICS: Final = (
-    *("availability", "nines", "uptime", "uptime_nines"),
+    *(REQUEST_SUCCESS, AVAILABILITY, "availability_nines"),
     *(DOWNTIME.number, CLASS_DOWN.number),
 )
 """The summary metrics that a rare cause may affect."""
@@ -307,8 +314,8 @@ def _mark_undersampled(
         summary,
         numbers={**summary.numbers, **marked},
         harm_by_origin=by_origin,
-        downtime_minutes_by_cause=mark_causes(summary.downtime_minutes_by_cause),
-        unserved_minutes_by_cause=mark_causes(summary.unserved_minutes_by_cause),
+        class_down_by_cause=mark_causes(summary.class_down_by_cause),
+        downtime_by_cause=mark_causes(summary.downtime_by_cause),
         seconds_by_class={name: mark(value) for name, value in summary.seconds_by_class.items()},
         too_few=too_few,
     )

@@ -1,25 +1,29 @@
 """`StudyResult`, the immutable result of a study: its estimates, and the way to its whole years.
 
-Reading an attribute never simulates. The annual model needs no whole years, so an unsaved study
-has none until `StudyResult.simulate_years` is called.
+Reading an attribute never simulates. The annual model needs no whole years, so a study that uses
+it has none until `StudyResult.simulate_years` is called. They never change its estimates.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
+from functools import cached_property
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sengu.experiments.study.analysis.loads import describe_narrow_intervals
 from sengu.experiments.study.analysis.whole_years import WholeYears
-from sengu.experiments.study.spec_json import Document, study_to_document
-from sengu.experiments.study.storage import read_continuing_version
+from sengu.experiments.study.spec_json import Document, read_swept_values, study_to_document
+from sengu.experiments.study.storage import read_continuing_version, read_document
 from sengu.experiments.study.stored_years import StoredYears
 from sengu.experiments.study.version import program_version
 
 if TYPE_CHECKING:
     import pandas as pd
 
+    from sengu.experiments.results.statistics.interval import Interval
+    from sengu.experiments.results.summary import Point
     from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
     from sengu.experiments.study.context import StudyContext
     from sengu.experiments.study.plan import Study, StudyPoint
@@ -27,11 +31,17 @@ if TYPE_CHECKING:
 
 
 class PlannedYears:
-    """The whole years of an unsaved study; ``stored`` is None until they are simulated."""
+    """The whole years of a study of the annual model; ``stored`` is None until they are needed.
 
-    def __init__(self, study: Study, run: Callable[[Study], StoredYears]) -> None:
+    ``directory`` is where the study is saved, if it is.
+    """
+
+    def __init__(
+        self, study: Study, run: Callable[[Study], StoredYears], directory: Path | None = None
+    ) -> None:
         self.study = study
-        self.document = study_to_document(study)
+        self.directory = directory
+        self.document = study_to_document(study) if directory is None else read_document(directory)
         self.stored: StoredYears | None = None
         self._run = run
 
@@ -54,7 +64,7 @@ class StudyResult:
         years: the whole years, stored or only planned.
         estimates: the estimates to print, from the annual model or from the whole years.
         context: the threshold of the split-brain risk, and what a sweep's conclusion needs.
-        short_runs: a small study of the same points, which measures the load without whole years.
+        measured: by point, metrics that the annual model lacks and a figure has asked for.
         effects: the table of a new sensitivity analysis; a saved one has it in its directory.
         arguments: `StudyPoint.arguments` of a new study by design and profile; they are not saved.
         known_errors: warnings about wrong estimates that an earlier version stored.
@@ -63,7 +73,7 @@ class StudyResult:
     years: StoredYears | PlannedYears
     estimates: AnnualEstimates
     context: StudyContext
-    short_runs: WholeYears | None = None
+    measured: Mapping[Point, Mapping[str, Interval]] = field(default_factory=dict)
     effects: pd.DataFrame | None = None
     arguments: Mapping[tuple[str, str], tuple[str, ...]] = field(default_factory=dict)
     known_errors: tuple[str, ...] = ()
@@ -101,6 +111,18 @@ class StudyResult:
             for point in self.study.points
         )
 
+    @cached_property
+    def swept_values(self) -> Mapping[str, Mapping[str, str]]:
+        """The values of each point of a sweep, by its name; empty for any other study."""
+        return read_swept_values(self.document)
+
+    @property
+    def directory(self) -> Path | None:
+        """The directory in which the study is saved, if it is."""
+        if isinstance(self.years, StoredYears) and self.years.scratch is not None:
+            return None
+        return self.years.directory
+
     @property
     def long_split_brain_s(self) -> float:
         """The threshold of the split-brain risk."""
@@ -119,14 +141,12 @@ class StudyResult:
     @property
     def stopping(self) -> Stopping | None:
         """The outcome of the stopping rule; None for a study without one."""
-        return None if self.stored_years is None else self.stored_years.stopping
+        return self.years.stopping if isinstance(self.years, StoredYears) else None
 
     @property
-    def load_runs(self) -> WholeYears | None:
-        """The runs that have measured the load on each instance, if any."""
-        if self.stored_years is None:
-            return self.short_runs
-        return WholeYears(self.stored_years, self.long_split_brain_s)
+    def own_years(self) -> WholeYears | None:
+        """The whole years, unless they are only simulated on demand."""
+        return self.simulate_years() if isinstance(self.years, StoredYears) else None
 
     def simulate_years(self) -> WholeYears:
         """Return the estimates and tables of the whole years, simulating them at most once."""
@@ -135,8 +155,8 @@ class StudyResult:
         return WholeYears(_require_years(self.years), self.long_split_brain_s)
 
     def describe_methods(self) -> list[str]:
-        """Say why whole years replace or contradict the model, and name any other version."""
-        return [*self.estimates.describe_method(self.stored_years), *self.describe_version()]
+        """Say why whole years replace the model, and name any other version."""
+        return [*self.estimates.describe_method(), *self.describe_version()]
 
     def describe_version(self) -> list[str]:
         """Say which other version of sengu computed the estimates, and any known error in them."""
@@ -168,7 +188,7 @@ class StudyResult:
         summaries = self.estimates.to_json()
         if not summaries:
             return {}
-        notes = list(self.estimates.describe_method(self.stored_years))
+        notes = list(self.estimates.describe_method())
         annual = {"summaries": summaries, "notes": notes, **more}
         if version_notes := self.describe_version():
             annual["version_note"] = " ".join(version_notes)

@@ -8,12 +8,14 @@ from __future__ import annotations
 
 import json
 import math
+import re
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from itertools import islice
 from pathlib import Path
 from typing import Any, Final
 
+from sengu.experiments.results.metrics import FAILED_REQUESTS
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.migrations import migrate_keys
 from sengu.experiments.spec.profile import ProfileSpec
@@ -31,8 +33,45 @@ SPEC: Final = "spec.json"
 Document = dict[str, Any]
 """The contents of the file."""
 
-FORMAT: Final = 9
+FORMAT: Final = 10
 """The format that this version writes. Files from sengu 0.1.0 state none, and have format 1."""
+
+
+def parse_point_name(name: str) -> dict[str, str]:
+    """Return the values in a name such as ``pings=3, quorum=2``; empty if it has another form."""
+    values = {}
+    # A value may contain commas, so split only before the next ``key=``.
+    for part in re.split(r", (?=[^,=\s]+=)", name):
+        key, equals, value = part.partition("=")
+        if not equals:
+            return {}
+        values[key] = value
+    return values
+
+
+def migrate_goal(goal: Document) -> Document:
+    """Return a stored precision or decision with the current names of its metrics."""
+    if "metrics" not in goal:
+        return goal
+    metrics = [FAILED_REQUESTS if name == "availability" else name for name in goal["metrics"]]
+    return {**goal, "metrics": metrics}
+
+
+def _migrate_format_9(document: Document) -> Document:
+    """Give the points of a sweep their values, which only their names had."""
+    try:
+        if "precision" in document:
+            document = {**document, "precision": migrate_goal(document["precision"])}
+        points = [
+            {**point, "values": parse_point_name(point["design"])} for point in document["points"]
+        ]
+        variants = {(tuple(point["values"]), point["profile"]) for point in points}
+    except (KeyError, TypeError):
+        return document  # `study_from_document` reports the damage.
+
+    is_sweep = len(points) > 1 and len(variants) == 1 and points[0]["values"]
+    return {**document, "points": points} if is_sweep else document
+
 
 MIGRATIONS: Final[Mapping[int, Callable[[Document], Document]]] = {
     1: dict,
@@ -43,6 +82,7 @@ MIGRATIONS: Final[Mapping[int, Callable[[Document], Document]]] = {
     6: dict,
     7: dict,
     8: dict,
+    9: _migrate_format_9,
 }
 """Functions that convert a document of format n to format n + 1, by n.
 
@@ -64,7 +104,7 @@ def study_to_document(study: Study) -> Document:
     """
     designs: dict[str, Any] = {}
     profiles: dict[str, Any] = {}
-    points: list[dict[str, str]] = []
+    points: list[Document] = []
     for point in study.points:
         _require_utf_8(point.design_name, point.profile_name)
         names_by_key = {"design": point.design_name, "profile": point.profile_name}
@@ -75,7 +115,10 @@ def study_to_document(study: Study) -> Document:
             )
         design = _add_spec(designs, point.design_name, point.design)
         profile = _add_spec(profiles, point.profile_name, point.profile)
-        points.append({**names_by_key, "design-spec": design, "profile-spec": profile})
+        entry: Document = {**names_by_key, "design-spec": design, "profile-spec": profile}
+        if point.values:
+            entry["values"] = dict(point.values)
+        points.append(entry)
     return {
         "format": FORMAT,
         "version": program_version(),
@@ -153,6 +196,11 @@ def migrate(document: Document, directory: Path) -> Document:
     return {**document, "format": FORMAT}
 
 
+def read_swept_values(document: Mapping[str, Any]) -> dict[str, Mapping[str, str]]:
+    """Return the values of each point of a sweep, by its name; empty for any other study."""
+    return {point["design"]: point["values"] for point in document["points"] if "values" in point}
+
+
 def has_same_source(document: Document) -> bool:
     """Return whether sengu's source is unchanged since the study was stored."""
     return document.get("source") == source_digest()
@@ -173,6 +221,7 @@ def study_from_document(document: Document, directory: Path) -> Study:
                 designs[entry["design-spec"]],
                 entry["profile"],
                 profiles[entry["profile-spec"]],
+                values=entry.get("values", {}),
             )
             for entry in document["points"]
         )
@@ -223,8 +272,8 @@ def describe_changes(
     if may_have_fewer_years and document.get("years", math.inf) < study.replications:
         document = {**document, "years": study.replications}
     stored = study_from_document(document, directory)
-    old = _drop_descriptions(_round_trip_document(_drop_idle_faults(stored)))
-    new = _drop_descriptions(_round_trip_document(_drop_idle_faults(study)))
+    old = _drop_descriptions(_round_trip_document(_drop_idle_inputs(stored)))
+    new = _drop_descriptions(_round_trip_document(_drop_idle_inputs(study)))
     if changes := summarise_differences(old, new):
         return changes
 
@@ -240,8 +289,8 @@ def _list_line_orders(study: Study) -> Document:
     }
 
 
-def _drop_idle_faults(study: Study) -> Study:
-    """Remove from each profile the faults that affect none of the study's designs."""
+def _drop_idle_inputs(study: Study) -> Study:
+    """Remove the swept values, and the faults that affect none of the study's designs."""
     designs: dict[str, list[DesignSpec]] = {}
     for point in study.points:
         designs.setdefault(point.profile_name, []).append(point.design)
@@ -254,9 +303,8 @@ def _drop_idle_faults(study: Study) -> Study:
         }
         return point.profile.model_copy(update={"faults": faults})
 
-    return replace(
-        study, points=tuple(replace(point, profile=prune(point)) for point in study.points)
-    )
+    points = (replace(point, profile=prune(point), values={}) for point in study.points)
+    return replace(study, points=tuple(points))
 
 
 def _drop_descriptions(value: Any) -> Any:

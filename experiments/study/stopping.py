@@ -15,16 +15,24 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Final, NamedTuple
 
-from sengu.experiments.results.estimates import unserved_minutes
-from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, Metric, parse_metric
+from sengu.experiments.results.estimates import downtime_min
+from sengu.experiments.results.metrics import (
+    CLASS_DOWN,
+    DOWNTIME,
+    FAILED_REQUESTS,
+    Metric,
+    parse_metric,
+)
 from sengu.experiments.results.sample import Sample, read_sample
+from sengu.experiments.results.schema import RENAMED
 from sengu.experiments.study.chunk_files import ChunkFiles
 from sengu.experiments.study.decision import Decision, Goal, goal_from_json
 from sengu.experiments.study.plan import Chunk, Study
 from sengu.experiments.study.precision import MEASURED, GoalDistance, IncidentMean
 from sengu.experiments.study.rare_causes import rare_causes
+from sengu.experiments.study.spec_json import migrate_goal
 
-DOWNTIME_METRICS: Final = ("downtime", "availability")
+DOWNTIME_METRICS: Final = (DOWNTIME.word, FAILED_REQUESTS)
 """The goal metrics that a rare cause may affect."""
 
 COST_COLUMNS: Final = ("kernel_events", "faults")
@@ -85,7 +93,7 @@ class Stopping:
 
     ``limit`` is "years" or "time" if that limit stopped the study before its goal. ``means`` are
     the estimates from incident mode. ``downtime`` is the column that the checks used for downtime;
-    earlier versions used ``downtime_s``.
+    earlier versions used ``class_down_s``.
     """
 
     precision: Goal
@@ -98,7 +106,7 @@ class Stopping:
         """Return the metric for a name in the goal or in ``means``."""
         if name == DOWNTIME.word and self.downtime == CLASS_DOWN.column:
             return CLASS_DOWN
-        return CLASS_DOWN if name == CLASS_DOWN.column else parse_metric(name)
+        return CLASS_DOWN if RENAMED.get(name, name) == CLASS_DOWN.column else parse_metric(name)
 
     @property
     def decision_metric(self) -> Metric | None:
@@ -124,11 +132,11 @@ class Stopping:
     @classmethod
     def from_json(cls, document: Mapping[str, Any]) -> Stopping:
         """Read the output of `to_json`; raises ValueError, KeyError or TypeError."""
-        precision = goal_from_json(document["precision"])
+        precision = goal_from_json(migrate_goal(document["precision"]))
         looks = tuple(map(Look.from_json, document["looks"]))
         means = tuple(map(IncidentMean.from_json, document.get("means", ())))
         downtime = document.get("downtime", CLASS_DOWN.column)
-        return cls(precision, looks, document["limit"], means, downtime)
+        return cls(precision, looks, document["limit"], means, RENAMED.get(downtime, downtime))
 
 
 class Costs(NamedTuple):
@@ -204,7 +212,7 @@ class InterimChecks:
         for point, sample in zip(self.points, samples, strict=True):
             years = float(sample.years.sum()) if sample.runs else 0.0
             if years:
-                minutes = unserved_minutes(sample).estimate
+                minutes = downtime_min(sample).estimate
                 for cause in rare_causes(point.design, point.profile, years, minutes):
                     factors[point.profile_name] = max(
                         factors[point.profile_name], cause.years / years

@@ -49,7 +49,7 @@ def compare_errors(seeds: int, years: int) -> None:
         figures.append((two.reduction("down_s", three).estimate, risk.estimate))
         model_s += (two_s + three_s + risk_s) / seeds
     tables, years_s = _timed(lambda: sengu.run(designs, PROFILE, years=years, workers=1).tables)
-    down_s = tables.runs.pivot(index="replication", columns="design", values="unserved_s")
+    down_s = tables.runs.pivot(index="replication", columns="design", values="total_downtime_s")
     long = tables.incidents.query(f"design == 'q2' and longest_split_s > {LONG_SPLIT_BRAIN_S}")
     yearly = (down_s["q3"] - down_s["q2"]).to_numpy(), down_s.index.isin(long["replication"])
     for label, values, own in zip(

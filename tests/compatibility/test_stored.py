@@ -17,6 +17,14 @@ pytestmark = pytest.mark.filterwarnings("ignore::UserWarning")
 STUDIES = sorted(path.name for path in STORED_STUDIES.iterdir())
 FILES = sorted(path.relative_to(STORED_FILES).as_posix() for path in STORED_FILES.glob("*/*.yaml"))
 
+RENAMED = {
+    "availability": "request_success_share",
+    "downtime_ns": "class_down_ns",
+    "downtime_s": "class_down_s",
+    "split_brain_unserved_s": "split_brain_downtime_s",
+    "unserved_s": "total_downtime_s",
+}
+
 
 def read_stored_tables(study):
     """Return the parts of each table, as pyarrow alone reads them from a study's files."""
@@ -54,7 +62,8 @@ def test_a_study_opens_with_every_cell(name, tmp_path):
     for table_name, table in stored.items():
         opened = pa.Table.from_pandas(getattr(results.tables, table_name))
         for column in table.column_names:
-            assert list_cells(opened[column]) == list_cells(table[column]), (table_name, column)
+            cells = list_cells(opened[RENAMED.get(column, column)])
+            assert cells == list_cells(table[column]), (table_name, column)
 
 
 @pytest.mark.parametrize("name", FILES)

@@ -36,7 +36,7 @@ def marked_down(trial):
 def test_open_sessions_keep_writing(system):
     """If this fails, refused logins would be the worst case of a sound design."""
     trial = sengu.inject(behind_haproxy(system, check="connect"), REFUSAL).json()
-    assert (trial["unserved_s"], marked_down(trial)) == (0, [])
+    assert (trial["total_downtime_s"], marked_down(trial)) == (0, [])
 
 
 @pytest.mark.parametrize("system", STORES)

@@ -296,7 +296,7 @@ def replay_command(command: str, *settings: str) -> dict[str, float] | None:
     result = json.loads(out.getvalue())
     stores = result["stores"].values()
     return {
-        "outage": result["unserved_s"],
+        "outage": result["total_downtime_s"],
         "split brain": max(store["two_masters_s"] for store in stores),
         "lost writes": sum(store["lost_in_the_end"] for store in stores),
     }

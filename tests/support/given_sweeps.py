@@ -1,5 +1,6 @@
 """A sweep whose estimates a test specifies, without a simulation."""
 
+from dataclasses import replace
 from math import hypot
 
 import numpy as np
@@ -13,6 +14,7 @@ from sengu.experiments.study.analysis.sweep.changes import SweptPoints
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE
 from sengu.experiments.study.failover_outages import FailoverOutages
+from sengu.experiments.study.spec_json import parse_point_name
 
 
 class GivenEstimates:
@@ -53,7 +55,8 @@ def given_sweep(names, means, *, error=0.1, staying_down=(), other_fatal_hosts=N
             high = value * (1 + error) or (max(values) or 0.1) * error
             events = 100 if value else 0
             numbers[metric.number] = Interval(value, value * (1 - error), high, "", 100, events)
-        summaries.append(DesignSummary(name, "p", 100, 0, 100.0, "year", 100, numbers))
+        summary = DesignSummary(name, "p", 100, 0, 100.0, "year", 100, numbers)
+        summaries.append(replace(summary, swept_values=parse_point_name(name)))
     return SweptPoints(GivenEstimates(summaries), summaries, outages=outages, **options)
 
 

@@ -19,13 +19,13 @@ def run_row(design: str, profile: str, replication: int, down_s: float) -> dict[
         "error": "",
         "horizon_s": YEAR_S,
         "service_year": 1,
-        "availability": 1 - down_s / YEAR_S,
+        "request_success_share": 1 - down_s / YEAR_S,
         "good_s": YEAR_S - down_s,
-        "downtime_s": down_s,
-        "unserved_s": down_s,
+        "class_down_s": down_s,
+        "total_downtime_s": down_s,
         **dict.fromkeys(("unprotected_s", "degraded_s", "split_brain_s"), 0.0),
         **dict.fromkeys(
-            ("split_brain_unserved_s", "split_brain_written_s", "writes_lost", "writes_acked"), 0.0
+            ("split_brain_downtime_s", "split_brain_written_s", "writes_lost", "writes_acked"), 0.0
         ),
         **dict.fromkeys(("name_empty_s", "name_wrong_s", "name_double_s"), 0.0),
         **dict.fromkeys(("recovery_debt_s", "requests_saved", "requests_failed_late"), 0.0),

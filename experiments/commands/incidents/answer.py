@@ -48,7 +48,7 @@ class Incidents(Rows):
                 f"{row['writes_lost']:,.0f}" if row["writes_lost"] else "-",
                 f"{row['failovers_true'] + row['failovers_false']}, {row['failovers_false']}",
             )
-        return [table, _NOT_STORED] if self._frame["unserved_s"].isna().any() else [table]
+        return [table, _NOT_STORED] if self._frame["total_downtime_s"].isna().any() else [table]
 
 
 _NOT_STORED: Final = (
@@ -60,6 +60,6 @@ _NOT_STORED: Final = (
 
 def _format_downtime(row: Mapping[Any, Any]) -> str:
     """Format the downtime, as a lower bound if the study did not store all of it."""
-    if row["unserved_s"] is None:
-        return f"at least {format_elapsed(row['downtime_s'])}"
-    return format_elapsed(row["unserved_s"]) if row["unserved_s"] else "-"
+    if row["total_downtime_s"] is None:
+        return f"at least {format_elapsed(row['class_down_s'])}"
+    return format_elapsed(row["total_downtime_s"]) if row["total_downtime_s"] else "-"

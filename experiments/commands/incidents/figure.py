@@ -31,7 +31,7 @@ NAME_KINDS: Final = ("name", "names", "application", "class", "split-brain")
 
 COLUMNS: Final = (
     *("replication", "incident", "id", "start_s", "end_s", "cause", "target"),
-    *("downtime_s", "unserved_s", "split_brain_s", "writes_lost"),
+    *("class_down_s", "total_downtime_s", "split_brain_s", "writes_lost"),
 )
 
 
@@ -117,8 +117,10 @@ def select_incident(study: StoredStudy) -> dict[str, Any]:
 
 
 def _find_worst_incident(table: pd.DataFrame) -> dict[str, Any]:
-    filled = table.assign(unserved_s=table["unserved_s"].fillna(table["downtime_s"]))
-    ranked = filled.sort_values(["unserved_s", "split_brain_s"], ascending=False, kind="stable")
+    filled = table.assign(unserved_s=table["total_downtime_s"].fillna(table["class_down_s"]))
+    ranked = filled.sort_values(
+        ["total_downtime_s", "split_brain_s"], ascending=False, kind="stable"
+    )
     (row,) = table.loc[ranked.index[:1]].to_dict("records")
     return {str(key): value for key, value in row.items()}
 

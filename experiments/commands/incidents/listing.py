@@ -64,7 +64,7 @@ class Filters:
         import pyarrow as pa
         import pyarrow.compute as pc
 
-        passed = pc.greater_equal(_read_column(rows, "unserved_s"), self.min_downtime_s)
+        passed = pc.greater_equal(_read_column(rows, "total_downtime_s"), self.min_downtime_s)
         for column, names in self.names.items():
             if names:
                 is_allowed = pc.is_in(rows[column], value_set=pa.array(names, rows[column].type))
@@ -76,7 +76,7 @@ class Filters:
 
 def find_worst_incidents(
     directory: Path | str,
-    by: str = "unserved_s",
+    by: str = "total_downtime_s",
     limit: int = 10,
     *,
     design: str | Sequence[str] = (),
@@ -109,7 +109,7 @@ def find_worst_incidents(
 
 def resolve_sort_column(by: str) -> str:
     """Return the column for a sort key or a column name; raise IncidentError if unknown."""
-    if by in (*SORTS.values(), "downtime_s"):
+    if by in (*SORTS.values(), "class_down_s"):
         return by
     if by not in SORTS:
         raise IncidentError(f"cannot sort by '{by[:60]}'{_suggest_name(by, list(SORTS))}")
@@ -147,10 +147,14 @@ def find_incident(directory: Path | str, incident_id: str) -> dict[str, Any]:
 
 
 def _read_column(rows: Any, column: str) -> Any:
-    """Return a column; a missing ``unserved_s`` is replaced by its lower bound ``downtime_s``."""
+    """Return a column; a missing downtime is replaced by its lower bound, ``class_down_s``."""
     import pyarrow.compute as pc
 
-    return pc.coalesce(rows[column], rows["downtime_s"]) if column == "unserved_s" else rows[column]
+    return (
+        pc.coalesce(rows[column], rows["class_down_s"])
+        if column == "total_downtime_s"
+        else rows[column]
+    )
 
 
 def _as_tuple(names: str | Sequence[str]) -> tuple[str, ...]:

@@ -53,7 +53,9 @@ def post_mortem(
         _format_heading(incident),
         f"**Replay differs:** {escape_markdown(difference)}." if difference else "",
         _format_impact(incident),
-        _format_causes(faults, start_ns, stages, incident["unserved_s"] - incident["downtime_s"]),
+        _format_causes(
+            faults, start_ns, stages, incident["total_downtime_s"] - incident["class_down_s"]
+        ),
         _format_events(timeline),
         _format_beliefs(timeline),
         _format_commands(str(incident["id"]), code),
@@ -90,7 +92,7 @@ def describe_trigger(row: Mapping[str, Any]) -> str:
 
 def _format_impact(row: Mapping[str, Any]) -> str:
     rows = [
-        ("down", format_elapsed(row["unserved_s"])),
+        ("down", format_elapsed(row["total_downtime_s"])),
         ("split brain: two masters accepted writes", format_elapsed(row["split_brain_s"])),
         ("degraded", format_elapsed(row["degraded_s"])),
         ("served without a replica", format_elapsed(row["unprotected_s"])),

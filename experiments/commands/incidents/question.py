@@ -61,20 +61,24 @@ def incidents(
     Raises IncidentError if there is no finished study, or a name does not occur in it.
     """
     from sengu.experiments.api.arguments import read_duration, read_integer
+    from sengu.experiments.api.studies import provide_tables
     from sengu.experiments.commands.incidents.answer import Incidents
     from sengu.experiments.commands.incidents.listing import find_worst_incidents
     from sengu.sim.clock import to_seconds
 
-    frame = find_worst_incidents(
-        directory,
-        sort,
-        read_integer("limit", limit, 1, 1_000_000),
-        design=designs,
-        profile=profiles,
-        cause=causes,
-        replication=replication,
-        min_downtime_s=to_seconds(read_duration("min_downtime", min_downtime, least_ns=0)),
-    )
+    limit = read_integer("limit", limit, 1, 1_000_000)
+    min_downtime_s = to_seconds(read_duration("min_downtime", min_downtime, least_ns=0))
+    with provide_tables(directory) as tables:
+        frame = find_worst_incidents(
+            tables,
+            sort,
+            limit,
+            design=designs,
+            profile=profiles,
+            cause=causes,
+            replication=replication,
+            min_downtime_s=min_downtime_s,
+        )
     return Incidents(frame)
 
 
@@ -108,9 +112,11 @@ def replay(directory: Path | str, identity: str) -> Replay:
     occurs at that time any more. If the replay differs from the stored incident, the replay is
     reported, and `Replay.difference` describes the difference.
     """
+    from sengu.experiments.api.studies import provide_tables
     from sengu.experiments.commands.incidents.replaying import replay_incident
 
-    return replay_incident(directory, identity)
+    with provide_tables(directory) as tables:
+        return replay_incident(tables, identity)
 
 
 @question(
@@ -144,6 +150,8 @@ def shrink(
     fraction is invalid. Raises NotReproduced as :func:`replay` does, and also if all recorded
     faults together do not cause the incident.
     """
+    from sengu.experiments.api.studies import provide_tables
     from sengu.experiments.commands.incidents.shrinking import shrink_incident
 
-    return shrink_incident(directory, identity, keep=keep, least_share=least_share)
+    with provide_tables(directory) as tables:
+        return shrink_incident(tables, identity, keep=keep, least_share=least_share)

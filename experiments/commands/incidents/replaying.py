@@ -156,7 +156,7 @@ def replay_incident(directory: Path | str, incident_id: str) -> Replay:
         incident=rerun.incident,
         order=config,
         stages=StageSeconds(
-            (row["stage"], row["downtime_s"])
+            (row["stage"], row["class_down_s"])
             for row in stage_rows(point, recorder)
             if row["incident"] == rerun.number
         ),

@@ -67,13 +67,13 @@ def list_columns(design: DesignSpec) -> list[str]:
     if any(store not in design.redis for store in design.stores):
         columns += [*_LOGGED_EVENTS, "db_name_gone", "db_name_back", "db_promoted"]
         columns += ["db_first_write", "db_failover", "db_final_master", "db_lost"]
-    return [*columns, "unserved_s", "unserved_at_end", "swap_back", "split_brain_at_end"]
+    return [*columns, "total_downtime_s", "outage_at_end", "swap_back", "split_brain_at_end"]
 
 
 def outcome(trial: Trial) -> Milestones:
     """Return the impact of a trial together with its milestones.
 
-    ``unserved_s`` is the downtime, and ``down_s`` the part of it outside a split brain.
+    ``total_downtime_s`` is the downtime, and ``down_s`` the part of it outside a split brain.
     A column that ends in ``_at_end`` is present if that state outlasted the trial.
     ``lost_in_the_end`` counts the acknowledged writes that are lost, or will inevitably be lost.
     """
@@ -92,9 +92,9 @@ def outcome(trial: Trial) -> Milestones:
 
     row |= milestones(trial)
 
-    row["unserved_s"] = trial.unserved_s
+    row["total_downtime_s"] = trial.unserved_s
     if trial.world.service.failing_applications:
-        row["unserved_at_end"] = 1
+        row["outage_at_end"] = 1
 
     rollback = EventLog(trial.world.trace.records, trial.fault_ns).first("swap-back")
     if rollback:

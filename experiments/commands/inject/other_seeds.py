@@ -53,9 +53,9 @@ class TrialMeasure(NamedTuple):
 
 SPLIT_BRAIN: Final = TrialMeasure("split_brain_s", margin=60)
 LASTING_SPLIT_BRAIN: Final = TrialMeasure("split_brain_at_end")
-LASTING_OUTAGE: Final = TrialMeasure("unserved_at_end")
+LASTING_OUTAGE: Final = TrialMeasure("outage_at_end")
 LOST_WRITES: Final = TrialMeasure("lost_in_the_end", least=2, margin=100)
-DOWNTIME: Final = TrialMeasure("unserved_s", least=1, margin=10)
+DOWNTIME: Final = TrialMeasure("total_downtime_s", least=1, margin=10)
 """Heuristic: the margins exclude what timer phases alone change, such as a write in flight."""
 
 _MEASURES: Final = (SPLIT_BRAIN, LASTING_OUTAGE, LASTING_SPLIT_BRAIN, LOST_WRITES, DOWNTIME)

@@ -17,13 +17,13 @@ from sengu.experiments.simulation.trials.event_log import Milestones
 _SECONDS: Final = "{:,.1f}".format
 
 _HARMS: Final[dict[str, tuple[str, Formatter]]] = {
-    "unserved_s": ("downtime, s", _SECONDS),
+    "total_downtime_s": ("downtime, s", _SECONDS),
     "split_brain_s": ("split brain, s", _SECONDS),
     "lost_in_the_end": ("acknowledged writes lost", "{:,.0f}".format),
 }
 
 _UNFINISHED: Final = {
-    "unserved_s": "unserved_at_end",
+    "total_downtime_s": "outage_at_end",
     "down_s": "down_at_end",
     "split_brain_s": "split_brain_at_end",
     "lost_in_the_end": "split_brain_at_end",
@@ -106,13 +106,13 @@ def describe_user_impact(rows: Sequence[Milestones]) -> str:
 
 
 def _describe_single_trial(row: Milestones) -> str:
-    downtime_s = float(row["unserved_s"])
+    downtime_s = float(row["total_downtime_s"])
     if downtime_s:
         sentences = [f"Users were down for {format_elapsed(downtime_s)}."]
     else:
         sentences = ["Users were never down."]
 
-    if "unserved_at_end" in row:
+    if "outage_at_end" in row:
         sentences.append("They were still down at the end of the trial.")
     if "split_brain_at_end" in row:
         sentences.append("A split brain outlasted the trial.")
@@ -121,18 +121,18 @@ def _describe_single_trial(row: Milestones) -> str:
 
 def _describe_downtime(rows: Sequence[Milestones]) -> str:
     """Describe the downtime of the median and the worst trial."""
-    downtimes_s = [float(row["unserved_s"]) for row in rows]
+    downtimes_s = [float(row["total_downtime_s"]) for row in rows]
     if not any(downtimes_s):
         return "Users were never down."
 
     median_s = float(np.median(downtimes_s))
     median = format_elapsed(median_s)
-    unrecovered = sum("unserved_at_end" in row for row in rows)
+    unrecovered = sum("outage_at_end" in row for row in rows)
     if not unrecovered:
         worst = format_elapsed(max(downtimes_s))
         return f"Users were down for {median} (median), {worst} at worst."
 
-    if median_s >= _find_least_unfinished(rows, "unserved_s"):
+    if median_s >= _find_least_unfinished(rows, "total_downtime_s"):
         median = f"more than {median}"
     return (
         f"Users were down for {median} (median). "

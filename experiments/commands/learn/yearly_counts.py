@@ -70,6 +70,8 @@ def _count_in_year(min_outage_s: float, config: RunConfig) -> tuple[Counter[str]
     return (
         Counter(incident["cause"] for incident in incidents),
         Counter(
-            incident["cause"] for incident in incidents if incident["unserved_s"] >= min_outage_s
+            incident["cause"]
+            for incident in incidents
+            if incident["total_downtime_s"] >= min_outage_s
         ),
     )

@@ -10,7 +10,7 @@ from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.arguments import ArgumentError, report_write_errors
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.api.progress import print_status_once
-from sengu.experiments.api.studies import add_outages
+from sengu.experiments.api.studies import add_outages, open_years
 from sengu.experiments.commands.run.figure_options import (
     OPTION_KINDS,
     explain_waterfall_metric,
@@ -24,8 +24,7 @@ from sengu.experiments.study.annual_tables import estimate_study
 from sengu.experiments.study.context import read_context
 from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.result import StudyResult
-from sengu.experiments.study.storage import read_document, require_complete
-from sengu.experiments.study.stored_years import StoredYears
+from sengu.experiments.study.storage import read_document
 from sengu.sim.suggestions import did_you_mean
 
 
@@ -72,7 +71,7 @@ def _open_result(kind: str, directory: Path, options: PlotOptions) -> StudyResul
     """Read the estimates that a figure needs; raises NotDrawable without a complete study."""
     try:
         read_document(directory)
-        years = StoredYears(directory, require_complete(directory))
+        years = open_years(directory)
     except StudyRefused as error:
         raise NotDrawable(str(error)) from None
     context = read_context(directory).with_threshold(options.long_split_brain_s)

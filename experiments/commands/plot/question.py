@@ -84,7 +84,7 @@ def plot(
         by: for waterfall, stage or cause. For curve, the parameter on the x-axis.
         metric: downtime, split-brain or writes-lost. waterfall adds split-brain-risk.
             heat adds worst-year, pages, false-failovers,
-            missed-failovers, needless-failovers; convergence adds availability, recovery-debt.
+            missed-failovers, needless-failovers; convergence adds failed-requests, recovery-debt.
             curve takes those of heat, split-brain-risk, overload, true-failovers, false-removals,
             detection-time, failover-outage, busiest-share, peak-load or a JSON key; A,B draws two.
             nines takes up to four of the named ones, a panel for each; pareto takes one.

@@ -15,9 +15,12 @@ from sengu.experiments.api.arguments import (
 from sengu.experiments.api.designs import load_scripts
 from sengu.experiments.api.display import format_paragraph
 from sengu.experiments.api.studies import (
+    awaits_model,
     complete_context,
     continue_study,
+    finish_model_study,
     load_estimates,
+    open_years,
 )
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.commands.run.promises import (
@@ -25,16 +28,16 @@ from sengu.experiments.commands.run.promises import (
     derive_slo_exit_code,
 )
 from sengu.experiments.commands.sweep.answer import Sweep
-from sengu.experiments.study.analysis.sweep.grid import find_swept_paths, list_swept_keys
+from sengu.experiments.study.analysis.sweep.grid import find_swept_paths
 from sengu.experiments.study.context import read_context, save_context
 from sengu.experiments.study.execution import Execution, end_study
-from sengu.experiments.study.result import StudyResult
-from sengu.experiments.study.spec_json import has_same_source
+from sengu.experiments.study.result import PlannedYears, StudyResult
+from sengu.experiments.study.spec_json import read_swept_values
 from sengu.experiments.study.storage import (
     count_failed_runs,
+    is_unfinished,
     read_document,
     read_stopping_outcome,
-    require_complete,
 )
 from sengu.experiments.study.stored_years import StoredYears
 
@@ -70,9 +73,8 @@ def open_study(directory: Path | str, *, scripts: Script | Sequence[Script] = ()
     to replay incidents. Raises StudyRefused if there is no complete study.
     """
     load_scripts(scripts)
-    path = Path(directory)
-    years = StoredYears(path, require_complete(path))
-    return _wrap(years, years, None)
+    years = open_years(Path(directory))
+    return _wrap(years, Path(directory), None)
 
 
 def resume_results(
@@ -93,11 +95,20 @@ def resume_results(
         raise ArgumentError("max_time", problem)
     ran_out = stopping is not None and stopping.limit == "time"
     continues = ran_out and has_more_time and not as_is
+    if is_unfinished(directory) and awaits_model(directory) and not as_is:
+        result = finish_model_study(directory, read_context(directory), execution)
+        if long_split_brain_s is not None:
+            result = _load_result(directory, long_split_brain_s, execution)
+        return _wrap(result, directory, slo)
+
     if failed is None or continues:
-        years = end_study(directory) if as_is else continue_study(directory, execution)
-        return _wrap(_load_result(years, long_split_brain_s, execution), years, slo)
-    years = StoredYears(directory, failed)
-    results = _wrap(_load_result(years, long_split_brain_s, execution), years, slo)
+        if as_is:
+            end_study(directory)
+        else:
+            continue_study(directory, execution)
+        return _wrap(_load_result(directory, long_split_brain_s, execution), directory, slo)
+
+    results = _wrap(_load_result(directory, long_split_brain_s, execution), directory, slo)
     # The stopping outcome was reported when the study finished.
     message = f"{directory}: the study is already complete"
     if has_more_time and not ran_out:
@@ -107,25 +118,26 @@ def resume_results(
 
 
 def _load_result(
-    years: StoredYears, long_split_brain_s: float | None, execution: Execution
+    directory: Path, long_split_brain_s: float | None, execution: Execution
 ) -> StudyResult:
-    """Return the result of a resumed study, after any work that follows its whole years."""
-    context = read_context(years.directory)
+    """Return the result of a complete study, after any work that follows its whole years."""
+    years = open_years(directory, execution)
+    context = read_context(directory)
     if context.needs_outages:
         context = complete_context(context, years.study, execution)
-        save_context(years.directory, context)
+        save_context(directory, context)
     return load_estimates(years, context.with_threshold(long_split_brain_s), execution)
 
 
-def _wrap(source: StudyResult | StoredYears, years: StoredYears, slo: SloRequest | None) -> Results:
+def _wrap(
+    source: StudyResult | StoredYears | PlannedYears, directory: Path, slo: SloRequest | None
+) -> Results:
     """Return the results of a sweep, or those of any other study."""
-    context = read_context(years.directory)
-    if context.paths:
-        return ReopenedSweep(source, slo=slo, base=context.base, paths=context.paths)
-    # Before 0.11.0, only the names of its points marked a sweep.
-    document = years.document
-    keys = list_swept_keys([(point["design"], point["profile"]) for point in document["points"]])
-    if not keys or has_same_source(document):
+    context = read_context(directory)
+    values = read_swept_values(source.document)
+    if not values:
         return Results(source, slo=slo)
-    paths = find_swept_paths(document, keys)
-    return ReopenedSweep(source, slo=slo, base="sweep", paths=[*paths.values()])
+
+    keys = next(iter(values.values()))
+    paths = context.paths or [*find_swept_paths(source.document, keys).values()]
+    return ReopenedSweep(source, slo=slo, base=context.base or "sweep", paths=paths)

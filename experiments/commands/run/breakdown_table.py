@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
     from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
 
-_DOWNTIME_COLUMN: Final = DOWNTIME.frame_column
+_DOWNTIME_COLUMN: Final = DOWNTIME.number
 
 
 def tabulate_breakdown(estimates: AnnualEstimates, by: str) -> pd.DataFrame:
@@ -37,14 +37,14 @@ def tabulate_breakdown(estimates: AnnualEstimates, by: str) -> pd.DataFrame:
         for point, breakdown in by_point.items():
             for cause, share in breakdown.parts.items():
                 parts = means.setdefault(point, {})
-                parts.setdefault(cause, {})[metric.frame_column] = share.mean
+                parts.setdefault(cause, {})[metric.number] = share.mean
 
-    columns = [_DOWNTIME_COLUMN, *(metric.frame_column for metric in other_harms)]
+    columns = [_DOWNTIME_COLUMN, *(metric.number for metric in other_harms)]
     rows = []
     for (design, profile), parts in means.items():
         missing = dict.fromkeys(columns, 0.0)
         if (design, profile) not in breakdowns.get(SPLIT_BRAIN_RISK, ()):
-            missing[SPLIT_BRAIN_RISK.frame_column] = math.nan
+            missing[SPLIT_BRAIN_RISK.number] = math.nan
         for key, by_column in parts.items():
             numbers = [by_column.get(column, missing[column]) for column in columns]
             rows.append((design, profile, key, _label(key, by), *numbers))

@@ -7,8 +7,6 @@ from operator import itemgetter
 from typing import TYPE_CHECKING
 
 from sengu.experiments.annual.harm import DOWN, LOST, SPLIT
-from sengu.experiments.results.metrics import DOWNTIME
-from sengu.experiments.results.swept_values import parse_swept_values
 from sengu.experiments.results.tables import Tables
 from sengu.experiments.study.analysis.periods import PERIODS
 from sengu.experiments.study.analysis.sweep.grid import (
@@ -24,26 +22,25 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import Point
     from sengu.experiments.study.failover_outages import FailoverOutages
 
+SweptValues = Mapping[str, Mapping[str, str]]
+"""The values of each point of a sweep, by its name; empty for any other study."""
+
 _DRAWN_COLUMNS = {"total_downtime_s": DOWN, "split_brain_s": SPLIT, "writes_lost": LOST}
 """The columns of the drawn years, each with its index in an incident's vector of harms."""
 
 
-def convert_tables(stored: Tables) -> Tables:
+def convert_tables(stored: Tables, values: SweptValues) -> Tables:
     """Return the tables with plain numeric types and derived columns.
 
     Numbers are ``int64`` or ``float64``; a count column with failed runs becomes ``float64`` with
     NaN. A column is appended for each swept parameter, and ``incidents`` also gets the month.
-    ``runs`` and ``incidents`` get ``total_downtime_s``.
     """
-    designs = list(dict.fromkeys(stored.runs["design"]))
-    converted = [add_swept_columns(convert_to_numpy_types(table), designs) for table in stored]
+    converted = [add_swept_columns(convert_to_numpy_types(table), values) for table in stored]
     tables = Tables(*converted)
 
     month = tables.incidents["start_s"] // PERIODS["month"] + 1
     incidents = tables.incidents.assign(month=month.astype("int64"))
-    return tables._replace(
-        runs=add_total_downtime(tables.runs), incidents=add_total_downtime(incidents)
-    )
+    return tables._replace(incidents=incidents)
 
 
 def tabulate_drawn_years(totals: Mapping[Point, YearlyTotal]) -> pd.DataFrame:
@@ -60,12 +57,7 @@ def tabulate_drawn_years(totals: Mapping[Point, YearlyTotal]) -> pd.DataFrame:
             # An overlap corrects the sum of two incidents, and can be negative.
             columns[column] = yearly.clip(0)
         tables.append(pd.DataFrame(columns))
-    return add_swept_columns(pd.concat(tables, ignore_index=True))
-
-
-def add_total_downtime(table: pd.DataFrame) -> pd.DataFrame:
-    """Append the printed downtime under its standard name; ``downtime_s`` excludes split brain."""
-    return table.assign(total_downtime_s=table[DOWNTIME.column])
+    return pd.concat(tables, ignore_index=True)
 
 
 def add_failover_columns(table: pd.DataFrame, outages: FailoverOutages) -> pd.DataFrame:
@@ -92,26 +84,16 @@ def convert_to_numpy_types(table: pd.DataFrame) -> pd.DataFrame:
     return table.astype(numpy_types)
 
 
-def add_swept_columns(table: pd.DataFrame, designs: Sequence[str] | None = None) -> pd.DataFrame:
+def add_swept_columns(table: pd.DataFrame, values: SweptValues) -> pd.DataFrame:
     """Add a column for each swept parameter, if the designs are the points of a sweep.
 
     A duration is in seconds, and is repeated as ``NAME_s``, which all tables of a sweep share.
-    Non-numeric values stay text. ``designs`` defaults to those of the table.
+    Non-numeric values stay text.
     """
-    if designs is None:
-        designs = list(dict.fromkeys(table.get("design", ())))
-
-    # The designs are a sweep only if their names all state the same parameters.
-    values_by_design = {design: parse_swept_values(design) for design in designs}
-    parameter_lists = {tuple(values) for values in values_by_design.values()}
-    if len(parameter_lists) != 1:
-        return table
-    (parameters,) = parameter_lists
-
     columns: dict[str, Sequence[object]] = {}
     durations: dict[str, Sequence[object]] = {}
-    for parameter in parameters:
-        texts = [values_by_design[design][parameter] for design in designs]
+    for parameter in next(iter(values.values()), {}):
+        texts = [point[parameter] for point in values.values()]
         columns[parameter] = parse_numeric_values(texts) or texts
         if seconds := parse_durations_s(texts):
             durations[f"{parameter}_s"] = seconds
@@ -119,6 +101,6 @@ def add_swept_columns(table: pd.DataFrame, designs: Sequence[str] | None = None)
     new_columns = {}
     for name, column in (columns | durations).items():
         if name not in table.columns:
-            value_of_design = dict(zip(designs, column, strict=True))
+            value_of_design = dict(zip(values, column, strict=True))
             new_columns[name] = table["design"].map(value_of_design)
     return table.assign(**new_columns)

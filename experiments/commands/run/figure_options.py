@@ -9,7 +9,7 @@ from typing import Final
 
 from sengu.experiments.figures.plot_options import PlotOptions
 from sengu.experiments.phrases import join_words
-from sengu.experiments.results.metrics import DOWNTIME, HARM, SPLIT_BRAIN_RISK
+from sengu.experiments.results.metrics import DOWNTIME, HARM, SPLIT_BRAIN_RISK, to_word
 from sengu.models.base.spec.remarks import user_stacklevel
 
 OPTION_KINDS: Final = {
@@ -55,7 +55,7 @@ def _list_ignored(kind: str, options: PlotOptions) -> Iterator[tuple[str, str]]:
 
 def explain_waterfall_metric(options: PlotOptions) -> str:
     """Return why a waterfall cannot draw the chosen metric; "" if it can."""
-    word = (options.metric or DOWNTIME.word).replace("_", "-")
+    word = to_word(options.metric or DOWNTIME.word).replace("_", "-")
     words = [metric.word for metric in WATERFALL_METRICS]
     if word not in words:
         return f"a waterfall draws one of {join_words(words, 'or')}"

@@ -32,26 +32,30 @@ from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimates import NUMBERS
 from sengu.experiments.results.metrics import (
     DOWNTIME,
+    FAILED_REQUESTS,
     FAILOVERS_FALSE,
     FAILOVERS_MISSED,
     FAILOVERS_NEEDLESS,
     HARM,
     HARM_COLUMNS,
     PAGES,
+    REQUEST_SUCCESS,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
     WORST_YEAR,
     WRITES_LOST,
     Metric,
+    to_word,
 )
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.results.statistics.interval import NONE_SEEN
 from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.study.analysis.loads import measure_balances
 from sengu.experiments.study.analysis.sweep.changes import SweptPoints
 from sengu.experiments.study.analysis.sweep.conclusion import (
     describe_total_risk,
 )
-from sengu.experiments.study.analysis.sweep.grid import list_swept_keys, parse_numeric_values
+from sengu.experiments.study.analysis.sweep.grid import parse_numeric_values
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.analysis.sweep.labels import collect_values
 from sengu.experiments.study.analysis.sweep.metrics import (
@@ -140,7 +144,7 @@ def draw_figure(kind: str, result: StudyResult, options: PlotOptions, target: Pl
 def _resolve_metric(study: StoredStudy, kind: str) -> str:
     """Return the entry of `METRICS` for the chosen metric; by default for downtime."""
     known = METRICS[kind]
-    name = study.choice.metric or DOWNTIME.word
+    name = to_word(study.choice.metric or DOWNTIME.word)
     return known[read_choice("metric", name, list(known))]
 
 
@@ -165,7 +169,7 @@ def choose_default_figure(
     chosen metrics, axes or labels, it gets curves over its first parameter.
     """
     summaries = result.estimates.summaries
-    if not list_swept_keys([summary.point for summary in summaries]):
+    if not result.swept_values:
         return "pareto" if len(summaries) > 1 else "ccdf", options
 
     has_labels = options.list_curve_texts() or options.x_label or options.y_labels
@@ -175,7 +179,7 @@ def choose_default_figure(
     if len(sweep.groups) > 1 and len(summaries) <= _MAX_BARS:
         return "nines", options
 
-    values = collect_values(summary.design for summary in summaries)
+    values = collect_values(result.swept_values.values())
     for parameter in sweep.settings or sweep.names:
         if parse_numeric_values(values[parameter]):
             return "curve", replace(options, by=parameter)
@@ -357,16 +361,22 @@ def _replace_endless_outage(study: StoredStudy, metrics: list[Metric]) -> list[M
 
 def _measure_missing(study: StoredStudy, metric_names: set[str]) -> StoredStudy:
     """Return the study with the runs and trials that the metrics of a curve need."""
-    only_in_years = set(NUMBERS) - set(study.summaries[0].numbers)
-    if metric_names & only_in_years:
-        study = study.simulate_years()
-
     result = study.result
-    needs_loads = any(metric.word in metric_names for metric in LOAD_METRICS)
-    if needs_loads and result.load_runs is None:
-        result.simulate_years()  # From now on, these are its load runs.
+    if only_in_years := metric_names & (NUMBERS.keys() - study.summaries[0].numbers.keys()):
+        measured = {
+            summary.point: {
+                name: summary.numbers[name] for name in only_in_years & summary.numbers.keys()
+            }
+            for summary in result.simulate_years().summaries
+        }
+        result = replace(result, measured=measured)
 
-    needs_outages = FAILOVER_OUTAGE.word in metric_names
+    needs_loads = any({metric.word, metric.number} & metric_names for metric in LOAD_METRICS)
+    if needs_loads and result.own_years is None and not result.context.loads:
+        loads = tuple(measure_balances(result.simulate_years()))
+        result = replace(result, context=replace(result.context, loads=loads))
+
+    needs_outages = {FAILOVER_OUTAGE.word, FAILOVER_OUTAGE.number} & metric_names
     if needs_outages and result.context.outages is None and result.study:
         outages = measure_failover_outages(result.study, workers=1)
         result = replace(result, context=replace(result.context, outages=outages))
@@ -376,9 +386,7 @@ def _measure_missing(study: StoredStudy, metric_names: set[str]) -> StoredStudy:
 def _list_swept_parameters(study: StoredStudy) -> tuple[str, ...]:
     """Return the parameters of the selected points; raises NotDrawable if they are no sweep."""
     parameters = _find_shared_parameters(study.selected_summaries)
-    # A sweep has at least two points; a single design may merely have "=" in its name.
-    is_single = len({summary.design for summary in study.summaries}) < 2
-    if is_single or not parameters:
+    if not parameters:
         raise NotDrawable("a curve needs a sweep: sengu sweep DESIGN --vary PATH=V1,V2 --out DIR")
     return parameters
 
@@ -528,7 +536,7 @@ def _get_period(study: StoredStudy) -> str:
 
 def _estimate_years_needed(study: StoredStudy, metric_name: str) -> dict[tuple[str, str], int]:
     """Return the years required by each design and profile whose sample is too small."""
-    numbers = {"availability": "availability"} | {metric.word: metric.number for metric in HARM}
+    numbers = {FAILED_REQUESTS: REQUEST_SUCCESS} | {metric.word: metric.number for metric in HARM}
     number = numbers.get(metric_name, "")
 
     years_needed = {}

@@ -44,11 +44,12 @@ def find_swept_metric(text: str, numbers: Collection[str] = ()) -> Metric:
 
 
 def _find_total(name: str, numbers: Collection[str]) -> Metric:
-    """Look up a metric of the whole design, by its key in ``numbers`` or its command-line name."""
+    """Look up a metric of the whole design, by a column's name or its command-line name."""
+    for metric in SWEPT:
+        if name and name in (metric.number, metric.column):
+            return metric
+
     if name in numbers:
-        for metric in SWEPT:
-            if metric.number == name:
-                return metric
         heading = METRICS[name].label if name in METRICS else ""
         return Metric(
             column="",

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.api.display import Renderable
-from sengu.experiments.commands.run.data_frames import add_swept_columns
+from sengu.experiments.commands.run.data_frames import SweptValues, add_swept_columns
 from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.trials.fault_row import fault_row
@@ -97,6 +97,10 @@ class Promises(Renderable, list[Promise]):
     states the verdict in words.
     """
 
+    def __init__(self, verdicts: Iterable[Promise], values: SweptValues) -> None:
+        super().__init__(verdicts)
+        self._values = values
+
     @property
     def frame(self) -> pd.DataFrame:
         """A data frame with one row per design and profile.
@@ -127,7 +131,9 @@ class Promises(Renderable, list[Promise]):
             }
             for verdict in self
         ]
-        return add_swept_columns(pd.DataFrame(rows).astype({"years_needed": "float64"}))
+        return add_swept_columns(
+            pd.DataFrame(rows).astype({"years_needed": "float64"}), self._values
+        )
 
     def parts(self) -> Iterable[Table | str]:
         from rich import box

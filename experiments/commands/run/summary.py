@@ -63,11 +63,12 @@ class Summary(Renderable):
         """A data frame with one row per metric and its 95 % confidence interval.
 
         Columns: design, profile, runs (successful ones), period (year or run), metric (such as
-        ``unserved_minutes_per_year``), estimate, low, high, events, thin (too few events for a
+        ``downtime_min_per_year``), estimate, low, high, events, thin (too few events for a
         reliable mean), p_any_high (if no event was seen, the upper bound on the share of periods
         with an event), text, and any swept parameters (durations in s).
         """
-        return add_swept_columns(metrics_table(self.designs))
+        values = {summary.design: summary.swept_values for summary in self.designs}
+        return add_swept_columns(metrics_table(self.designs), values)
 
     def of(self, design: str, profile: str | None = None) -> DesignSummary:
         """Return the summary of one design and profile; raises ValueError if there is none."""

@@ -26,7 +26,7 @@ from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.formatting import short_number
-from sengu.experiments.results.metrics import DOWNTIME, Metric
+from sengu.experiments.results.metrics import DOWNTIME, Metric, to_word
 from sengu.experiments.results.number_table import (
     ROUGH_NOTE,
     difference_cell,
@@ -143,7 +143,7 @@ def analyse_sensitivity(
     force: bool,
 ) -> Sensitivity:
     """Simulate the ends of each range, or a joint sample; see also `build_varied_study`."""
-    metric = read_choice("metric", metric, tuple(MEASURES))
+    metric = read_choice("metric", to_word(metric), tuple(MEASURES))
     read_choice("method", method, METHODS)
     try:
         ranges = [range_of(variation) for variation in read_variations(vary)]
@@ -164,8 +164,8 @@ def analyse_sensitivity(
         estimates = effects(result, ranges, metric)
         frame = effects_to_frame(estimates)
         results = Results(replace(result, effects=frame), notes)
-        if result.stored_years is not None:
-            save_effects(frame, result.stored_years.directory)
+        if result.directory is not None:
+            save_effects(frame, result.directory)
         table = build_effects_table(estimates, metric)
         return Sensitivity(frame, table, results, MEASURES[metric])
     measure = MEASURES[metric]
@@ -176,8 +176,8 @@ def analyse_sensitivity(
         indices = analyse(cast("Method", method), ranges, cube, values, errors, seed)
     except ValueError as error:
         raise ArgumentError("method", f"{method}: {error}") from None
-    if result.stored_years is not None:
-        save_effects(indices.table, result.stored_years.directory, f"{method}.csv")
+    if result.directory is not None:
+        save_effects(indices.table, result.directory, f"{method}.csv")
     excluded = f", {indices.left_out} excluded for failed runs" if indices.left_out else ""
     unit = f",{measure.unit}" if measure.unit else ""
     title = (

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from dataclasses import asdict, replace
+from dataclasses import asdict
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -64,10 +64,9 @@ from sengu.experiments.study.analysis.sweep.no_effect import describe_ineffectiv
 from sengu.experiments.study.context import StudyContext
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.plan import Study
-from sengu.experiments.study.result import StudyResult
+from sengu.experiments.study.result import PlannedYears, StudyResult
 from sengu.experiments.study.stored_years import StoredYears
 from sengu.models.base.override import parse_override
-from sengu.sim.clock import YEAR_NS
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -106,7 +105,7 @@ def run_sweep(
     except ValueError as error:
         raise ArgumentError("vary", str(error)) from None
     with attribute_errors_to("--vary", paths):
-        study = build_varied_study(design, profile, points, request, notes.add)
+        study = build_varied_study(design, profile, points, request, notes.add, is_sweep=True)
     stores = (store for point in study.points for store in point.design.stores)
     require_stores(metrics, stores, has_model=study.estimator == "annual")
 
@@ -124,16 +123,12 @@ def run_sweep(
         current=current_by_name,
         metrics=tuple(requested.word for requested in metrics),
         needs_outages=designs_differ or FAILOVER_OUTAGE in metrics,
+        needs_loads=study.estimator == "annual" and _needs_loads(study, metrics),
         base=design.name,
         paths=tuple(paths),
         caption=caption_design(design, request.settings),
     )
     result = simulate_study(study, execution, out, context, force=force)
-
-    # The annual model does not measure the load of each instance, so runs of a month do.
-    if not result.has_years and _needs_loads(study, metrics):
-        month = replace(study, horizon_ns=YEAR_NS // 12, life_runs=1, estimator="years")
-        result = replace(result, short_runs=simulate_study(month, execution).load_runs)
 
     for warning in describe_missing_operators(study, result):
         notes.add(warning)
@@ -183,7 +178,7 @@ class Sweep(Results):
 
     def __init__(
         self,
-        stored: StudyResult | StoredYears,
+        stored: StudyResult | StoredYears | PlannedYears,
         notes: Sequence[str] = (),
         slo: SloRequest | None = None,
         site_losses: Sequence[str] = (),

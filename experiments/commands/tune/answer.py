@@ -64,7 +64,6 @@ from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.config_files.base.instructions import Step
 from sengu.experiments.fixes.text.report import indent_steps
 from sengu.experiments.results.metrics import (
-    CLASS_DOWN,
     DOWNTIME,
     FAILOVERS_NEEDLESS,
     SPLIT_BRAIN,
@@ -86,11 +85,7 @@ if TYPE_CHECKING:
     from sengu.experiments.figures.picture import Picture
     from sengu.models.assembly.design.design import DesignSpec
 
-_INTERVAL_COLUMNS: Final = {
-    f"{metric.column}_per_year": metric
-    for metric in (CLASS_DOWN, DOWNTIME, SPLIT_BRAIN, FAILOVERS_NEEDLESS, WRITES_LOST)
-}
-"""The yearly metrics that get a confidence interval, by their column."""
+_YEARLY_METRICS: Final = (DOWNTIME, SPLIT_BRAIN, FAILOVERS_NEEDLESS, WRITES_LOST)
 
 BOUNDS: Final = {"needless-failovers": FAILOVERS_NEEDLESS, "writes-lost": WRITES_LOST}
 """The metrics that ``at_most`` can limit, by their name on the command line."""
@@ -351,14 +346,11 @@ class Tuning(Rows):
         row |= {
             "wait_median_s": round(result.wait_s, 3),
             "wait_p90_s": round(result.long_wait_s, 3),
-            "downtime_s_per_year": round(result.mean_of(CLASS_DOWN), 3),
-            "unserved_s_per_year": round(result.mean_of(DOWNTIME), 3),
-            "split_brain_s_per_year": round(result.mean_of(SPLIT_BRAIN), 3),
-            "failovers_needless_per_year": round(result.mean_of(FAILOVERS_NEEDLESS), 4),
-            "writes_lost_per_year": round(result.mean_of(WRITES_LOST), 1),
         }
-        for column, metric in _INTERVAL_COLUMNS.items():
-            row |= bound_columns(result, metric, column)
+        for metric in _YEARLY_METRICS:
+            columns = {metric.number: result.mean_of(metric)}
+            columns |= bound_columns(result, metric, metric.number)
+            row |= {name: round(value / metric.scale, 4) for name, value in columns.items()}
         return row
 
     def json(self) -> object:

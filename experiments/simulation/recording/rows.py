@@ -38,9 +38,9 @@ def run_row(point: Point, recorder: Recorder) -> Row:
         "status": "ok",
         "error": "",
         "horizon_s": horizon_s,
-        "availability": min(1.0, totals["served_s"] / horizon_s),
+        "request_success_share": min(1.0, totals["served_s"] / horizon_s),
         **{column: recorder.class_seconds(name) for name, column in _CLASS_COLUMNS.items()},
-        "split_brain_unserved_s": recorder.split_unserved_s,
+        "split_brain_downtime_s": recorder.split_unserved_s,
         "split_brain_written_s": recorder.split_written_s,
         **{column.name: totals[column.name] for column in RUNS if column.name in totals},
         "name_empty_s": recorder.name_state_seconds("empty"),
@@ -48,7 +48,7 @@ def run_row(point: Point, recorder: Recorder) -> Row:
         "name_double_s": recorder.name_state_seconds("double"),
         "recovery_debt_s": to_seconds(recorder.debt.totals_ns.get(True, 0)),
         "incidents": len(recorder.incidents),
-        "unserved_s": recorder.unserved_s,
+        "total_downtime_s": recorder.unserved_s,
         "service_year": recorder.earlier_runs + 1,
         "escalated_s": recorder.escalated_s,
         "masters": " ".join(read_masters(recorder.world)),
@@ -101,14 +101,14 @@ def _incident_row(point: Point, number: int, incident: Incident, origin_ns: int)
         "cause": incident.cause,
         "target": incident.target,
         "faults": incident.faults,
-        "downtime_s": to_seconds(class_ns.get("down", 0)),
+        "class_down_s": to_seconds(class_ns.get("down", 0)),
         "split_brain_s": to_seconds(class_ns.get("split-brain", 0)),
         "degraded_s": to_seconds(class_ns.get("degraded", 0)),
         "unprotected_s": to_seconds(class_ns.get("unprotected", 0)),
         "writes_lost": incident.writes_lost,
         "failovers_true": incident.failovers_true,
         "failovers_false": incident.failovers_false,
-        "unserved_s": incident.unserved_s,
+        "total_downtime_s": incident.unserved_s,
         "escalated_s": incident.escalated_s,
         "longest_split_s": to_seconds(max(incident.episode_ns.values(), default=0)),
         "longest_fault_s": incident.longest_fault_s,
@@ -122,8 +122,8 @@ def cause_rows(point: Point, recorder: Recorder) -> list[Row]:
     sums: dict[str, Row] = {}
     for incident in recorder.incidents:
         row = sums.setdefault(incident.cause, _empty_cause_row(point, incident.cause))
-        row["unserved_s"] += incident.unserved_s
-        row["downtime_s"] += to_seconds(incident.seconds_ns.get("down", 0))
+        row["total_downtime_s"] += incident.unserved_s
+        row["class_down_s"] += to_seconds(incident.seconds_ns.get("down", 0))
         row["split_brain_s"] += to_seconds(incident.seconds_ns.get("split-brain", 0))
         row["incidents"] += 1
     return [sums[cause] for cause in sorted(sums)]
@@ -131,7 +131,13 @@ def cause_rows(point: Point, recorder: Recorder) -> list[Row]:
 
 def _empty_cause_row(point: Point, cause: str) -> Row:
     key = {**point.columns(), "cause": cause}
-    return {**key, "downtime_s": 0.0, "split_brain_s": 0.0, "incidents": 0, "unserved_s": 0.0}
+    return {
+        **key,
+        "class_down_s": 0.0,
+        "split_brain_s": 0.0,
+        "incidents": 0,
+        "total_downtime_s": 0.0,
+    }
 
 
 def store_rows(point: Point, recorder: Recorder) -> list[Row]:
@@ -175,15 +181,15 @@ def stage_rows(point: Point, recorder: Recorder) -> list[Row]:
                 **point.columns(),
                 "incident": number,
                 "stage": stage,
-                "downtime_ns": stage_ns[stage],
-                "downtime_s": to_seconds(stage_ns[stage]),
+                "class_down_ns": stage_ns[stage],
+                "class_down_s": to_seconds(stage_ns[stage]),
             }
             for stage in STAGES
             if stage in stage_ns
         ]
 
     down_ns = recorder.classes.totals_ns.get("down", 0)
-    _check_sum("the run", (row["downtime_ns"] for row in rows), down_ns)
+    _check_sum("the run", (row["class_down_ns"] for row in rows), down_ns)
     return rows
 
 

@@ -26,7 +26,6 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary, Point
     from sengu.experiments.study.analysis.paired_comparison import Ranking
     from sengu.experiments.study.analysis.promise import Promise
-    from sengu.experiments.study.stored_years import StoredYears
 
 
 class AnnualEstimates(ABC):
@@ -124,11 +123,8 @@ class AnnualEstimates(ABC):
         """Describe what the means hide, such as a first year that differs from the others."""
 
     @abstractmethod
-    def describe_method(self, stored: StoredYears | None) -> Iterable[str]:
-        """Return notes on the method: why it was used, and its limits.
-
-        ``stored`` has the study's whole years, if any; a note says if they contradict the model.
-        """
+    def describe_method(self) -> Iterable[str]:
+        """Return notes on the method: why it was used, and its limits."""
 
     def to_json(self) -> list[dict[str, object]]:
         """Return each point's model estimates as plain values; none for whole years."""

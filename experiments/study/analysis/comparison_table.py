@@ -302,7 +302,7 @@ def rankings_to_json(rankings: Sequence[Ranking], hosts: Mapping[str, int]) -> d
     profiles = list(dict.fromkeys(ranking.profile for ranking in rankings))
     fronts = {profile: pareto_front(rankings, profile, hosts) for profile in profiles}
 
-    # Callers index the list by position. So each profile begins with CLASS_DOWN (``downtime_s``),
+    # Callers index the list by position. So each profile begins with CLASS_DOWN (``class_down_s``),
     # and the rankings by total downtime come after those of all profiles.
     def position(ranking: Ranking) -> tuple[bool, int, bool]:
         is_at_end = ranking.metric == DOWNTIME

@@ -30,6 +30,7 @@ if TYPE_CHECKING:
     from rich.table import Table
 
     from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.study.analysis.whole_years import WholeYears
     from sengu.experiments.study.plan import StudyPoint
     from sengu.experiments.study.result import StudyResult
     from sengu.experiments.study.stored_years import StoredYears
@@ -72,11 +73,13 @@ class Balance:
 
 
 def read_balances(result: StudyResult) -> list[Balance]:
-    """Return the measured load balance of each called application, reading one point at a time."""
-    runs = result.load_runs
-    if runs is None:
-        return []
+    """Return the load balance of each called application, if a study has measured it."""
+    runs = result.own_years
+    return list(result.context.loads) if runs is None else measure_balances(runs)
 
+
+def measure_balances(runs: WholeYears) -> list[Balance]:
+    """Return the load balance of each called application, reading one point at a time."""
     directory = runs.stored.directory
     row_ranges = read_row_ranges(directory, "loads")
     runs_per_shuffle: dict[str, int] = {}

@@ -16,7 +16,6 @@ from sengu.experiments.annual.summary import minutes_by_stage, summarise_year
 from sengu.experiments.results.downtime_breakdown import tabulate_parts
 from sengu.experiments.results.metrics import (
     DOWNTIME,
-    HARM,
     SPLIT_BRAIN_RISK,
     STUCK,
     Metric,
@@ -41,7 +40,6 @@ from sengu.experiments.study.analysis.promise import Promise
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sengu.experiments.study.stored_years import StoredYears
 
 _QUANTILES: Final = 1000
 """The number of evenly spaced quantiles that stand for the drawn years in a plot."""
@@ -56,6 +54,7 @@ class ModelEstimates(AnnualEstimates):
         totals: the model's estimate of each point.
         long_split_brain_s: the duration above which a split brain counts in the risk.
         versions: the versions of sengu that stored the model's tables.
+        values: the values of each point of a sweep, by its name.
     """
 
     def __init__(
@@ -63,17 +62,20 @@ class ModelEstimates(AnnualEstimates):
         totals: Mapping[Point, YearlyTotal],
         long_split_brain_s: float,
         versions: Sequence[str] = (),
+        values: Mapping[str, Mapping[str, str]] | None = None,
     ) -> None:
         self.totals = totals
         self.versions = versions
+        self._values = values or {}
         self._long_split_brain_s = long_split_brain_s
 
     @cached_property
     def summaries(self) -> list[DesignSummary]:
-        return [
-            summarise_year(design, profile, year, self._long_split_brain_s)
-            for (design, profile), year in self.totals.items()
-        ]
+        summaries: list[DesignSummary] = []
+        for (design, profile), year in self.totals.items():
+            summary = summarise_year(design, profile, year, self._long_split_brain_s)
+            summaries.append(replace(summary, swept_values=self._values.get(design, {})))
+        return summaries
 
     def estimate(self, point: Point, metric: Metric) -> Interval | None:
         return self.totals[point].estimate(metric, self._long_split_brain_s)
@@ -153,7 +155,7 @@ class ModelEstimates(AnnualEstimates):
     def _split(self, summary: DesignSummary) -> dict[str, dict[str, Interval]]:
         """Return a point's minutes of downtime a year, by "cause" and by "stage"."""
         stages = minutes_by_stage(self.totals[summary.point])
-        return {"cause": summary.unserved_minutes_by_cause, "stage": stages}
+        return {"cause": summary.downtime_by_cause, "stage": stages}
 
     def measure_stuck_shares(self) -> dict[Point, float]:
         shares = {}
@@ -196,16 +198,12 @@ class ModelEstimates(AnnualEstimates):
         else:
             yield self._add_name(worst, notes[worst])
 
-    def describe_method(self, stored: StoredYears | None) -> Iterator[str]:
+    def describe_method(self) -> Iterator[str]:
         yield from self._describe_data_losses()
         yield from self._describe_worst(
             partial(describe_wide_risk, longer_than_s=self._long_split_brain_s),
             measure=lambda year: year.risk(self._long_split_brain_s).high or 0.0,
         )
-
-        if stored is not None:
-            for summary in stored.summaries(self._long_split_brain_s):
-                yield from self._describe_contradictions(summary)
 
     def _describe_data_losses(self) -> Iterator[str]:
         """Yield each distinct note on data loss; it names its designs unless it concerns all."""
@@ -222,29 +220,6 @@ class ModelEstimates(AnnualEstimates):
                 designs = list(dict.fromkeys(design for design, _ in points))
                 yield describe_data_loss(self.totals[points[0]], designs)
 
-    def _describe_contradictions(self, years: DesignSummary) -> Iterator[str]:
-        """Yield a sentence for each harm whose interval in whole years misses the model's."""
-        for metric in HARM:
-            modelled = self._mean(years.point, metric)
-            counted = years.estimate(metric)
-            if counted is None or counted.low is None or counted.high is None:
-                continue
-            if counted.needed:  # There are too few years to trust the interval.
-                continue
-
-            margin = 1 / metric.scale  # One second, or one write.
-            if counted.high < (modelled.low or 0.0) - margin:
-                hint = "So few years can miss rare faults"
-            elif counted.low > (modelled.high or 0.0) + margin:
-                hint = "Check it with --years"
-            else:
-                continue
-            yield (
-                f"The {years.runs:,} whole years of {years.design} contradict the estimate "
-                f"of {metric.name}: {counted.text(metric.format, brief=True)} against "
-                f"{modelled.text(metric.format, brief=True)}. {hint}."
-            )
-
     def to_json(self) -> list[dict[str, object]]:
         entries = []
         for summary in self.summaries:
@@ -260,7 +235,7 @@ class ModelEstimates(AnnualEstimates):
                 ),
                 "numbers": _to_plain(summary.numbers),
                 "stores": stores,
-                "unserved_minutes_by_cause": _to_plain(downtime["cause"]),
+                "downtime_by_cause": _to_plain(downtime["cause"]),
                 "split_brain_risk_by_cause": _to_plain(summary.risk_by_cause),
                 "unserved_minutes_by_stage": _to_plain(downtime["stage"]),
             }

@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.results.metrics import (
-    CLASS_DOWN,
     DOWNTIME,
     FAILOVERS_FALSE,
     FAILOVERS_MISSED,
@@ -52,6 +51,13 @@ MEASURES: Final = {
     )
 }
 """Metrics by command-line name."""
+
+_OLD_NUMBERS: Final = {
+    "downtime_minutes_per_year": DOWNTIME.word,
+    "unserved_minutes_per_year": DOWNTIME.word,
+    "p_long_split_brain": SPLIT_BRAIN_RISK.word,
+}
+"""The metrics that had another name in the tables before format 10."""
 
 
 def build_tornado_points(ranges: Sequence[Range]) -> list[tuple[str, list[str]]]:
@@ -186,16 +192,16 @@ def load_effects(result: StudyResult) -> list[Effect]:
     """
     import pandas as pd
 
-    if result.stored_years is None:
+    directory = result.directory
+    if directory is None:
         raise ResultsError("this is not a sensitivity study with the one-at-a-time method")
 
-    directory = result.stored_years.directory
     path = directory / SENSITIVITY
     if not path.is_file():
         raise ResultsError(f"{directory} is not a sensitivity study: there is no {SENSITIVITY}")
 
     names_by_number = {measure.number: word for word, measure in MEASURES.items()}
-    names_by_number[CLASS_DOWN.number] = CLASS_DOWN.word
+    names_by_number |= _OLD_NUMBERS
     try:
         table = pd.read_csv(path, dtype=str)
         ranges = [

@@ -56,10 +56,10 @@ def sum_stages(
     totals_s = defaultdict[tuple[object, ...], float](float)
     # Older studies have no stages table.
     with suppress(ResultsError):
-        for rows in iter_batches(directory, "stages", (*by, "stage", "downtime_s")):
+        for rows in iter_batches(directory, "stages", (*by, "stage", "class_down_s")):
             chosen = rows.filter(compute.is_in(rows["stage"], pyarrow.array(stages)))
             for row in chosen.to_pylist():
-                totals_s[tuple(row[column] for column in by)] += row["downtime_s"]
+                totals_s[tuple(row[column] for column in by)] += row["class_down_s"]
     return totals_s
 
 

@@ -183,7 +183,7 @@ class WholeYears(AnnualEstimates):
     def describe_years(self) -> Iterable[str]:
         return describe_first_years(self.stored)
 
-    def describe_method(self, stored: StoredYears | None) -> Iterable[str]:
+    def describe_method(self) -> Iterable[str]:
         if self.fallback:
             yield f"These figures come from whole years, because {self.fallback}."
 

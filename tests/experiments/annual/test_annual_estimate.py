@@ -202,7 +202,7 @@ def test_whole_years_are_simulated_where_the_model_fails(restart, faults, reason
     year = estimate(design, profile(fault=faults))
     assert reason in describe_method(year)
     runs = sengu.run(design, profile(fault=faults), years=year.sample_size, workers=1).tables.runs
-    assert year.mean_of("down_s") == pytest.approx(runs["unserved_s"].mean())
+    assert year.mean_of("down_s") == pytest.approx(runs["total_downtime_s"].mean())
 
 
 @pytest.mark.usefixtures("few_trials")
@@ -356,7 +356,7 @@ def test_needless_failovers_match_whole_years() -> None:
     year = estimate(design, rates)
     (summary,) = sengu.run(design, rates, years=10, workers=1).summary().designs
     needless, down = (
-        summary.numbers[f"{name}_per_year"] for name in ("failovers_needless", "unserved_minutes")
+        summary.numbers[f"{name}_per_year"] for name in ("failovers_needless", "downtime_min")
     )
     assert needless.low < year.mean_of("needless_failovers") < needless.high
     assert down.low < year.mean_of("down_s") / 60 < down.high

@@ -228,7 +228,7 @@ def test_short_splits_in_a_long_incident_are_no_long_split_brain():
     results = sengu.run("deck-redis", cuts, years=10, workers=1)
     incidents = results.tables.incidents
     assert incidents["split_brain_s"].max() > 60 > incidents["longest_split_s"].max() > 10
-    assert results.summary().designs[0].numbers["p_long_split_brain"].estimate == 0
+    assert results.summary().designs[0].numbers["split_brain_risk"].estimate == 0
 
 
 def test_the_model_has_the_risk_at_any_threshold():

@@ -16,7 +16,7 @@ def test_rounds_match_whole_years() -> None:
     """Rounds would arrive at random, so that some years had none and others eight."""
     rates = {"planned": {"patch": reboots()}}
     year = estimate(ALONE, rates)
-    years_s = sengu.run(ALONE, rates, years=10, workers=1).tables.runs["unserved_s"]
+    years_s = sengu.run(ALONE, rates, years=10, workers=1).tables.runs["total_downtime_s"]
     drawn_s = year.distribution.totals()
     assert not year.fallback
     assert year.mean_of("down_s") == pytest.approx(years_s.mean(), rel=0.01)

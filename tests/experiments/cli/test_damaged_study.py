@@ -51,7 +51,7 @@ def replace_columns(path: Path) -> None:
 
 def replace_numbers_with_text(path: Path) -> None:
     table = pd.read_parquet(path)
-    table["replication"] = table["downtime_s" if "downtime_s" in table else "value"] = "first"
+    table["replication"] = table["class_down_s" if "class_down_s" in table else "value"] = "first"
     table.to_parquet(path)
 
 

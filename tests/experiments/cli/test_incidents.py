@@ -34,7 +34,7 @@ def test_the_worst_are_listed_first(study: Path, capsys: pytest.CaptureFixture[s
     """If this fails, a reader would look at an ordinary incident and think that it was the
     worst.
     """
-    down = [float(str(row["unserved_s"])) for row in list_incidents(study, capsys)]
+    down = [float(str(row["total_downtime_s"])) for row in list_incidents(study, capsys)]
     assert len(down) == 10 and down == sorted(down, reverse=True)
     split = list_incidents(study, capsys, "--sort", "split-brain", "--limit", "2")
     assert len(split) == 2 and split[0]["split_brain_s"] >= split[1]["split_brain_s"]  # type: ignore[operator]
@@ -51,7 +51,7 @@ def test_incidents_are_filtered(study: Path, capsys: pytest.CaptureFixture[str])
     )
     assert flaps and all(row["cause"] == "vpn-flap" and row["replication"] == 1 for row in flaps)
     long = list_incidents(study, capsys, "--min-downtime", "1min", "--limit", "999")
-    assert long and all(float(str(row["unserved_s"])) >= 60 for row in long)
+    assert long and all(float(str(row["total_downtime_s"])) >= 60 for row in long)
     assert main(["incidents", str(study), "--min-downtime", "1y"]) == 0
     assert capsys.readouterr().out == "no matching incidents\n"
 

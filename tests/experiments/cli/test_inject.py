@@ -43,9 +43,9 @@ def test_downtime_includes_outages_during_a_split_brain() -> None:
     trial, timeline = record_timeline(config)
     users = timeline.intervals.query("kind == 'class' and state == 'down'")
     assert row["down_s"] == pytest.approx(trial.class_seconds()["down"])
-    assert float(row["unserved_s"]) > float(row["down_s"])
-    assert row["unserved_s"] == pytest.approx(trial.recorder.unserved_s)
-    assert row["unserved_s"] >= (users["end_s"] - users["start_s"]).sum() > row["down_s"]
+    assert float(row["total_downtime_s"]) > float(row["down_s"])
+    assert row["total_downtime_s"] == pytest.approx(trial.recorder.unserved_s)
+    assert row["total_downtime_s"] >= (users["end_s"] - users["start_s"]).sum() > row["down_s"]
 
 
 def test_the_title_and_the_label_count_the_same_lost_writes() -> None:

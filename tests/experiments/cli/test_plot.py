@@ -88,7 +88,7 @@ def test_a_heat_map_shows_the_chosen_metric(sweep: Path, tmp_path: Path) -> None
 @pytest.mark.slow
 def test_an_incident_is_drawn_by_its_id(study: Path, tmp_path: Path) -> None:
     """If this fails, the figure would show a different incident from the one requested."""
-    incidents = read_tables(study).incidents.sort_values("unserved_s")
+    incidents = read_tables(study).incidents.sort_values("total_downtime_s")
     worst, other = (str(incidents["id"].iloc[place]) for place in (-1, -2))
     for words, name in (([], worst), ([other], other)):
         file = tmp_path / "incident.svg"

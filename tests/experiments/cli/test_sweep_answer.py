@@ -153,7 +153,7 @@ def test_a_gain_from_guessed_rates_is_called_so() -> None:
         parts = {guesses[0]: guessed_min, sourced: 20 - guessed_min}
         for summary, minutes in zip(sweep.summaries, (parts, {sourced: 10}), strict=True):
             for cause, amount in minutes.items():
-                summary.unserved_minutes_by_cause[cause] = Interval(amount, 0, 30, "", 9, 99)
+                summary.downtime_by_cause[cause] = Interval(amount, 0, 30, "", 9, 99)
         sweep = replace(sweep, inputs=dict.fromkeys(["x=1", "x=2"], inputs))
         return " ".join(conclude(judge_sweep(sweep)))
 

@@ -39,11 +39,11 @@ from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
 from sengu.experiments.results.schema import INCIDENTS, RUNS
 from sengu.experiments.results.statistics.interval import KNOWN_LONGEST, Interval
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.results.swept_values import parse_swept_values
 from sengu.experiments.results.tables import table_from_rows
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.analysis.sweep.record import SweepRecord
 from sengu.experiments.study.analysis.verdict import SignTestCounts, Verdict
+from sengu.experiments.study.spec_json import parse_point_name
 from tests.support.figure_texts import read_headings, require_readable
 from tests.support.given_sweeps import given_sweep
 from tests.support.given_years import plot_years
@@ -72,7 +72,7 @@ def make_harm_summaries(design: str, downtime: float, split_brain: float) -> lis
     return [
         (design, metric, value, value / 2, value * 2 or 9.0, 99 if value else 0)
         for metric, value in (
-            ("unserved_minutes_per_year", downtime),
+            ("downtime_min_per_year", downtime),
             ("split_brain_s_per_year", split_brain),
         )
     ]
@@ -107,7 +107,7 @@ def verdict(estimate: float, low: float, high: float, events: int = 40) -> Verdi
 
 def make_runs(design: str, minutes: list[float], **columns: list[float]) -> pd.DataFrame:
     """Return finished years with the given minutes of downtime."""
-    table = pd.DataFrame({"unserved_s": [60.0 * m for m in minutes], **columns})
+    table = pd.DataFrame({"total_downtime_s": [60.0 * m for m in minutes], **columns})
     table["replication"] = range(len(minutes))
     return table.assign(design=design, profile="cloud", status="ok", horizon_s=YEAR_S)
 
@@ -145,7 +145,7 @@ def sensitivity() -> pd.DataFrame:
         ("flaps", "0/year", "24/year", 4.0, 17.0, 10.0),
     ]
     columns = ["parameter", "low", "high", "at_low", "at_high", "base"]
-    return pd.DataFrame(rows, columns=columns).assign(metric="unserved_minutes_per_year")
+    return pd.DataFrame(rows, columns=columns).assign(metric="downtime_min_per_year")
 
 
 def sweep() -> SweepRecord:
@@ -372,9 +372,9 @@ def test_heat_map_has_one_cell_for_each_point_and_unseen_is_not_zero() -> None:
 
 def test_parameters_are_parsed_from_a_point_name() -> None:
     """If this fails, values that contain commas are split."""
-    assert parse_swept_values("down-after=5s, quorum=2") == {"down-after": "5s", "quorum": "2"}
-    assert parse_swept_values("hosts=[a, b], x.y=1") == {"hosts": "[a, b]", "x.y": "1"}
-    assert parse_swept_values("deck-redis") == {}
+    assert parse_point_name("down-after=5s, quorum=2") == {"down-after": "5s", "quorum": "2"}
+    assert parse_point_name("hosts=[a, b], x.y=1") == {"hosts": "[a, b]", "x.y": "1"}
+    assert parse_point_name("deck-redis") == {}
 
 
 @pytest.mark.parametrize(
@@ -481,14 +481,14 @@ def test_convergence_ends_at_the_estimate_of_all_years() -> None:
             for column in RUNS
             if column.kind != "text" and column.name != "replication"
         }
-        | {"horizon_s": YEAR_S, "downtime_s": 60.0 * (n % 3), "good_s": YEAR_S - 60.0 * (n % 3)}
-        | {"unserved_s": 60.0 * (n % 3)}
+        | {"horizon_s": YEAR_S, "class_down_s": 60.0 * (n % 3), "good_s": YEAR_S - 60.0 * (n % 3)}
+        | {"total_downtime_s": 60.0 * (n % 3)}
         for n in range(40)
     ]
     incidents = [
         {"design": "deck", "profile": "cloud", "replication": n, "id": f"deck/cloud/{n}/0"}
         | {column.name: 0 for column in INCIDENTS if column.kind != "text"}
-        | {"replication": n, "downtime_s": 60.0 * (n % 3), "unserved_s": 60.0 * (n % 3)}
+        | {"replication": n, "class_down_s": 60.0 * (n % 3), "total_downtime_s": 60.0 * (n % 3)}
         for n in range(40)
     ]
     table = convergence_table(
@@ -546,8 +546,8 @@ def test_load_shares_are_weighted_by_requests() -> None:
 def test_metrics_table_preserves_missing_bounds() -> None:
     """If this fails, an estimate without a bound acquires one in the data frame."""
     numbers = {
-        "nines": Interval(3.5, 3.1, float("inf"), "m", 10, 40),
-        "unserved_minutes_per_year": Interval(0.0, 0.0, None, "m", 10, 0, True, 0.26),
+        "availability_nines": Interval(3.5, 3.1, float("inf"), "m", 10, 40),
+        "downtime_min_per_year": Interval(0.0, 0.0, None, "m", 10, 0, True, 0.26),
     }
     table = metrics_table([DesignSummary("d", "p", 10, 0, 10.0, "year", 0, numbers)])
     assert list(table.columns) == list(METRICS)

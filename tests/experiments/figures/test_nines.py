@@ -83,7 +83,7 @@ def test_panels_are_evenly_spaced_below_a_long_title() -> None:
 def test_rough_estimates_and_upper_bounds_stay_visible() -> None:
     """If this fails, a zero or a mean of a dozen events is presented as certain."""
     before, after, short = summarise(dict.fromkeys(("before", "after", "short"), (38, 0.46, 9)))
-    before.numbers["uptime"] = Interval(0.999928, None, None, "", 100, 99)
+    before.numbers["availability"] = Interval(0.999928, None, None, "", 100, 99)
     before.numbers[SPLIT_BRAIN_RISK.number] = Interval(0.00095, 0.0007, 0.045, "", 100, 50)
     after.numbers[SPLIT_BRAIN_RISK.number] = Interval(0.0, 0.0, 0.09, "", 100, 0)
     after.numbers[WRITES_LOST.number] = Interval(50.0, 5.0, 7.7e6, "", 100, 12, thin=True)

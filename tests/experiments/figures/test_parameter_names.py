@@ -23,4 +23,6 @@ def test_a_setting_is_named_if_the_first_design_lacks_its_block() -> None:
         "every=never": {"operator": {"swaps": None}},
         "every=30d": {"operator": {"swaps": {"every": "30d"}}},
     }
-    assert name_swept({"designs": designs}, ["every"]) == {"every": "time between switchovers"}
+    assert name_swept({"designs": designs, "points": []}, ["every"]) == {
+        "every": "time between switchovers"
+    }

@@ -26,7 +26,7 @@ YEAR_S = 365.25 * 86_400
 def make_runs(design: str, minutes: list[float]) -> pd.DataFrame:
     """Return finished years with the given minutes of downtime."""
     rows = {"design": design, "profile": "cloud", "status": "ok", "horizon_s": YEAR_S}
-    return pd.DataFrame({"unserved_s": [60.0 * m for m in minutes]}).assign(
+    return pd.DataFrame({"total_downtime_s": [60.0 * m for m in minutes]}).assign(
         **rows, replication=range(len(minutes))
     )
 

@@ -43,17 +43,19 @@ def make_tables(incidents: list[Incident], service_years: tuple[int, ...] = (1, 
         for number, (cause, start_s, end_s) in enumerate(own):
             seconds[cause] = seconds.get(cause, 0.0) + end_s - start_s
             key = {"replication": run, "incident": number, "cause": cause, "target": cause.upper()}
-            harm = dict.fromkeys(("split_brain_s", "unserved_s"), end_s - start_s)
+            harm = dict.fromkeys(("split_brain_s", "total_downtime_s"), end_s - start_s)
             rows["incidents"].append(
                 make_row("incidents", **key, **harm, start_s=start_s, end_s=end_s)
             )
         for cause, split_s in (seconds or {"": 0.0}).items():
             key = {"replication": run, "cause": cause, "split_brain_s": split_s}
-            rows["causes"].append(make_row("causes", **key, unserved_s=split_s))
+            rows["causes"].append(make_row("causes", **key, total_downtime_s=split_s))
             rows["stores"].append(make_row("stores", **key, store="db"))
 
         total_s = sum(seconds.values())
-        harm = dict.fromkeys(("split_brain_s", "unserved_s", "split_brain_unserved_s"), total_s)
+        harm = dict.fromkeys(
+            ("split_brain_s", "total_downtime_s", "split_brain_downtime_s"), total_s
+        )
         key = {"replication": run, "status": "ok", "service_year": service_year}
         rows["runs"].append(
             make_row("runs", **key, **harm, horizon_s=YEAR_S, good_s=YEAR_S - total_s)
@@ -117,7 +119,7 @@ def test_the_sums_of_a_run_are_divided_among_the_origins() -> None:
 
     for parts, scale in (
         (summary.by_origin("split_brain_s_per_year"), 1),
-        (summary.by_origin("unserved_minutes_per_year"), 60),
+        (summary.by_origin("downtime_min_per_year"), 60),
     ):
         seconds = {cause: scale * part.estimate for cause, part in parts.items()}
         assert seconds == pytest.approx({"a": 60, "b": 120, AFTERMATH: 30})

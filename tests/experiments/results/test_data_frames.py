@@ -35,12 +35,12 @@ def test_numpy_and_scipy_accept_the_tables(results: sengu.Results) -> None:
     for table in results.tables:
         kinds = {str(kind) for kind in table.dtypes}
         assert kinds <= {"int64", "float64", "str"}
-    values = results.tables.runs[["downtime_s", "split_brain_s"]]
+    values = results.tables.runs[["class_down_s", "split_brain_s"]]
     assert np.cov(values.T).shape == (2, 2)
     assert np.isfinite(np.log(values.to_numpy() + 1)).all()
     factors = np.column_stack([np.ones(len(values)), values["split_brain_s"]])
-    assert np.linalg.lstsq(factors, values["downtime_s"].to_numpy(), rcond=None)[0].shape == (2,)
-    assert stats.linregress(values["split_brain_s"], values["downtime_s"]).rvalue <= 1
+    assert np.linalg.lstsq(factors, values["class_down_s"].to_numpy(), rcond=None)[0].shape == (2,)
+    assert stats.linregress(values["split_brain_s"], values["class_down_s"]).rvalue <= 1
 
 
 def test_a_failed_run_is_nan_not_zero() -> None:
@@ -66,7 +66,7 @@ def test_swept_parameters_have_columns(tmp_path: Path) -> None:
         "down-after-milliseconds_s",
     ]
     assert all(runs[name].dtype in ("int64", "float64") for name in names)
-    pivoted = runs.pivot_table(index=names[0], columns=names[1], values="downtime_s")
+    pivoted = runs.pivot_table(index=names[0], columns=names[1], values="class_down_s")
     assert pivoted.notna().all(axis=None)
     assert set(names) <= set(swept.summary().frame.columns)
 
@@ -75,18 +75,19 @@ def test_non_numeric_parameters_stay_text() -> None:
     """If this fails, booleans and host names would raise an error, or durations would be in
     nanoseconds.
     """
-    designs = ["wait=5s, reset=yes", "wait=1min, reset=no"]
-    table = add_swept_columns(pd.DataFrame({"design": designs}), designs)
+    values = {"a": {"wait": "5s", "reset": "yes"}, "b": {"wait": "1min", "reset": "no"}}
+    designs = list(values)
+    table = add_swept_columns(pd.DataFrame({"design": designs}), values)
     assert table["wait"].tolist() == [5.0, 60.0] and table["reset"].tolist() == ["yes", "no"]
     own = pd.DataFrame({"design": ["deck-redis", "wait=5s"]})
-    assert add_swept_columns(own, list(own["design"])).columns.tolist() == ["design"]
+    assert add_swept_columns(own, {}).columns.tolist() == ["design"]
 
 
 def test_months_add_up_to_the_year(results: sengu.Results) -> None:
     """If this fails, downtime would vanish between two months, or quiet months from the mean."""
     months = results.by("month")
     assert len(months) == 12 * len(results.tables.runs)
-    assert months["downtime_s"].sum() == pytest.approx(results.tables.runs["downtime_s"].sum())
+    assert months["class_down_s"].sum() == pytest.approx(results.tables.runs["class_down_s"].sum())
     assert set(results.tables.incidents["month"]) <= set(range(1, 13))
 
 
@@ -96,10 +97,12 @@ def test_an_outage_is_divided_among_its_months() -> None:
     month_s = YEAR_S / 12
     row = {"design": "d", "profile": "p", "replication": 4}
     row |= {"start_s": 0.5 * month_s, "end_s": 3.0 * month_s, "writes_lost": 5.0}
-    incidents = pd.DataFrame([{**row, "downtime_s": 2.5 * month_s, "split_brain_s": 0.0}])
-    incidents["unserved_s"] = 3.0 * month_s
+    incidents = pd.DataFrame([{**row, "class_down_s": 2.5 * month_s, "split_brain_s": 0.0}])
+    incidents["total_downtime_s"] = 3.0 * month_s
     months = split_by_period(runs.assign(horizon_s=YEAR_S), incidents, "month")
-    assert months["downtime_s"][:4].tolist() == pytest.approx([month_s / 2, month_s, month_s, 0.0])
+    assert months["class_down_s"][:4].tolist() == pytest.approx(
+        [month_s / 2, month_s, month_s, 0.0]
+    )
     assert months[list(HARMS)].sum().tolist() == pytest.approx([2.5 * month_s, 0, 5, 3 * month_s])
 
 
@@ -119,7 +122,7 @@ def test_the_probability_of_a_bad_month_has_an_interval(results: sengu.Results) 
     months = results.by("month")
     for row in probabilities.to_dict("records"):
         own = months[months["design"] == row["design"]]
-        assert row["seen"] == (own["downtime_s"] > 1800).sum()
+        assert row["seen"] == (own["class_down_s"] > 1800).sum()
         assert row["periods"] == len(own) == 72
         assert 0 <= row["low"] <= row["chance"] <= row["high"] <= 1
     assert (results.exceeds("0s", per="year")["chance"] == 1).all()

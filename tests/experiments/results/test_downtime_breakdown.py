@@ -23,8 +23,8 @@ def run_row(design: str, replication: int) -> dict[str, object]:
 
 def part_row(design: str, table: str, part: str, down_s: float) -> dict[str, object]:
     row: dict[str, object] = {c.name: 0 for c in TABLES[table] if c.kind != "text"}
-    row |= {"design": design, "profile": "cloud", "downtime_s": down_s}
-    row |= {"unserved_s": down_s} if "unserved_s" in row else {}
+    row |= {"design": design, "profile": "cloud", "class_down_s": down_s}
+    row |= {"total_downtime_s": down_s} if "total_downtime_s" in row else {}
     return row | {{"stages": "stage"}.get(table, "cause"): part}
 
 

@@ -6,9 +6,7 @@ import pytest
 
 from sengu.experiments.annual.harm import DOWN, LONG, LOST, MEASURED, SPLIT, coefficients_of
 from sengu.experiments.results.metrics import (
-    CLASS_DOWN,
     COUNTERS,
-    DOWNTIME,
     FAILOVER_COUNTERS,
     MODELLED,
     REPORTED_COUNTERS,
@@ -45,10 +43,3 @@ def test_the_harm_vector_begins_with_the_headline() -> None:
     """If this fails, code that indexes a harm vector reads the wrong harm."""
     names = [MEASURED[index] for index in (DOWN, SPLIT, LOST, LONG)]
     assert names == ["down_s", "split_brain_s", "writes_lost", "long_split_brains"]
-
-
-def test_each_released_name_of_downtime_keeps_its_meaning() -> None:
-    """If this fails, a user's program gets the downtime with or without split brain by mistake."""
-    assert (DOWNTIME.column, DOWNTIME.harm) == ("unserved_s", "down_s")
-    assert (CLASS_DOWN.column, CLASS_DOWN.harm) == ("downtime_s", "class_down_s")
-    assert (DOWNTIME.row_key, CLASS_DOWN.row_key) == ("unserved_s", "down_s")

@@ -17,7 +17,7 @@ from rich.console import Console
 from sengu.experiments.api.display import render_text
 from sengu.experiments.api.year_table import read_summary, year_table
 from sengu.experiments.commands.run.headline import headline
-from sengu.experiments.results.estimates import unserved_minutes
+from sengu.experiments.results.estimates import downtime_min
 from sengu.experiments.results.outages import Outages
 from sengu.experiments.results.parquet import read_tables, to_arrow
 from sengu.experiments.results.sample import Sample, read_sample
@@ -37,8 +37,12 @@ def run_row(
     """Return a finished one-year run with the given downtime."""
     row: dict[str, object] = {c.name: 0 for c in TABLES["runs"] if c.kind != "text"}
     row |= {"design": design, "profile": "cloud", "replication": replication, "status": "ok"}
-    row |= {"horizon_s": YEAR_S, "availability": 1 - down_s / YEAR_S, "downtime_s": down_s}
-    row |= {"good_s": YEAR_S - down_s, "writes_acked": 1e6, "unserved_s": down_s}
+    row |= {
+        "horizon_s": YEAR_S,
+        "request_success_share": 1 - down_s / YEAR_S,
+        "class_down_s": down_s,
+    }
+    row |= {"good_s": YEAR_S - down_s, "writes_acked": 1e6, "total_downtime_s": down_s}
     return row | more
 
 
@@ -46,16 +50,16 @@ def incident_row(design: str, replication: int, down_s: float) -> dict[str, obje
     """Return an incident with the given downtime."""
     row: dict[str, object] = {c.name: 0 for c in TABLES["incidents"]}
     row |= {"design": design, "profile": "cloud", "replication": replication}
-    row |= {"id": incident_id(design, "cloud", replication, 0), "downtime_s": down_s}
-    return row | {"cause": "crash", "target": "a01", "unserved_s": down_s}
+    row |= {"id": incident_id(design, "cloud", replication, 0), "class_down_s": down_s}
+    return row | {"cause": "crash", "target": "a01", "total_downtime_s": down_s}
 
 
 def cause_row(design: str, replication: int, cause: str, down_s: float) -> dict[str, object]:
     """Return a row that attributes downtime to a cause."""
     place = {"design": design, "profile": "cloud", "replication": replication, "cause": cause}
     return place | {
-        "downtime_s": down_s,
-        "unserved_s": down_s,
+        "class_down_s": down_s,
+        "total_downtime_s": down_s,
         "split_brain_s": 0.0,
         "incidents": 1,
     }
@@ -118,10 +122,10 @@ def test_nanoseconds_are_stored_exactly(tmp_path: Path) -> None:
     """If this fails, the stages of a long outage would not add up to its downtime."""
     ns = 2**54 + 1
     place = {"design": "weak", "profile": "cloud", "replication": 0, "incident": 0}
-    rows = [{**place, "stage": "repair", "downtime_ns": ns, "downtime_s": ns / 1e9}]
+    rows = [{**place, "stage": "repair", "class_down_ns": ns, "class_down_s": ns / 1e9}]
     tables = study()._replace(stages=table_from_rows("stages", rows))
     write_tables(tmp_path, tables)
-    assert list(read_tables(tmp_path).stages["downtime_ns"]) == [ns]
+    assert list(read_tables(tmp_path).stages["class_down_ns"]) == [ns]
 
 
 def test_a_study_without_incidents_can_be_written(tmp_path: Path) -> None:
@@ -140,7 +144,7 @@ def test_a_failed_run_is_a_row_without_measurements(tmp_path: Path) -> None:
     runs = conform("runs", pd.concat([tables.runs, table_from_rows("runs", [failed])]))
     write_tables(tmp_path, tables._replace(runs=runs))
     back = read_tables(tmp_path).runs
-    assert back["downtime_s"].iloc[-1] is pd.NA
+    assert back["class_down_s"].iloc[-1] is pd.NA
     assert back["error"].iloc[-1] == "run: ZeroDivisionError"
     summary = summarise(read_tables(tmp_path))[0]
     assert (summary.runs, summary.failed) == (40, 1)
@@ -152,7 +156,7 @@ def test_a_failed_run_is_a_row_without_measurements(tmp_path: Path) -> None:
     ("change", "message"),
     [
         ({"good_s": 5.0}, "weak/cloud/0 add up to"),
-        ({"downtime_s": None}, "downtime_s is missing in weak/cloud/0"),
+        ({"class_down_s": None}, "class_down_s is missing in weak/cloud/0"),
         ({"status": "maybe"}, "status must be ok or failed"),
         ({"pages": "many"}, "pages is not integer"),
         ({"pages": 1.5}, "pages is not integer"),
@@ -175,15 +179,15 @@ def test_the_summary_matches_the_tables() -> None:
     """If this fails, the report would not say what was simulated."""
     weak, calm = summarise(study())
     assert (weak.design, weak.runs, weak.outages, weak.period) == ("weak", 40, 40, "year")
-    down = weak.numbers["downtime_minutes_per_year"]
+    down = weak.numbers["class_down_min_per_year"]
     assert down.estimate == pytest.approx(20.5)
     assert down.low is not None and down.low < 20.5 < (down.high or 0)
     assert not down.thin
-    assert weak.numbers["availability"].estimate == pytest.approx(1 - 20.5 / 525_960)
-    assert weak.numbers["nines"].estimate == pytest.approx(4.409, abs=1e-3)
+    assert weak.numbers["request_success_share"].estimate == pytest.approx(1 - 20.5 / 525_960)
+    assert weak.numbers["availability_nines"].estimate == pytest.approx(4.409, abs=1e-3)
     assert weak.numbers["failovers_true_per_year"].estimate == pytest.approx(2.0)
-    assert weak.numbers["downtime_minutes_p50"].estimate == pytest.approx(20.0)
-    by_cause = {cause: i.estimate for cause, i in weak.downtime_minutes_by_cause.items()}
+    assert weak.numbers["downtime_min_p50"].estimate == pytest.approx(20.0)
+    by_cause = {cause: i.estimate for cause, i in weak.class_down_by_cause.items()}
     assert list(by_cause) == ["power", "crash"]
     assert by_cause["power"] + by_cause["crash"] == pytest.approx(20.5)
     assert sum(i.estimate for i in weak.seconds_by_class.values()) == pytest.approx(YEAR_S)
@@ -198,16 +202,16 @@ def test_half_a_year_is_scaled_and_called_a_run() -> None:
     nothing = (table_from_rows(name, []) for name in list(TABLES)[1:])
     summary = summarise(Tables(table_from_rows("runs", rows), *nothing))[0]
     assert summary.period == "run"
-    assert summary.numbers["downtime_minutes_per_year"].estimate == pytest.approx(2.0)
+    assert summary.numbers["class_down_min_per_year"].estimate == pytest.approx(2.0)
     assert summary.numbers["pages_per_year"].estimate == pytest.approx(1.0)
 
 
 def test_a_design_that_never_failed_has_an_interval() -> None:
     """If this fails, forty uneventful years would give an availability of 1.0 to 1.0."""
     calm = summarise(study())[1]
-    assert calm.numbers["availability"].estimate == 1.0
-    assert calm.numbers["availability"].low == pytest.approx(0.05 ** (1 / 40))
-    assert "none seen (at most " in str(calm.numbers["downtime_minutes_per_year"])
+    assert calm.numbers["request_success_share"].estimate == 1.0
+    assert calm.numbers["request_success_share"].low == pytest.approx(0.05 ** (1 / 40))
+    assert "none seen (at most " in str(calm.numbers["class_down_min_per_year"])
     assert 0 < (calm.numbers["p_split_brain"].high or 0) < 0.1
     assert 0 < (calm.numbers["failovers_false_per_year"].high or 0) < 0.1
 
@@ -263,7 +267,7 @@ def test_a_small_sample_allows_for_a_failover_that_fails() -> None:
             for (year, _), outage_s in np.ndenumerate(down_s)
         ]
         sample = read_sample([pa.Table.from_pylist(runs)], [pa.Table.from_pylist(incidents)])
-        interval = unserved_minutes(sample)
+        interval = downtime_min(sample)
         covered += (interval.low or 0.0) <= true_min <= (interval.high or 0.0)
     # Without the allowance, the 30 % of the samples that have no long outage all miss.
     assert covered >= 38
@@ -273,7 +277,8 @@ def accumulate_outages(runs: pd.DataFrame, incidents: pd.DataFrame) -> Outages:
     """Accumulate the incidents of the runs."""
     outages = Outages(runs["replication"].to_numpy(dtype=np.int64))
     columns = {
-        c: incidents[c].to_numpy(dtype=float) for c in ("downtime_s", "split_brain_s", "unserved_s")
+        c: incidents[c].to_numpy(dtype=float)
+        for c in ("class_down_s", "split_brain_s", "total_downtime_s")
     }
     outages.add(incidents["replication"].to_numpy(dtype=np.int64), columns)
     return outages
@@ -283,13 +288,13 @@ def test_a_mean_is_split_into_individual_outages() -> None:
     """If this fails, two outages in one year would count as one of their combined length."""
     tables = few_outages(0.0)
     outages = accumulate_outages(tables.runs, tables.incidents)
-    seconds = tables.runs["downtime_s"].to_numpy(dtype=float)
+    seconds = tables.runs["class_down_s"].to_numpy(dtype=float)
     # Parts of 30, 30 and 60 s; the squares are relative to that of the longest.
-    assert outages.parts(seconds, "downtime_s") == pytest.approx((3, 120.0, 60.0, 1.5))
-    assert outages.parts(seconds / 3, "downtime_s") == pytest.approx((3, 40.0, 20.0, 1.5))
+    assert outages.parts(seconds, "class_down_s") == pytest.approx((3, 120.0, 60.0, 1.5))
+    assert outages.parts(seconds / 3, "class_down_s") == pytest.approx((3, 40.0, 20.0, 1.5))
     # Without incidents, each year is a single part.
     assert outages.parts(seconds, "split_brain_s") == pytest.approx((2, 120.0, 90.0, 1 + 1 / 9))
-    assert outages.parts(0 * seconds, "downtime_s") == (0, 0.0, 0.0, 0.0)
+    assert outages.parts(0 * seconds, "class_down_s") == (0, 0.0, 0.0, 0.0)
     assert outages.count == 3
     assert accumulate_outages(tables.runs.iloc[::-1].iloc[:46], tables.incidents).count == 1
 
@@ -323,7 +328,7 @@ def test_a_summary_does_not_depend_on_the_batch_size(size: int) -> None:
 def test_a_mean_of_few_outages_is_marked_rough() -> None:
     """If this fails, three outages in fifty years would be quoted as a certain `2.4 s a year`."""
     [rare] = summarise(few_outages(0.0))
-    interval = rare.numbers["downtime_minutes_per_year"]
+    interval = rare.numbers["class_down_min_per_year"]
     assert (interval.events, interval.thin, interval.estimate) == (3, True, pytest.approx(0.04))
     assert "Fay-Feuer" in interval.method
     out = io.StringIO()
@@ -332,7 +337,8 @@ def test_a_mean_of_few_outages_is_marked_rough() -> None:
     assert "2.4 s (rough, " in line
     assert "fewer than 30 events" in out.getvalue()
     assert (
-        json.loads(json.dumps(to_json([rare])))[0]["numbers"]["nines"]["method"] == interval.method
+        json.loads(json.dumps(to_json([rare])))[0]["numbers"]["availability_nines"]["method"]
+        == interval.method
     )
 
 
@@ -341,7 +347,7 @@ def test_rare_outages_are_bounded_by_the_repair_time() -> None:
     take hours.
     """
     [short], [long] = summarise(few_outages(0.0)), summarise(few_outages(36_000.0))
-    bounds = [s.numbers["downtime_minutes_per_year"].high or 0.0 for s in (short, long)]
+    bounds = [s.numbers["class_down_min_per_year"].high or 0.0 for s in (short, long)]
     assert bounds[1] > 5 * bounds[0]
     never = long.numbers["split_brain_s_per_year"]
     assert never.high == pytest.approx(3.689 / 50 * 36_090, rel=1e-3)
@@ -359,8 +365,8 @@ def test_the_bound_of_a_part_does_not_exceed_the_total() -> None:
     tables = study()
     rare = tables.causes[tables.causes["replication"] == 39].query("cause == 'power'")
     weak, _ = summarise(tables._replace(causes=rare))
-    part = weak.downtime_minutes_by_cause["power"]
-    assert part.high == weak.numbers["downtime_minutes_per_year"].high
+    part = weak.class_down_by_cause["power"]
+    assert part.high == weak.numbers["class_down_min_per_year"].high
     assert part.method.endswith("at most the whole")
 
 
@@ -378,9 +384,9 @@ def test_json_has_no_infinity_and_no_nan() -> None:
     """If this fails, other programs would reject the output."""
     text = json.dumps(to_json(summarise(study())), allow_nan=False)
     weak, calm = json.loads(text)
-    assert weak["numbers"]["downtime_minutes_per_year"]["estimate"] == pytest.approx(20.5)
-    assert calm["numbers"]["nines"]["estimate"] is None
-    assert calm["numbers"]["nines"]["low"] > 1
+    assert weak["numbers"]["class_down_min_per_year"]["estimate"] == pytest.approx(20.5)
+    assert calm["numbers"]["availability_nines"]["estimate"] is None
+    assert calm["numbers"]["availability_nines"]["low"] > 1
 
 
 def test_the_headline_omits_uninformative_rows() -> None:

@@ -73,9 +73,9 @@ def test_designs_are_compared_under_the_same_rates() -> None:
 
 def make_summary(numbers: dict[str, Interval], parts: dict[str, Interval]) -> DesignSummary:
     """Return 100 years of a design whose users are served during every split brain."""
-    numbers = {**numbers, "downtime_minutes_per_year": numbers["unserved_minutes_per_year"]}
+    numbers = {**numbers, "class_down_min_per_year": numbers["downtime_min_per_year"]}
     summary = DesignSummary("a", "p", 100, 0, 100.0, "year", 400, numbers, parts)
-    return replace(summary, unserved_minutes_by_cause=parts)
+    return replace(summary, downtime_by_cause=parts)
 
 
 @pytest.mark.parametrize(
@@ -88,7 +88,7 @@ def make_summary(numbers: dict[str, Interval], parts: dict[str, Interval]) -> De
 def test_the_text_names_the_main_uncertainty(apart: float, narrowed: str) -> None:
     """If this fails, users would simulate for hours when only measuring a rate would help."""
     parts = {"cut": minutes(4, apart), "crash": minutes(0.1)}
-    numbers = {"unserved_minutes_per_year": minutes(4.1, apart)}
+    numbers = {"downtime_min_per_year": minutes(4.1, apart)}
     summary = make_summary(numbers, parts)
     known = Counted.from_event_count(8, 8) if apart > 0.5 else FEW
     text = add_uncertainty_ranges(summary, RateUncertainty({"cut": known, "crash": FEW})).range_told
@@ -102,7 +102,7 @@ def test_other_metrics_include_rate_uncertainty(harm: str) -> None:
     is unknown.
     """
     split = minutes(20)
-    numbers = {"unserved_minutes_per_year": minutes(4), harm: split}
+    numbers = {"downtime_min_per_year": minutes(4), harm: split}
     summary = replace(
         make_summary(numbers, {"cut": minutes(4)}), harm_by_cause={harm: {"cut": split}}
     )
@@ -119,7 +119,11 @@ def test_other_metrics_include_rate_uncertainty(harm: str) -> None:
 def test_the_table_is_consistent_about_the_downtime() -> None:
     """If this fails, the table would say "too few years" next to a mean of the same downtime."""
     few = replace(minutes(4), needed=300)
-    numbers = {"nines": few, "unserved_minutes_per_year": few, "pages_per_year": minutes(2)}
+    numbers = {
+        "availability_nines": few,
+        "downtime_min_per_year": few,
+        "pages_per_year": minutes(2),
+    }
     plain = make_summary(numbers, {"cut": minutes(4)})
     assert [plain.in_table(name) for name in numbers] == [*numbers.values()]
     ranged = add_uncertainty_ranges(
@@ -144,7 +148,7 @@ def test_only_a_profile_with_counts_adds_json_keys(
     (plain,) = json.loads(capsys.readouterr().out)["summaries"]
     assert {*ranged} - {*plain} == {*("unknown", "least_known", "range_told", "harm_by_cause")}
     more = {*ranged["numbers"]} - {*plain["numbers"]}
-    assert "downtime_minutes_per_year_with_unknown_rates" in more
+    assert "class_down_min_per_year_with_unknown_rates" in more
     assert all(name.endswith("_with_unknown_rates") for name in more)
 
 
@@ -156,7 +160,7 @@ def test_the_python_api_reports_the_same_range() -> None:
     bounds = "7.3 min to 6 h 10 min"
     assert bounds in results.summary().of("sentinel-3-hosts").range_told
     assert f"with uncertain rates 1.9 min to 3 h 5 min {bounds}" in " ".join(str(results).split())
-    interval = summary.estimate("downtime_minutes_per_year")
+    interval = summary.estimate("class_down_min_per_year")
     assert interval is not None and interval.needed is None
     (ranking, *_) = results.compare().rankings
     assert ranking.standings[0].value.needed is None

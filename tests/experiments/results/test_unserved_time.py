@@ -40,14 +40,14 @@ def study(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 def copy_without_unserved_column(study: Path, copy: Path) -> Path:
-    """Copy the study as a version without ``unserved_s`` would have stored it."""
+    """Copy the study as a version without ``total_downtime_s`` would have stored it."""
     shutil.copytree(study, copy)
     complete = json.loads((copy / "complete.json").read_text())
     # The first release wrote no checksums.
     del complete["tables"], complete["checksum"]
     for table in ("runs", "incidents", "causes"):
         file = copy / f"{table}.parquet"
-        parquet.write_table(parquet.read_table(file).drop_columns("unserved_s"), file)
+        parquet.write_table(parquet.read_table(file).drop_columns("total_downtime_s"), file)
     (copy / "complete.json").write_text(json.dumps(complete))
     return copy
 
@@ -58,17 +58,17 @@ def test_the_headline_counts_unserved_time_of_a_split_brain(study: Path) -> None
     """
     results = sengu.open_study(study)
     tables, (summary,) = results.tables, results.summary().designs
-    total_s = tables.runs["downtime_s"].sum() + tables.runs["split_brain_unserved_s"].sum()
-    assert total_s > tables.runs["downtime_s"].sum() + 60
+    total_s = tables.runs["class_down_s"].sum() + tables.runs["split_brain_downtime_s"].sum()
+    assert total_s > tables.runs["class_down_s"].sum() + 60
     for table in (tables.runs, tables.incidents, tables.causes, results.by("month")):
-        assert table["unserved_s"].sum() == pytest.approx(total_s)
-    minutes = summary.numbers["unserved_minutes_per_year"].estimate
+        assert table["total_downtime_s"].sum() == pytest.approx(total_s)
+    minutes = summary.numbers["downtime_min_per_year"].estimate
     assert minutes == pytest.approx(total_s / 60 / YEARS)
     assert downtime_by_stage(study)["downtime_min_per_year"].sum() == pytest.approx(minutes)
-    nines = summary.numbers["uptime_nines"].estimate
+    nines = summary.numbers["availability_nines"].estimate
     assert nines == pytest.approx(-math.log10(minutes / MINUTES_PER_YEAR))
-    released = summary.numbers["downtime_minutes_per_year"].estimate
-    assert released == pytest.approx(tables.runs["downtime_s"].sum() / 60 / YEARS)
+    released = summary.numbers["class_down_min_per_year"].estimate
+    assert released == pytest.approx(tables.runs["class_down_s"].sum() / 60 / YEARS)
 
 
 def test_an_old_study_has_the_headline_and_reports_missing_data(
@@ -79,13 +79,13 @@ def test_an_old_study_has_the_headline_and_reports_missing_data(
     """
     directory = copy_without_unserved_column(study, tmp_path / "old")
     old, new = sengu.open_study(directory), sengu.open_study(study)
-    assert old.tables.runs["unserved_s"].equals(new.tables.runs["unserved_s"])
+    assert old.tables.runs["total_downtime_s"].equals(new.tables.runs["total_downtime_s"])
     incidents = old.tables.incidents
-    assert incidents["unserved_s"].isna().equals(incidents["split_brain_s"] > 0)
+    assert incidents["total_downtime_s"].isna().equals(incidents["split_brain_s"] > 0)
     (summary,) = old.summary().designs
-    by_cause = {name: part.estimate for name, part in summary.unserved_minutes_by_cause.items()}
+    by_cause = {name: part.estimate for name, part in summary.downtime_by_cause.items()}
     assert by_cause["split-brain"] > 0
-    total = summary.numbers["unserved_minutes_per_year"].estimate
+    total = summary.numbers["downtime_min_per_year"].estimate
     assert sum(by_cause.values()) == pytest.approx(total)
     assert "earlier version" in old.check_slo(0.999)[0].text
     assert "earlier version" not in new.check_slo(0.999)[0].text

@@ -81,7 +81,7 @@ def test_unserved_time_during_a_split_brain_is_counted_separately() -> None:
     world.run_until(800.0)
     row = run_row(Point("d", "p", 0), world.close())
     assert before_s == 0
-    assert row["split_brain_unserved_s"] == pytest.approx(20.0, abs=2.0)
+    assert row["split_brain_downtime_s"] == pytest.approx(20.0, abs=2.0)
     assert row["split_brain_s"] > 90.0
 
 

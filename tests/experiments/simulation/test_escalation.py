@@ -41,7 +41,7 @@ def test_the_tables_report_the_downtime_that_rests_on_escalation() -> None:
     point = Point("vip", "no-faults", 0)
     (incident,) = incident_rows(point, recorder)
     assert incident["escalated_s"] == pytest.approx(ESCALATION_S, abs=5.0)
-    assert incident["unserved_s"] > incident["escalated_s"] + ESCALATION_TIMEOUT_S
+    assert incident["total_downtime_s"] > incident["escalated_s"] + ESCALATION_TIMEOUT_S
     assert run_row(point, recorder)["escalated_s"] == incident["escalated_s"]
 
 

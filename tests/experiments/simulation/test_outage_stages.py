@@ -101,6 +101,6 @@ def test_a_planned_swap_has_its_own_stage() -> None:
     _, design = load_design("deck-mysql", [swaps])
     config = RunConfig("swaps", design, "calm", no_faults(), horizon_ns=1500 * NS_PER_S)
     rows = simulate(config).rows["stages"]
-    planned = [row["downtime_s"] for row in rows if row["stage"] == "planned-swap"]
+    planned = [row["class_down_s"] for row in rows if row["stage"] == "planned-swap"]
     assert len(planned) == 2
     assert planned == pytest.approx([30.0, 30.0], abs=1.0)

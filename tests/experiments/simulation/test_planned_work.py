@@ -153,8 +153,8 @@ def test_patch_days_are_reported_separately(tmp_path: Path) -> None:
     assert {*incidents["cause"]} == {"patch-day"}
     assert len(incidents) == 12
     assert incidents["start_s"].min() == 30 * 86_400 + 3 * 3600
-    down_s = incidents["downtime_s"].sum()
-    assert 60 < down_s < careless.tables.incidents["downtime_s"].sum() / 2
+    down_s = incidents["class_down_s"].sum()
+    assert 60 < down_s < careless.tables.incidents["class_down_s"].sum() / 2
     (counted,), (left_out,) = (results.check_slo(0.999999) for results in (careful, careless))
     assert counted.months.seen == 12 and "Planned work (patch-day) counts." in counted.text
     assert left_out.months.seen == 0 and "Planned work (patch-day) is excluded." in left_out.text

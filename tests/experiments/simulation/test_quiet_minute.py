@@ -74,7 +74,7 @@ def test_the_initial_semi_sync_timeout_is_not_downtime() -> None:
     """A run starts in the steady state, after the first commit's 10 s semi-sync timeout."""
     design = sengu.parse_design(SHOP % f"{SEMI_SYNC_WITHOUT_ACKS}10s")
     results = sengu.run(design, "no-faults", years=1, horizon="1d")
-    assert results.tables.runs["downtime_s"].tolist() == [0.0]
+    assert results.tables.runs["class_down_s"].tolist() == [0.0]
 
 
 def test_shipped_designs_are_accepted() -> None:

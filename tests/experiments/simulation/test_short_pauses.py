@@ -38,4 +38,4 @@ def test_a_short_pause_is_simulated_only_if_it_can_matter(
     faults = [record for record in run.trace if record.event == "fault-begin"]
     assert bool(paused) is is_felt
     assert len(faults) >= 3
-    assert (run.run["downtime_s"] > 0) is is_felt
+    assert (run.run["class_down_s"] > 0) is is_felt

@@ -82,7 +82,7 @@ def test_a_scale_is_swept_like_a_rate(tmp_path) -> None:
     """A scale of 1 would not be current, or a stored sweep would lose its scales."""
     vary = {"profile.scale": [1, 10]}
     sweep = sengu.sweep(DESIGN, write_profile(1000), vary, workers=1, out=tmp_path / "s")
-    low, high = sweep.frame[DOWNTIME.frame_column]
+    low, high = sweep.frame[DOWNTIME.number]
     assert high == pytest.approx(10 * low, rel=0.01)
     assert "With scale=10 instead of 1 (current)" in sweep.conclusion
     assert sweep.best is None

@@ -159,24 +159,13 @@ def test_whole_years_are_used_and_named_where_the_model_fails() -> None:
     rates = {"faults": {"hang": {"fault": "hang", "on": ["web"], "mtbf": "1y", "mttr": "100d"}}}
     results = sengu.run(SHOP, rates, workers=1)
     assert "come from whole years, because faults overlap often" in words(results)
-    downtime = results.summary().designs[0].numbers["unserved_minutes_per_year"]
+    downtime = results.summary().designs[0].numbers["downtime_min_per_year"]
     year = sengu.faults(SHOP, profile=rates, workers=1).year
     assert year.sample_size == estimator.FULL.years
     assert year.interval_of("down_s") == downtime.scaled(60)
     assert year.mean_of("down_s") == pytest.approx(60 * downtime.estimate)
-    assert year.risk() == results.summary().designs[0].numbers["p_long_split_brain"]
+    assert year.risk() == results.summary().designs[0].numbers["split_brain_risk"]
     assert year.placements == {("redis@a",): 1.0}
-
-
-def test_a_contradiction_is_reported() -> None:
-    """Tables without the rare fault that decides the mean would silently disagree with it."""
-    flood = {"fault": "down", "on": ["web"], "mtbf": "1000y", "mttr": "30d"}
-    results = sengu.run(SHOP, {"faults": {**CRASHES["faults"], "flood": flood}}, workers=1)
-    assert results.summary().designs[0].too_few
-    assert not results._stored.describe_methods()
-    without = sengu.run(SHOP, CRASHES, years=100, workers=1)
-    (sentence,) = results._stored.estimates.describe_method(without._stored.stored_years)
-    assert "contradict the estimate of downtime" in sentence
 
 
 @pytest.mark.slow

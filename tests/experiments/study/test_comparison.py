@@ -31,7 +31,7 @@ def two_designs(profile: str, better: str, worse: str, times: int = 1) -> list[d
 
 
 def downtime(results: list[Ranking], profile: str) -> Ranking:
-    return next(r for r in results if r.profile == profile and r.metric.column == "downtime_s")
+    return next(r for r in results if r.profile == profile and r.metric.column == "class_down_s")
 
 
 def test_shared_variation_cancels() -> None:
@@ -105,14 +105,14 @@ def test_similar_designs_share_most_of_their_variance(seed: int) -> None:
     months = sengu.run(
         [baseline, later], "cloud-2015", years=25, horizon="60d", seed=seed, workers=1
     )
-    down_s = months.tables.runs.set_index(["design", "replication"])["unserved_s"]
+    down_s = months.tables.runs.set_index(["design", "replication"])["total_downtime_s"]
     differences_s = down_s["6 s"] - down_s["deck-redis-never-moved"]
     # Most runs differ only by the second itself. Unpaired, the spread would be 790 to 1,680 s;
     # a forced failover that is half an hour late by chance raises it to between 640 and 1,150 s.
     assert differences_s.abs().quantile(0.75) < 2
     assert differences_s.std() < 500
     ranking = months.compare().rankings[0]
-    assert ranking.metric.column == "unserved_s"
+    assert ranking.metric.column == "total_downtime_s"
     # The factor also depends on how long the shared outages are, and ranges from 8 to 200.
     pairing = ranking.standings[1].pairing_factor
     assert pairing is not None and pairing > 5
@@ -150,7 +150,7 @@ def test_compare_prints_tables_and_json(
     assert set(document["beaten_by_none"]["cloud-2015"]) <= {words[1], words[2]}
     assert document["recommendations"]["cloud-2015"]["design"] is None
     assert document["hosts"][words[1]] == 5
-    assert [ranking["metric"] for ranking in results][:2] == ["downtime_s", "split_brain_s"]
+    assert [ranking["metric"] for ranking in results][:2] == ["class_down_s", "split_brain_s"]
     assert {standing["design"] for standing in results[0]["standings"]} == {words[1], words[2]}
 
 

@@ -134,8 +134,8 @@ def test_a_study_can_end_in_incident_mode_and_stores_its_means(tmp_path: Path) -
     first, last = stopping.looks
     assert (first.years, first.incidents, last.years) == (100, 0, 100) and last.incidents >= 1024
     [summary] = result.summaries()
-    number = summary.numbers["unserved_minutes_per_year"]
-    by_years = summarise_stored(tmp_path)[0].numbers["unserved_minutes_per_year"]
+    number = summary.numbers["downtime_min_per_year"]
+    by_years = summarise_stored(tmp_path)[0].numbers["downtime_min_per_year"]
     assert number.period == INCIDENT and by_years.low < number.estimate < by_years.high
     assert f"Estimated from {last.incidents:,} individual incidents per design" in _caption(
         [summary]

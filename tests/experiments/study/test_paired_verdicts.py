@@ -34,11 +34,11 @@ def runs(extra_s: float) -> pd.DataFrame:
                     "status": "ok",
                     "horizon_s": YEAR_S,
                 }
-                | {"unserved_s": 600.0 * (1 + year) + more_s}
+                | {"total_downtime_s": 600.0 * (1 + year) + more_s}
                 | {"failovers_false": 3, "split_brain_s": 5.0 + year}
             )
     # A year that only the first design finished.
-    rows.append({**rows[0], "replication": 60, "unserved_s": 1e9})
+    rows.append({**rows[0], "replication": 60, "total_downtime_s": 1e9})
     rows.append({**rows[1], "replication": 60, "status": "failed"})
     return pd.DataFrame(rows)
 

@@ -56,7 +56,7 @@ def test_a_study_warns_about_a_cause_it_may_have_missed() -> None:
     assert few.too_few.endswith(
         "zone-outage affects east only once in 20 years, so 80 years are needed"
     )
-    means = few.numbers["downtime_minutes_per_year"], few.seconds_by_class["down"]
+    means = few.numbers["class_down_min_per_year"], few.seconds_by_class["down"]
     for mean in means:
         assert mean.text() == "too few years (about 80 needed)"
     assert few.seconds_by_class["good"].needed == 80
@@ -72,7 +72,7 @@ def test_a_comparison_waits_for_the_rare_causes() -> None:
     study = replace(study, precision=replace(study.precision, incidents=False))
     results = Results(run_study(study))
     assert results.decisions[0].startswith("Not decided after 10 years")
-    assert results.tables.runs["downtime_s"].gt(0).all()
+    assert results.tables.runs["class_down_s"].gt(0).all()
 
 
 @pytest.mark.parametrize(("years", "minutes", "causes"), [

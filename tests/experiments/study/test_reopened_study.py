@@ -14,12 +14,12 @@ import sengu
 from sengu.experiments.annual import estimator
 from sengu.experiments.api import studies
 from sengu.experiments.cli import main
-from sengu.experiments.commands.resume import answer
 from sengu.experiments.commands.sweep.tables import choose_columns
 from sengu.experiments.figures import tornado
 from sengu.experiments.study import annual_tables, execution
 from sengu.experiments.study.chunk_files import CHUNKS
 from sengu.experiments.study.failover_outages import FailoverOutages
+from sengu.experiments.study.spec_json import migrate
 from sengu.experiments.study.storage import CONTEXT
 
 SHOP = {
@@ -169,14 +169,22 @@ def test_resume_prints_the_conclusion_of_a_sweep(by_model, options, capsys) -> N
     assert ("50 %" in printed) == ("--slo" in options)
 
 
-def test_a_sweep_of_an_earlier_version_is_recognised(copy, monkeypatch) -> None:
-    """It would print the table of `run`, or its JSON would change its shape."""
+def test_a_sweep_of_an_earlier_version_is_recognised(copy) -> None:
+    """Its points would have no values, since only their names recorded them."""
+    document = json.loads((copy / "spec.json").read_text())
+    values = [point.pop("values") for point in document["points"]]
+    migrated = migrate(document | {"format": 9}, copy)
+    assert [point["values"] for point in migrated["points"]] == values
+
     (copy / CONTEXT).unlink()
-    monkeypatch.setattr(answer, "has_same_source", lambda document: False)
-    resumed = sengu.resume(copy)
-    assert resumed.paths == [*VARY]
-    assert "Conclusion" in str(resumed)
-    assert "summaries" in resumed.json()
+    assert "Conclusion" in str(sengu.resume(copy))
+
+
+def test_designs_that_are_named_like_points_are_no_sweep() -> None:
+    """A run would get a column and a conclusion from the names of its designs."""
+    designs = {name: sengu.design("sentinel-3-hosts") for name in ("v=1", "v=2")}
+    results = sengu.run(designs, "no-faults", years=1, workers=1)
+    assert "v" not in results.frame
 
 
 def test_a_changed_design_is_not_captioned_as_the_original(tmp_path) -> None:
@@ -227,9 +235,9 @@ def test_trials_far_above_the_median_are_reported() -> None:
     """A median of 22 s would hide failovers that take 21 minutes."""
     seconds = {"x=1": np.array([20.0, 22, 40]), "x=2": np.array([20.0, 21, 22, 400, 1260])}
     outages = FailoverOutages("a", seconds)
-    assert outages.describe_slow_trials(["x=1"]) == ""
+    assert outages.describe_slow_trials({"x=1": "x=1"}) == ""
     warning = "Warning: with x=2, 2 of 5 trials take over 5 min."
-    assert outages.describe_slow_trials(["x=1", "x=2"]) == warning
+    assert outages.describe_slow_trials({"x=1": "x=1", "x=2": "x=2"}) == warning
 
 
 def test_every_text_of_a_curve_can_be_replaced_or_removed(by_model, tmp_path) -> None:

@@ -59,7 +59,7 @@ def test_the_years_of_a_life_add_up_to_one_long_run() -> None:
     """If this fails, a counter would start a year with the totals of the years before it."""
     years, single_run = run(years=10).tables.runs, run(years=1, horizon="10y").tables.runs
     columns = years.select_dtypes("number").columns.drop(
-        ["replication", "service_year", "availability"]
+        ["replication", "service_year", "request_success_share"]
     )
     assert years[columns].sum().tolist() == pytest.approx(single_run[columns].iloc[0].tolist())
 
@@ -75,7 +75,7 @@ def test_an_outage_at_new_year_counts_in_both_years() -> None:
     tables = sengu.run(ONE_WAY, stuck, years=2, workers=1).tables
     continued = tables.incidents.query("replication == 1").iloc[0]
     assert (continued["start_s"], continued["cause"]) == (0, "crash")
-    assert continued["downtime_s"] == tables.runs["horizon_s"][1]
+    assert continued["class_down_s"] == tables.runs["horizon_s"][1]
 
 
 def test_chunks_that_split_a_service_life_give_the_same_years() -> None:
@@ -93,7 +93,7 @@ def test_an_incident_of_a_later_year_is_replayed_and_shrunk() -> None:
     incident.
     """
     results = run(years=10)
-    incident = results.tables.incidents.query("replication > 4 and downtime_s > 300").iloc[0]
+    incident = results.tables.incidents.query("replication > 4 and class_down_s > 300").iloc[0]
     replay = results.replay(incident)
     assert not replay.difference
     assert replay.figure().png()

@@ -28,7 +28,8 @@ def study(
     incidents = pd.DataFrame(
         {"design": "d", "profile": "p", "replication": draw.integers(0, years, number),
          "cause": draw.choice(CAUSES, number), "start_s": starts, "end_s": starts + downtime,
-         "downtime_s": downtime, "unserved_s": downtime, "split_brain_s": 0.0, "writes_lost": 0.0}
+         "class_down_s": downtime, "total_downtime_s": downtime,
+         "split_brain_s": 0.0, "writes_lost": 0.0}
     )  # fmt: skip
     return runs, incidents
 
@@ -51,7 +52,7 @@ def test_months_years_and_causes_match_the_incidents() -> None:
         lost = np.zeros((years, 12))
         for incident in incidents.itertuples():
             for second in np.linspace(incident.start_s, incident.end_s, 500, endpoint=False):
-                lost[incident.replication, int(second // month_s)] += incident.downtime_s / 500
+                lost[incident.replication, int(second // month_s)] += incident.class_down_s / 500
         bad = int((lost > (1 - share) * month_s + 20).sum())
         assert (verdict.months.seen, verdict.months.periods) == (bad, 240)
         assert verdict.years is not None

@@ -70,10 +70,8 @@ def test_a_setting_changes_only_the_risk_of_its_store(by_model) -> None:
     assert re.search("Better: [^:]*split-brain risk in cache from", by_model.conclusion)
     assert "carts" not in by_model.conclusion
     before, after = by_model.json()
-    assert (
-        before["annual"]["stores"]["cache"]["p_long_split_brain"]["estimate"] == risks["cache"][2]
-    )
-    difference = after["differences"]["p_long_split_brain:cache"]
+    assert before["annual"]["stores"]["cache"]["split_brain_risk"]["estimate"] == risks["cache"][2]
+    difference = after["differences"]["split_brain_risk:cache"]
     assert difference["estimate"] == pytest.approx(-risks.loc[2, "cache"])
     for ax, store in zip(by_model.figure(metric=RISKS).figure.axes, risks, strict=True):
         (curve,) = (line for line in ax.lines if line.get_gid() == "curve")

@@ -36,11 +36,11 @@ SETS = {
 }
 """Features that the shipped design lacks, and that also use random numbers or counters."""
 OUTCOMES = [
-    "availability",
+    "request_success_share",
     "good_s",
     "unprotected_s",
     "degraded_s",
-    "downtime_s",
+    "class_down_s",
     "split_brain_s",
     "failovers_true",
     "failovers_false",

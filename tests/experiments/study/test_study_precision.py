@@ -10,7 +10,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from sengu.experiments.results.estimates import unserved_minutes
+from sengu.experiments.results.estimates import downtime_min
 from sengu.experiments.results.parquet import read_columns
 from sengu.experiments.results.sample import Sample
 from sengu.experiments.results.schema import TABLES
@@ -215,10 +215,10 @@ def test_a_check_uses_the_printed_interval(tmp_path: Path) -> None:
     [summary] = result.summaries()
     assert result.stopping is not None
     [reach] = result.stopping.looks[-1].reaches
-    interval = summary.numbers["unserved_minutes_per_year"]
+    interval = summary.numbers["downtime_min_per_year"]
     assert (reach.share, reach.events) == (relative_half_width(interval), interval.events)
     assert math.isfinite(reach.share)
-    assert precision.PRECISION_ESTIMATORS["downtime"] is unserved_minutes
+    assert precision.PRECISION_ESTIMATORS["downtime"] is downtime_min
 
 
 def test_the_time_limit_stops_a_study_at_a_check(tmp_path: Path) -> None:

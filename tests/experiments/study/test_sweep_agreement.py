@@ -18,10 +18,10 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
 )
-from sengu.experiments.results.swept_values import parse_swept_values
 from sengu.experiments.study.analysis.sweep.conclusion import conclude
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE, name_briefly
+from sengu.experiments.study.spec_json import parse_point_name
 from tests.support.given_sweeps import given_sweep, title_of_sweep
 
 LEVELS = {
@@ -49,7 +49,7 @@ def generate(seed, names):
         factors = random.choice([[1], [1, 1.03, 0.9], [0.2, 1, 1, 1.3, 9], [0, 1, 3]])
         means[metric] = [level * random.choice([1, 1.03] if is_flat else factors) for _ in names]
 
-    parameters = list(parse_swept_values(names[0]))
+    parameters = list(parse_point_name(names[0]))
     return given_sweep(
         names,
         means,

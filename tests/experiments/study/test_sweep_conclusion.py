@@ -25,6 +25,7 @@ from sengu.experiments.study.analysis.paired_comparison import PAIRED_BY
 from sengu.experiments.study.analysis.sweep.changes import SweptPoints
 from sengu.experiments.study.analysis.sweep.conclusion import conclude
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
+from sengu.experiments.study.spec_json import parse_point_name
 from sengu.sim.clock import YEAR_S
 from tests.support.figure_texts import read_headings
 from tests.support.given_sweeps import given_sweep, title_of_sweep
@@ -33,6 +34,11 @@ from tests.support.given_years import given_years
 PINGS = "mysqlfailover.monitor.pings"
 ORDER = "names.consul-template.order"
 SHORT: dict[str, Any] = {"horizon": "10d", "workers": 1}
+
+
+def summarise_point(name: str, years: int, numbers: dict[str, Interval]) -> DesignSummary:
+    values = parse_point_name(name)
+    return DesignSummary(name, "p", years, 0, years, "year", years, numbers, swept_values=values)
 
 
 def profile(**fault: object) -> dict[str, Any]:
@@ -59,7 +65,7 @@ def build_sweep(
             for metric, level in ((DOWNTIME, minutes), (SPLIT_BRAIN, seconds))
         }
         numbers[SPLIT_BRAIN_RISK.number] = Interval(0.0, 0.0, 0.09, "", 40, 0)
-        summaries.append(DesignSummary(name, "p", 40, 0, 40.0, "year", 40, numbers))
+        summaries.append(summarise_point(name, 40, numbers))
         rows += [
             (name, "p", year, "ok", YEAR_S, 60 * minutes * factor, seconds * factor)
             for year, factor in enumerate(scatter)
@@ -319,7 +325,7 @@ def test_a_bound_names_every_parameter_that_it_covers() -> None:
     """If this fails, a title blames one parameter for the effect of another."""
     minutes = {"x=1, y=1": 100.0, "x=2, y=1": 101.5, "x=1, y=2": 104.0, "x=2, y=2": 104.0}
     summaries = [
-        DesignSummary(name, "p", 40, 0, 40.0, "year", 40, {DOWNTIME.number: mean([level] * 40)})
+        summarise_point(name, 40, {DOWNTIME.number: mean([level] * 40)})
         for name, level in minutes.items()
     ]
     figures: Any = SimpleNamespace(
@@ -354,9 +360,7 @@ def test_an_effect_in_every_year_outweighs_the_allowance_for_unseen_outages() ->
     long = short + np.array([*[3.0] * 19, 12.0])
     points = {"x=1s": short, "x=30s": long}
     summaries = [
-        DesignSummary(
-            name, "p", 20, 0, 20.0, "year", 20, {DOWNTIME.number: wide_interval(minutes.mean())}
-        )
+        summarise_point(name, 20, {DOWNTIME.number: wide_interval(minutes.mean())})
         for name, minutes in points.items()
     ]
     rows = [

@@ -37,5 +37,6 @@ def test_labels_are_short_and_distinct(texts, labels):
 )
 def test_a_title_names_what_differs(other, name):
     """A title would say that the MTBF hardly matters, although only the shape was varied."""
-    document = {"designs": {f"crash.mtbf={text}": {} for text in (RANDOM, other)}}
+    points = [{"design": text, "values": {"crash.mtbf": text}} for text in (RANDOM, other)]
+    document = {"points": points, "designs": {point["design"]: {} for point in points}}
     assert name_swept(document, ["crash.mtbf"]) == {"crash.mtbf": name}

@@ -56,7 +56,9 @@ _MIN_EVENTS: Final = 5
 """The usual rule for the normal approximation of a count. Fewer events decide nothing."""
 
 _HARMS: Final = {"downtime": "down_s", "split brain": "split_brain_s", "lost writes": "writes_lost"}
-_COLUMNS: Final = dict(zip(_HARMS, ("unserved_s", "split_brain_s", "writes_lost"), strict=True))
+_COLUMNS: Final = dict(
+    zip(_HARMS, ("total_downtime_s", "split_brain_s", "writes_lost"), strict=True)
+)
 _RISK: Final = "split-brain risk"
 HEADLINES: Final = (*_HARMS, _RISK)
 
@@ -294,7 +296,7 @@ def _read_years(study: sengu.Results) -> Years:
     for row in study.tables.incidents.sort_values(["replication", "start_s"]).to_dict("records"):
         # The model counts an after-effect as part of the incident that caused it.
         cause = cause if row["cause"] == "aftermath" else row["cause"]
-        years.setdefault(cause, [0.0] * len(runs))[row["replication"]] += row["unserved_s"]
+        years.setdefault(cause, [0.0] * len(runs))[row["replication"]] += row["total_downtime_s"]
         if row["longest_split_s"] > LONG_SPLIT_BRAIN_S:
             years[_RISK][row["replication"]] = 1.0
     return years

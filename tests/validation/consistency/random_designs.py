@@ -105,14 +105,14 @@ def _find_violation(design: Block, profile_block: Block, horizon_ns: int) -> tup
     fault_free = storms.model_copy(update={"faults": {}})
     unswapped = parse_design(json.dumps(unplanned)).spec
     run = simulate(replace(order, design=unswapped, profile=fault_free)).run
-    if wrong := {key: run[key] for key in ("downtime_s", "split_brain_s") if run[key]}:
+    if wrong := {key: run[key] for key in ("class_down_s", "split_brain_s") if run[key]}:
         return "an outage without any fault", str(wrong)
 
     record = simulate(order)
     for name, rows in record.rows.items():
         table_from_rows(name, rows)
     for incident in record.rows["incidents"]:
-        if incident["downtime_s"] > MAX_OUTAGE_S:
+        if incident["class_down_s"] > MAX_OUTAGE_S:
             return "an outage that operators never end", str(incident)
     others = {"reversed key order": _reverse_keys(design), "show": resolved_yaml(loaded.spec)}
     for variant, other in others.items():

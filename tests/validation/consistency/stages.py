@@ -56,14 +56,14 @@ def _check_design(design: str, years: int, workers: int) -> Fact:
     point = StudyPoint(design, design_of(design), PROFILE, profile_of(PROFILE))
     with TemporaryDirectory(prefix="sengu-stages-") as directory:
         result = run_study(Study((point,), years), Execution(workers), directory=Path(directory))
-        runs = read_columns(Path(directory), "runs", ["replication", "downtime_s"])
-        incidents = read_columns(Path(directory), "incidents", [*_INCIDENT, "downtime_s"])
-        stages = read_columns(Path(directory), "stages", [*_INCIDENT, "downtime_ns"])
-    by_incident = stages.groupby(_INCIDENT)["downtime_ns"].sum()
-    by_run = stages.groupby("replication")["downtime_ns"].sum()
+        runs = read_columns(Path(directory), "runs", ["replication", "class_down_s"])
+        incidents = read_columns(Path(directory), "incidents", [*_INCIDENT, "class_down_s"])
+        stages = read_columns(Path(directory), "stages", [*_INCIDENT, "class_down_ns"])
+    by_incident = stages.groupby(_INCIDENT)["class_down_ns"].sum()
+    by_run = stages.groupby("replication")["class_down_ns"].sum()
     mismatches = _count_mismatches(incidents.set_index(_INCIDENT), by_incident)
     mismatches += _count_mismatches(runs.set_index("replication"), by_run)
-    down = int((incidents["downtime_s"] > 0).sum())
+    down = int((incidents["class_down_s"] > 0).sum())
     return Fact(
         f"{design}: {years:,} years, {down:,} incidents with downtime, {len(stages):,} stages: "
         f"{mismatches:,} incidents or years inconsistent, {result.failed} runs failed",
@@ -74,4 +74,4 @@ def _check_design(design: str, years: int, workers: int) -> Fact:
 def _count_mismatches(rows: pd.DataFrame, sums_ns: pd.Series[int]) -> int:
     """Count the rows whose downtime differs from the sum of their stages."""
     summed_s = sums_ns.reindex(rows.index, fill_value=0).map(to_seconds)
-    return int((rows["downtime_s"].astype(float) != summed_s).sum())
+    return int((rows["class_down_s"].astype(float) != summed_s).sum())

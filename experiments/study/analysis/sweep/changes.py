@@ -107,7 +107,7 @@ class SweptPoints:
     @cached_property
     def labels(self) -> dict[str, dict[str, str]]:
         """The label of each parameter's value, by the name of the point."""
-        return label_points(point.design for point in self.summaries)
+        return label_points({point.design: point.swept_values for point in self.summaries})
 
     @property
     def store_risks(self) -> list[Metric]:

@@ -13,7 +13,6 @@ from math import prod
 from typing import Any, Final
 
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.results.swept_values import parse_swept_values
 from sengu.sim.clock import NS_PER_S, parse_duration
 
 MAX_POINTS: Final = 1000
@@ -85,17 +84,20 @@ def combinations(variations: Sequence[Variation]) -> list[tuple[str, ...]]:
     return [*product(*settings)]
 
 
-def label(settings: Sequence[str]) -> str:
-    """Return a point's name: the varied values, with the shortest unambiguous paths."""
+def name_values(settings: Sequence[str]) -> dict[str, str]:
+    """Return the values of a point's settings, under the shortest unambiguous paths."""
     paths = []
     values = []
     for setting in settings:
         path, _, value = setting.partition("=")
         paths.append(path)
         values.append(value)
+    return dict(zip(name_parameters(paths), values, strict=True))
 
-    names = name_parameters(paths)
-    return ", ".join(f"{name}={value}" for name, value in zip(names, values, strict=True))
+
+def label(settings: Sequence[str]) -> str:
+    """Return a point's name, which consists of its values."""
+    return ", ".join(f"{name}={value}" for name, value in name_values(settings).items())
 
 
 def name_parameters(dotted_paths: Sequence[str]) -> list[str]:
@@ -106,15 +108,6 @@ def name_parameters(dotted_paths: Sequence[str]) -> list[str]:
     while depth < _MAX_DEPTH and len({tuple(path[-depth:]) for path in paths}) < len(paths):
         depth += 1
     return [_shorten_path(path, depth) for path in paths]
-
-
-def list_swept_keys(points: Sequence[tuple[str, str]]) -> tuple[str, ...]:
-    """Return the parameters of some (design, profile) pairs; none unless they form a sweep."""
-    variants = {(tuple(parse_swept_values(design)), profile) for design, profile in points}
-    if len(points) < 2 or len(variants) > 1:
-        return ()
-    keys, _ = variants.pop()
-    return keys
 
 
 def find_swept_paths(document: Mapping[str, Any], keys: Iterable[str]) -> dict[str, str]:

@@ -10,7 +10,6 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
 from sengu.experiments.config_files.base.errors import SpecError
-from sengu.experiments.results.swept_values import parse_swept_values
 from sengu.experiments.spec.overrides import read_value
 from sengu.sim.distributions.base import Distribution
 from sengu.sim.distributions.mapping import distribution_from_mapping
@@ -20,21 +19,20 @@ _SAME_MEAN_RATIO: Final = 1.01
 """Heuristic: means this close were meant to be equal, and differ by a rounded scale."""
 
 
-def label_points(names: Iterable[str]) -> dict[str, dict[str, str]]:
-    """Return the label of each parameter's value, by the name of the point."""
-    points = {name: parse_swept_values(name) for name in names}
-    labels = {key: label_values(texts) for key, texts in collect_values(points).items()}
+def label_points(points: Mapping[str, Mapping[str, str]]) -> dict[str, dict[str, str]]:
+    """Return the label of each parameter's value, from the values of each point by its name."""
+    labels = {key: label_values(texts) for key, texts in collect_values(points.values()).items()}
     return {
         name: {key: labels[key][text] for key, text in values.items()}
         for name, values in points.items()
     }
 
 
-def label_names(names: Iterable[str]) -> dict[str, str]:
+def label_names(points: Mapping[str, Mapping[str, str]]) -> dict[str, str]:
     """Return each design's name with the labels of its values, if it has any that need one."""
     return {
-        name: label_name(name) if labels == parse_swept_values(name) else format_values(labels)
-        for name, labels in label_points(names).items()
+        name: label_name(name) if labels == points[name] else format_values(labels)
+        for name, labels in label_points(points).items()
     }
 
 
@@ -48,11 +46,11 @@ def label_name(name: str) -> str:
     return ", ".join(parts)
 
 
-def collect_values(names: Iterable[str]) -> dict[str, list[str]]:
-    """Return the distinct values of each parameter in the names of some points."""
+def collect_values(points: Iterable[Mapping[str, str]]) -> dict[str, list[str]]:
+    """Return the distinct values of each parameter at some points."""
     values: dict[str, list[str]] = {}
-    for name in names:
-        for key, text in parse_swept_values(name).items():
+    for point in points:
+        for key, text in point.items():
             values.setdefault(key, []).append(text)
     return {key: list(dict.fromkeys(texts)) for key, texts in values.items()}
 

@@ -24,6 +24,7 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
 from sengu.experiments.study.analysis.loads import read_balances
 from sengu.experiments.study.analysis.stages import detection_times
+from sengu.experiments.study.analysis.sweep.labels import label_names
 
 if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
@@ -121,16 +122,16 @@ SWEPT: Final = tuple(dict.fromkeys((*ESTIMATED, WORST_YEAR, *MEASURED_METRICS)))
 def add_sweep_metrics(
     result: StudyResult, summaries: Sequence[DesignSummary]
 ) -> list[DesignSummary]:
-    """Return the summaries with the detection time and load of any whole runs, if they lack them.
+    """Return the summaries with the detection time and the load, if these were measured apart.
 
     If several applications are called by others, each load metric takes the highest value among
     them.
     """
-    if result.load_runs is None:
-        return list(summaries)
-
-    times = detection_times(result.load_runs.stored.directory)
+    years = result.own_years
+    times = {} if years is None else detection_times(years.stored.directory)
     added = {point: {DETECTION_TIME.number: time} for point, time in times.items()}
+    for point, numbers in result.measured.items():
+        added.setdefault(point, {}).update(numbers)
     for balance in read_balances(result):
         numbers = added.setdefault((balance.design, balance.profile), {})
         for metric, value in (
@@ -232,7 +233,8 @@ def describe_slow_trials(sweep: SweptPoints) -> list[str]:
     """Return a warning if the median outage per failover hides much longer ones."""
     if sweep.outages is None:
         return []
-    warning = sweep.outages.describe_slow_trials([point.design for point in sweep.summaries])
+    labels = label_names({point.design: point.swept_values for point in sweep.summaries})
+    warning = sweep.outages.describe_slow_trials(labels)
     return [warning] if warning else []
 
 

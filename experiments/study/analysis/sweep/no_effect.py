@@ -63,7 +63,7 @@ def _have_equal_results(estimates: AnnualEstimates, line: Sequence[DesignSummary
     first, *others = line
     is_whole_years = not estimates.totals
     if is_whole_years:
-        numbers = [{**summary.numbers, **summary.unserved_minutes_by_cause} for summary in line]
+        numbers = [{**summary.numbers, **summary.downtime_by_cause} for summary in line]
         return bool(first.numbers) and all(other == numbers[0] for other in numbers)
 
     loads = {repr(summary.estimate(BUSIEST_SHARE)) for summary in line}

@@ -50,7 +50,7 @@ def test_an_incident_is_replayed_exactly(study: Path, by: str) -> None:
     replayed = replay(study, identity)
     stored = find_incident(study, identity)
     assert replayed.incident == stored
-    assert sum(replayed.stages.values()) == pytest.approx(stored["downtime_s"], abs=1e-6)
+    assert sum(replayed.stages.values()) == pytest.approx(stored["class_down_s"], abs=1e-6)
     started = [
         fault for fault in replayed.faults if replayed.start_ns <= fault.start_ns <= replayed.end_ns
     ]
@@ -117,12 +117,12 @@ def test_differing_replay_is_shown_with_a_note(
     """
     (identity,) = list_worst_ids(study, "downtime", 1)
     same = replay(study, identity)
-    other = copy_with_changes(study, tmp_path / "other", identity, downtime_s=1.0)
+    other = copy_with_changes(study, tmp_path / "other", identity, class_down_s=1.0)
     replayed = replay(other, identity)
     assert (replayed.trace(), replayed.incident) == (same.trace(), same.incident)
     assert same.difference == ""
-    downtime_s = same.incident["downtime_s"]
-    expected = f"{identity} differs from the stored incident: downtime_s is {downtime_s} here and "
+    down_s = same.incident["class_down_s"]
+    expected = f"{identity} differs from the stored incident: class_down_s is {down_s} here and "
     assert replayed.difference.startswith(expected)
     assert replayed.difference in replayed.post_mortem() and replayed.difference in repr(replayed)
     capsys.readouterr()
@@ -214,7 +214,7 @@ def test_invalid_shrink_options_are_rejected(
 def test_an_incident_without_harm_is_not_shrunk(study: Path) -> None:
     """If this fails, every set of faults, even the empty one, would count as a cause."""
     table = read_tables(study).incidents
-    harmless = table[(table[["downtime_s", "split_brain_s", "writes_lost"]] == 0).all(axis=1)]
+    harmless = table[(table[["class_down_s", "split_brain_s", "writes_lost"]] == 0).all(axis=1)]
     with pytest.raises(IncidentError, match="caused no downtime"):
         shrink(study, str(harmless["id"].iloc[0]))
 

@@ -150,7 +150,11 @@ def test_rows_begin_with_the_downtime() -> None:
     assert unrecovered["down_at_end"] == 1
     assert unrecovered["down_s"] == pytest.approx(35.0, abs=1.5)
     sentence = describe_user_impact(
-        [{"unserved_s": 2.0}, {"unserved_s": 7.0, "unserved_at_end": 1}, {"unserved_s": 3.0}]
+        [
+            {"total_downtime_s": 2.0},
+            {"total_downtime_s": 7.0, "outage_at_end": 1},
+            {"total_downtime_s": 3.0},
+        ]
     )
     assert sentence == (
         "Users were down for 3.0 s (median). They were still down at the end of 1 of 3 trials."

@@ -42,14 +42,14 @@ def test_the_suggested_seed_shows_the_split_brain() -> None:
 @pytest.mark.parametrize(
     ("row", "other", "words"),
     [
-        ({"unserved_s": 6.0}, {"unserved_s": 14.0}, ""),
-        ({"unserved_s": 6.0}, {"unserved_s": 6.0, "lost_in_the_end": 1.2}, ""),
+        ({"total_downtime_s": 6.0}, {"total_downtime_s": 14.0}, ""),
+        ({"total_downtime_s": 6.0}, {"total_downtime_s": 6.0, "lost_in_the_end": 1.2}, ""),
         ({"split_brain_s": 5.0}, {"split_brain_s": 9.0}, ""),
-        ({"unserved_s": 0.0}, {"unserved_s": 6.0}, "had more downtime (up to 6.0 s)"),
-        ({"unserved_s": 6.0}, {"unserved_s": 40.0}, "had more downtime (up to 40 s)"),
-        ({"unserved_s": 6.0}, {"unserved_s": 0.0}, "had no downtime"),
+        ({"total_downtime_s": 0.0}, {"total_downtime_s": 6.0}, "had more downtime (up to 6.0 s)"),
+        ({"total_downtime_s": 6.0}, {"total_downtime_s": 40.0}, "had more downtime (up to 40 s)"),
+        ({"total_downtime_s": 6.0}, {"total_downtime_s": 0.0}, "had no downtime"),
         ({}, {"lost_in_the_end": 40.0}, "lost more writes (up to 40)"),
-        ({}, {"unserved_at_end": 1}, "ended with users still down"),
+        ({}, {"outage_at_end": 1}, "ended with users still down"),
         (
             {"split_brain_s": 5.0},
             {"split_brain_s": 80.0},
@@ -67,7 +67,7 @@ def test_only_another_ending_is_mentioned(row: Milestones, other: Milestones, wo
 
 def test_a_recovery_is_mentioned_beside_worse_endings() -> None:
     """If this fails, seeds that recover seem to have the same outage, and more harm besides."""
-    row = {"unserved_at_end": 1.0}
+    row = {"outage_at_end": 1.0}
     other = {"split_brain_s": 5.0, "split_brain_at_end": 1.0, "lost_in_the_end": 950.0}
     text = describe_other_seeds(row, {7: row, 8: other, 9: {}})
     assert "1 had a split brain; 2 ended with users served" in text

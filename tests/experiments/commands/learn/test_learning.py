@@ -195,7 +195,7 @@ def test_learned_profile_reproduces_the_outage_rate(outages: Path) -> None:
     for number in range(years):
         order = RunConfig("", design.spec, "", learned.spec, seed=1, replication=number)
         incidents = simulate(order).rows["incidents"]
-        count += sum(incident["unserved_s"] >= 20 for incident in incidents)
+        count += sum(incident["total_downtime_s"] >= 20 for incident in incidents)
     # Both the profile's rate and this estimate have a standard error of 4 %.
     assert count / years == pytest.approx(4, rel=0.12)
 

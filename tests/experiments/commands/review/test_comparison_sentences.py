@@ -53,7 +53,7 @@ def make_runs(minutes: dict[str, Floats]) -> pd.DataFrame:
     """Return the runs table of such a study."""
     rows = [
         {**{m.column: 0 for m in RANKED}, "design": design, "profile": "p", "status": "ok",
-         "replication": year, "horizon_s": 365.25 * 86_400, "unserved_s": 60 * value}
+         "replication": year, "horizon_s": 365.25 * 86_400, "total_downtime_s": 60 * value}
         for design, values in minutes.items()
         for year, value in enumerate(values)
     ]  # fmt: skip

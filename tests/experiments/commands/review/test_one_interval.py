@@ -20,7 +20,7 @@ from sengu.experiments.study.analysis.one_at_a_time import BASELINE, load_effect
 from tests.support.figure_texts import read_texts
 from tests.support.paths import STORED_STUDIES
 
-DOWNTIME: Final = "unserved_minutes_per_year"
+DOWNTIME: Final = "downtime_min_per_year"
 
 _NUMBER: Final = r"\d[\d,.]*(?: h \d+ min| (?:ms|s|min|h|days?|%|million)(?!\w))?"
 PRINTED: Final = re.compile(
@@ -80,7 +80,7 @@ def test_the_mean_of_a_design_has_one_interval(study: sengu.Results) -> None:
 def test_a_late_effect_lowers_no_upper_bound(study: sengu.Results) -> None:
     """If this fails, a second more of downtime would halve the bound of a rare cause."""
     summary = study.summary().designs[0]
-    own = summary.unserved_minutes_by_cause["host-crash"]
+    own = summary.downtime_by_cause["host-crash"]
     attributed = summary.by_origin(DOWNTIME)["host-crash"]
     assert attributed.estimate > own.estimate
     assert attributed.high >= own.high
@@ -153,8 +153,8 @@ def test_percentiles_of_short_runs_are_not_scaled_to_a_year() -> None:
     """If this fails, the p95 of months is reported as if a year were twelve of the worst."""
     results = sengu.run("deck-redis", "cloud-2015", years=4, horizon="30d", workers=1)
     summary = results.summary().designs[0]
-    median = summary.numbers["unserved_minutes_p50"]
-    minutes = sorted(results.tables.runs["unserved_s"] / 60)
+    median = summary.numbers["downtime_min_p50"]
+    minutes = sorted(results.tables.runs["total_downtime_s"] / 60)
     assert median.estimate == pytest.approx(minutes[1])
     assert summary.period == median.period == "run"
     title = re.sub(r"\s+", " ", results.figure("ccdf").figure.axes[0].get_title(loc="left"))

@@ -204,7 +204,7 @@ def test_the_estimate_agrees_with_simulated_years() -> None:
     often = sengu.profile("cloud-2026").set("faults.zone-outage.every", "100000y")
     today = sengu.tune("patroni-haproxy", profile=often, vary="fall", workers=1).choices["today"]
     (years,) = sengu.run("patroni-haproxy", often, years=150, workers=1).summary().designs
-    simulated = years.numbers["unserved_minutes_per_year"]
+    simulated = years.numbers["downtime_min_per_year"]
     assert simulated.low < today.mean_of("down_s") / 60 < simulated.high
 
 
@@ -215,10 +215,10 @@ def test_uncertain_rates_get_a_second_range() -> None:
     tuning = sengu.tune(TOY, profile=crashes, vary="down-after-milliseconds=5s,10s", workers=1)
     today, row = tuning.choices["today"], tuning.rows[0]
     ends = ("rates_low", "low", "high", "rates_high")
-    bounds = [row[f"unserved_s_per_year_{end}"] for end in ends]
+    bounds = [row[f"downtime_min_per_year_{end}"] for end in ends]
     assert bounds == sorted(bounds)
     # With no event, the 97.5th percentile of the rate is five times its mean.
-    assert bounds[3] >= 5 * row["unserved_s_per_year"]
+    assert bounds[3] >= 5 * row["downtime_min_per_year"]
     assert "with uncertain rates" in str(tuning)
-    rate_range = today.rate_range_of(DOWNTIME)
+    rate_range = today.rate_range(DOWNTIME)
     assert (rate_range.low, rate_range.high) == pytest.approx((bounds[0], bounds[3]), abs=1e-4)

@@ -84,7 +84,7 @@ def test_the_draft_and_the_baseline_agree_in_a_partition() -> None:
     is_long = []
     for design in (sengu.parse_design(text), sengu.design(BASELINE)):
         trials = sengu.inject(design, PARTITION, until="15min", trials=6).milestones
-        is_long.append([unserved_s > 600 for unserved_s in trials["unserved_s"]])
+        is_long.append([unserved_s > 600 for unserved_s in trials["total_downtime_s"]])
     assert is_long[0] == is_long[1]
     assert {*is_long[0]} == {True, False}
 
@@ -99,7 +99,7 @@ def test_without_a_hosts_file_clients_ask_consul(tmp_path: Path) -> None:
         ("consul", "db-master.node.consul"),
     ]
     trial = sengu.inject(design, "down db01 at 60s", until="60min")
-    assert 0 < trial.milestones["unserved_s"].iloc[0] < 1800
+    assert 0 < trial.milestones["total_downtime_s"].iloc[0] < 1800
 
 
 def test_a_missing_check_script_is_a_guess(tmp_path: Path) -> None:

@@ -40,4 +40,4 @@ def test_the_monitor_is_lost_with_its_host(host: str) -> None:
     """If this fails, the warning describes a consequence that the simulation does not have."""
     design = sengu.parse_design(DESIGN % host)
     outcome = sengu.inject(design, "down db1 at 60s", until="10min")
-    assert (outcome.json()["unserved_s"] > 500) == (host == "db1")
+    assert (outcome.json()["total_downtime_s"] > 500) == (host == "db1")
