@@ -15,7 +15,6 @@ from sengu.experiments.api.designs import profiles as profiles
 from sengu.experiments.commands.board.answer import Board as Board
 from sengu.experiments.commands.board.question import board as board
 from sengu.experiments.commands.check.question import check as check
-from sengu.experiments.commands.compare.answer import Comparison as Comparison
 from sengu.experiments.commands.faults.answer import FaultChanges as FaultChanges
 from sengu.experiments.commands.faults.answer import Faults as Faults
 from sengu.experiments.commands.faults.question import faults as faults
@@ -39,9 +38,9 @@ from sengu.experiments.commands.resume.answer import open_study as open_study
 from sengu.experiments.commands.resume.question import resume as resume
 from sengu.experiments.commands.review.question import review as review
 from sengu.experiments.commands.run.answer import Results as Results
+from sengu.experiments.commands.run.comparison import Comparison as Comparison
 from sengu.experiments.commands.run.question import compare as compare
 from sengu.experiments.commands.run.question import run as run
-from sengu.experiments.commands.run.summary import Overview as Overview
 from sengu.experiments.commands.run.summary import Summary as Summary
 from sengu.experiments.commands.sensitivity.answer import Sensitivity as Sensitivity
 from sengu.experiments.commands.sensitivity.question import sensitivity as sensitivity

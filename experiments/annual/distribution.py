@@ -211,6 +211,21 @@ class DrawnYears(HarmDistribution):
     def lives(self) -> Lives:
         return draw_lives(self.model, self.seed, rough=self._rough)
 
+    def shorten(self, years: int) -> DrawnYears:
+        """Return the first lives, which cover at most so many years but at least one life."""
+        lives = self.lives
+        years = max(SERVICE_LIFE_YEARS, min(years, lives.years))
+        years -= years % SERVICE_LIFE_YEARS
+        is_kept = lives.times < years
+
+        shorter = copy(self)
+        shorter.lives = lives._replace(
+            years=years, times=lives.times[is_kept], rows=lives.rows[is_kept]
+        )
+        shorter._tallies = {}
+        shorter._quantiles = {}
+        return shorter
+
     def without_excluded_work(self) -> DrawnYears:
         """Return the same years without the harm of planned work that SLOs exclude."""
         model = copy(self.model)

@@ -4,6 +4,7 @@ question.py        the decorator that makes a function both public and a command
 argument_types.py  argument types, from which the command line derives its options
 arguments.py       argument parsing and validation
 annual_table.py    an annual estimate as text; year_table.py: the table of an average year
+estimate_json.py   the JSON of annual estimates
 answer.py          base classes of results; annual_results.py: of those with annual figures
 edited_file.py     a user's design file with some edits, for ``show --short`` and ``--save``
 cache_keys.py      the cache keys of whole answers

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
@@ -28,6 +28,7 @@ from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.schema import AFTERMATH
 from sengu.experiments.results.wording import is_informative
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
+from sengu.experiments.study.analysis.fault_costs import FaultCost, list_fault_costs
 from sengu.experiments.study.analysis.first_year import (
     describe_data_loss,
     describe_escalation,
@@ -165,23 +166,43 @@ def bound_columns(year: YearlyTotal, metric: Metric, column: str) -> dict[str, f
 
 
 def yearly_table(year: YearlyTotal, title: str) -> Table:
-    """Return a table of the most harmful faults, the others in one row, and the total."""
-    harmful = (f for f in year.faults if f.trouble_s >= 3 or f.mean_of(WRITES_LOST) >= 1)
-    shown = {fault.name: fault for fault in [*harmful][:_MAX_ROWS]}
-    others = [fault for fault in year.faults if fault.name not in shown]
+    """Return `fault_table` for an estimate."""
+    totals = {metric: year.mean_of(metric) for metric in HARM}
+    return fault_table(list_fault_costs(year), totals, title)
+
+
+def fault_table(costs: Sequence[FaultCost], totals: Mapping[Metric, float], title: str) -> Table:
+    """Return a table of the most harmful faults, the others in one row, and the ``totals``.
+
+    The totals are seconds or counts a year.
+    """
+    shown = list(filter(_is_harmful, costs))[:_MAX_ROWS]
+    others = [cost for cost in costs if cost not in shown]
+
     heads = ("frequency", "downtime each", "downtime a year", "split brain", "lost writes")
-    table = number_table(title, heads, "--json has a confidence interval for each figure.")
-    for name, fault in shown.items():
-        rate = fault.source.per_year
-        downtime_s = fault.mean_of(DOWNTIME)
-        each = format_seconds(downtime_s / rate) if downtime_s else "-"
-        table.add_row(name, format_rate(rate), each, *_cells(year.restrict_to([fault])))
+    table = number_table(title, heads)
+    for cost in shown:
+        means = _sum_harms([cost])
+        rate = cost.times_per_year
+        each = format_seconds(means[DOWNTIME] / rate) if means[DOWNTIME] and rate else "-"
+        table.add_row(cost.name, format_rate(rate), each, *_cells(means))
     if others:
-        table.add_row(f"{len(others)} others", "", "", *_cells(year.restrict_to(others)))
+        table.add_row(f"{len(others)} others", "", "", *_cells(_sum_harms(others)))
     table.add_section()
-    table.add_row("all", "", "", *_cells(year))
+    table.add_row("all", "", "", *_cells(totals))
     return table
 
 
-def _cells(year: YearlyTotal) -> Iterator[str]:
-    return (format_mean(year, metric) for metric in HARM)
+def _is_harmful(cost: FaultCost) -> bool:
+    means = _sum_harms([cost])
+    return means[DOWNTIME] + means[SPLIT_BRAIN] >= 3 or means[WRITES_LOST] >= 1
+
+
+def _sum_harms(costs: Sequence[FaultCost]) -> dict[Metric, float]:
+    return {
+        metric: metric.scale * sum(cost.harms[metric].estimate for cost in costs) for metric in HARM
+    }
+
+
+def _cells(means: Mapping[Metric, float]) -> Iterator[str]:
+    return (formatter_for(metric)(means[metric]) for metric in HARM)

@@ -40,7 +40,7 @@ class ExitStatus(NamedTuple):
 
 
 @unlisted("ending", "has_files", "next_steps", "printed", "remarks")
-@unlisted("details", "everything", "every_number")
+@unlisted("details", "everything")
 class Answer(Renderable):
     """The result of a public function; the command of the same name prints its ``parts``.
 

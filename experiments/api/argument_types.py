@@ -111,22 +111,5 @@ def _find_role(annotation: object) -> Role | None:
     return next(filter(None, map(_find_role, get_args(annotation))), None)
 
 
-class DefaultYears(int):
-    """The default of ``years``. Unlike the same number given explicitly, it allows the model."""
-
-
 class DefaultIncidents(int):
     """The default of ``incidents``; unlike an explicit number, it simulates no whole years."""
-
-
-class DefaultHorizon(str):
-    """The default of ``horizon``; see `DefaultYears`."""
-
-
-class DefaultThreshold(str):
-    """The default of ``long_split_brain`` for a saved study, whose own threshold replaces it."""
-
-
-SAVED_THRESHOLD: Final = DefaultThreshold("60s")
-YEARS: Final = DefaultYears(100)
-HORIZON: Final = DefaultHorizon("1y")

@@ -12,8 +12,6 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.experiments.api.argument_types import (
-    DefaultHorizon,
-    DefaultYears,
     DesignLike,
     ProfileLike,
     Share,
@@ -99,7 +97,7 @@ class StudyRequest:
 
     years: int | None = None
     seed: int = 0
-    horizon: str = "1y"
+    horizon: str | None = None
     settings: Sequence[str] = ()
     fresh_start: bool = False
     long_split_brain: str = "60s"
@@ -113,8 +111,7 @@ class StudyRequest:
     def choose_method(self) -> StudyRequest:
         """Select the model if a public function got no option of whole years."""
         options = ADVANCED_OPTIONS.get()
-        has_default_length = isinstance(self.years, DefaultYears | None)
-        has_default_length &= isinstance(self.horizon, DefaultHorizon)
+        has_default_length = self.years is None and self.horizon is None
         needs_years = self.fresh_start or self.precision or self.decide
         is_annual = has_default_length and not needs_years and options.engine == "fast"
         return replace(self, method="annual" if is_annual else "years")
@@ -150,7 +147,8 @@ def build_study(
         goal = _read_decision(to_word(decide), request.worth, years, len(as_list(designs)))
     if goal is not None:
         replications = read_integer("max_years", max_years, years, MAX_YEARS)
-    seed, horizon_ns = read_integer("seed", request.seed), read_duration("horizon", request.horizon)
+    seed = read_integer("seed", request.seed)
+    horizon_ns = YEAR_NS if request.horizon is None else read_duration("horizon", request.horizon)
     for_design, for_profile = split_overrides(request.settings)
     loaded = [Design.of(design, for_design) for design in as_list(designs)]
     for design in loaded:

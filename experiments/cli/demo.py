@@ -13,11 +13,10 @@ from typing import TYPE_CHECKING, Annotated, Final
 
 import typer
 
-from sengu.experiments.api.argument_types import YEARS
 from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.api.progress import emit, show_annual_progress
 from sengu.experiments.cli.cache_option import add_cache_option
-from sengu.experiments.cli.options import WorkersOption, is_given
+from sengu.experiments.cli.options import WorkersOption
 from sengu.experiments.cli.reporting import print_note, stream_output
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.models.base.local_shell import quote
@@ -82,7 +81,7 @@ _STEPS: Final = (
 _COST: Final = "no writes while no replica is in sync; a 5 s pause starts a failover"
 
 _Years = Annotated[
-    int,
+    int | None,
     typer.Option(
         "--years",
         metavar="N",
@@ -99,8 +98,7 @@ def register(app: typer.Typer) -> None:
 
 
 def demo(
-    context: typer.Context,
-    years: _Years = YEARS,
+    years: _Years = None,
     workers: WorkersOption = 0,
     out: Annotated[
         Path,
@@ -124,7 +122,7 @@ def demo(
 
     original = parse_design(DESIGN).named(_ORIGINAL)
     fixed = parse_design(FIXED_DESIGN).named(_FIXED)
-    is_whole = is_given(context, "years")
+    is_whole = years is not None
     request = StudyRequest(years) if is_whole else StudyRequest(SAVED_YEARS, method="annual")
     study = build_study([original, fixed], PROFILE, request)
 

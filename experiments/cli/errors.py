@@ -63,10 +63,9 @@ def _report_usage_error(error: Exception, message: str) -> int:
         # Called without a command: the help has been printed.
         return 2
     context, parameter = getattr(error, "ctx", None), getattr(error, "param", None)
-    # These two options accept any string, so they can only be wrong by being missing.
-    suggest = {"profile": _suggest_profile, "faults": _suggest_fault}
-    if parameter is not None and parameter.name in suggest:
-        message += suggest[parameter.name](_find_design(context))
+    # This option accepts any string, so it can only be wrong by being missing.
+    if parameter is not None and parameter.name == "faults":
+        message += _suggest_fault(_find_design(context))
     return _print_error(
         f"{getattr(context, 'command_path', 'sengu')}: {' '.join(message.split())}", 2
     )
@@ -80,20 +79,6 @@ def _find_design(context: Any) -> str | None:
         ):
             return str(value[0] if isinstance(value, (list, tuple)) else value)
     return None
-
-
-def _suggest_profile(design: str | None) -> str:
-    """Suggest a profile. If the design can be loaded, choose one that matches its sites."""
-    from sengu.experiments.config_files.base.errors import SpecError
-    from sengu.experiments.spec.catalogue import load_design
-    from sengu.experiments.study.analysis.assumed_rates import infer_site_kind
-
-    try:
-        match = infer_site_kind(load_design(design or "patroni-3-sites")[1])
-    except SpecError:
-        match = infer_site_kind(load_design("patroni-3-sites")[1])
-    reason = f", as {match.why}" if match.why else ""
-    return f" The profile sets the faults and their rates: try --profile {match.profile}{reason}."
 
 
 def _suggest_fault(design: str | None) -> str:

@@ -24,8 +24,8 @@ METRICS = (
     "low",
     "high",
     "events",
-    "thin",
-    "needed",
+    "rough",
+    "runs_needed",
     "p_any_high",
     "text",
 )
@@ -37,9 +37,9 @@ def metrics_table(summaries: Sequence[DesignSummary]) -> pd.DataFrame:
 
     Columns: design, profile, runs (finished), period ("year" or "run"), metric (a key of
     `DesignSummary.numbers`, whose name gives the unit), estimate, low and high (NaN without a
-    bound), events (NaN if not applicable), thin (the mean is based on few events), needed (the
-    periods required for a valid estimate, NaN if there are enough), p_any_high (NaN unless the
-    metric was never observed), and text (all of this, formatted).
+    bound), events (NaN if not applicable), rough (the mean is based on few events), runs_needed
+    (for a valid estimate; NaN if there are enough), p_any_high (NaN unless the metric was never
+    observed), and text (all of this, formatted).
     """
     import pandas as pd
 
@@ -57,16 +57,16 @@ def metrics_table(summaries: Sequence[DesignSummary]) -> pd.DataFrame:
                     "low": value.low,
                     "high": value.high,
                     "events": value.events,
-                    "thin": value.thin,
-                    "needed": required_sample_size(value),
+                    "rough": value.thin,
+                    "runs_needed": required_sample_size(value),
                     "p_any_high": value.p_any_high,
                     "text": value.text(choose_formatter(metric)),
                 }
             )
 
     table = pd.DataFrame(rows, columns=list(METRICS))
-    numbers = ("estimate", "low", "high", "events", "needed", "p_any_high")
-    return table.astype({**dict.fromkeys(numbers, "float64"), "thin": "bool", "runs": "int64"})
+    numbers = ("estimate", "low", "high", "events", "runs_needed", "p_any_high")
+    return table.astype({**dict.fromkeys(numbers, "float64"), "rough": "bool", "runs": "int64"})
 
 
 def collect_intervals(summaries: Sequence[DesignSummary], metric: str) -> list[Interval]:

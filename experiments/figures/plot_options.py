@@ -23,7 +23,6 @@ class PlotOptions:
         subtitle, footnote: see `Captions`.
         legend: a label for each line of a curve; None keeps the legend, and no label removes it.
         x_ticks: a label for each value on the x-axis of a curve.
-        is_strict: whether ``nines`` refuses a metric that it cannot draw, instead of warning.
     """
 
     designs: tuple[str, ...] = ()
@@ -41,7 +40,6 @@ class PlotOptions:
     footnote: str | None = None
     legend: tuple[str, ...] | None = None
     x_ticks: tuple[str, ...] = ()
-    is_strict: bool = False
 
     def list_curve_texts(self) -> list[str]:
         """Name the given texts that only a curve takes."""

@@ -44,6 +44,14 @@ def downtime_by_cause(directory: Path) -> pd.DataFrame:
     return _read_breakdown(directory, "causes", "cause")
 
 
+def read_minutes_by_stage(directory: Path) -> dict[tuple[str, str], dict[str, Interval]]:
+    """Return the means of `downtime_by_stage` with their intervals, by point and stage."""
+    return {
+        point: _estimate_parts(sample)
+        for point, sample in _iter_samples(directory, "stages", "stage")
+    }
+
+
 def tabulate_parts(
     points: Mapping[tuple[str, str], Mapping[str, Interval]], part: str
 ) -> pd.DataFrame:
@@ -68,26 +76,38 @@ def _read_breakdown(directory: Path, table: str, part: str) -> pd.DataFrame:
     """Read the downtime by ``part`` (stage or cause) from a stored table."""
     import pandas as pd
 
+    rows: list[tuple[Any, ...]] = []
+    for point, sample in _iter_samples(directory, table, part):
+        rows += [(*point, *row) for row in _breakdown_rows(sample, part)]
+    return pd.DataFrame(rows, columns=["design", "profile", part, *COLUMNS])
+
+
+def _iter_samples(
+    directory: Path, table: str, part: str
+) -> Iterator[tuple[tuple[str, str], Sample]]:
+    """Yield each point that has a finished run, with a sample whose causes are the parts."""
     # Stages cover only the class "down"; the sample attributes the rest to the split brain.
-    unserved = "class_down_s" if part == "stage" else DOWNTIME.column
-    wanted = ["replication", part, "class_down_s", unserved]
+    downtime = "class_down_s" if part == "stage" else DOWNTIME.column
+    wanted = ["replication", part, "class_down_s", downtime]
     columns = {name: NEEDED[name] for name in ("runs", "incidents")}
     columns[table] = tuple(dict.fromkeys(wanted))
 
-    rows: list[tuple[Any, ...]] = []
     for point, batches in iter_attributed_points(directory, columns):
         # `Sample` groups by cause, so the stage column is renamed to "cause".
         parts = (batch.select(wanted).rename_columns(NEEDED["causes"]) for batch in batches[table])
         sample = read_sample(batches["runs"], batches["incidents"], parts)
         if sample.runs:
-            rows += [(*point, *row) for row in _breakdown_rows(sample, part)]
-    return pd.DataFrame(rows, columns=["design", "profile", part, *COLUMNS])
+            yield point, sample
+
+
+def _estimate_parts(sample: Sample) -> dict[str, Interval]:
+    by_part = estimate_minutes_by_cause(sample, DOWNTIME.column)
+    return {name: mean for name, mean in by_part.items() if mean.estimate}
 
 
 def _breakdown_rows(sample: Sample, part: str) -> Iterator[tuple[str, float, bool, bool]]:
     """Yield each observed stage or cause, with its values for all `COLUMNS`."""
-    by_part = estimate_minutes_by_cause(sample, DOWNTIME.column)
-    means = {name: mean for name, mean in by_part.items() if mean.estimate}
+    means = _estimate_parts(sample)
 
     first = next(iter(means), "")
     seconds = sample.causes[DOWNTIME.column]

@@ -1,10 +1,9 @@
-"""Format summaries as a terminal table or as JSON."""
+"""Format summaries as a terminal table."""
 
 from __future__ import annotations
 
-import math
 from collections.abc import Iterator, Sequence
-from dataclasses import asdict, replace
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from sengu.experiments.results.estimate_text import write_estimate
@@ -28,8 +27,6 @@ if TYPE_CHECKING:
 
 SIDE_BY_SIDE = 3
 """The maximum number of designs that fit side by side in 100 columns."""
-
-_RATE_UNCERTAINTY_KEYS = ("unknown", "least_known", "range_told", "harm_by_cause")
 
 
 def _cell(summary: DesignSummary, name: str, value: Interval | None) -> str:
@@ -81,7 +78,7 @@ def render_summary(summaries: Sequence[DesignSummary]) -> Table:
 def _caption(summaries: Sequence[DesignSummary]) -> str:
     values = [value for summary in summaries for value in _intervals(summary)]
 
-    lines = ["In brackets: 95 % CI. --json reports the method of each interval."]
+    lines = ["In brackets: 95 % CI."]
     if any(value.is_rough for value in values):
         lines.append(ROUGH_NOTE)
     if any(value.thin and value.assumes_longer_outage for value in values):
@@ -208,32 +205,3 @@ def _describe_sample(summary: DesignSummary) -> str:
 
     per_year = short_number(summary.outages / summary.years)
     return f"{summary.runs} {summary.period}s{failed}, {per_year} outages a year (of any length)"
-
-
-def to_json(summaries: Sequence[DesignSummary]) -> list[dict[str, object]]:
-    """Convert summaries to plain data for `json.dumps`.
-
-    Intervals become objects with the fields of `Interval`. Infinite values, such as the nines of a
-    design that never failed, become None, because JSON has no infinity.
-    """
-    return [_summary_to_json(summary) for summary in summaries]
-
-
-def _summary_to_json(summary: DesignSummary) -> dict[str, object]:
-    omitted = {"paired_excess", "risk_by_cause", "overlap_harms"}
-    if summary.unknown is None:
-        omitted.update(_RATE_UNCERTAINTY_KEYS)
-
-    fields = asdict(summary)
-    if summary.unknown is not None:
-        del fields["unknown"]["overlaps"]  # Only the annual model has them.
-    return {key: replace_infinities(value) for key, value in fields.items() if key not in omitted}
-
-
-def replace_infinities(value: object) -> object:
-    """Replace infinities by None, recursively in dicts."""
-    if isinstance(value, dict):
-        return {str(key): replace_infinities(inner) for key, inner in value.items()}
-    if isinstance(value, float) and not math.isfinite(value):
-        return None
-    return value

@@ -182,14 +182,3 @@ class StudyResult:
             "in this version. To compute them again, repeat the study with --out NEW_DIRECTORY.",
             *errors,
         ]
-
-    def annual_json(self, **more: object) -> dict[str, object]:
-        """Return the key ``annual`` of a JSON document; nothing for a study of whole years."""
-        summaries = self.estimates.to_json()
-        if not summaries:
-            return {}
-        notes = list(self.estimates.describe_method())
-        annual = {"summaries": summaries, "notes": notes, **more}
-        if version_notes := self.describe_version():
-            annual["version_note"] = " ".join(version_notes)
-        return {"annual": annual}

@@ -104,7 +104,7 @@ def _time_current(pair: Sequence[str], profile: str, metric: str) -> tuple[float
     spent_s, *_, printed = measure(program, Path())
     document = json.loads(printed)
     look = Stopping.from_json(document["stopping"]).looks[-1]
-    return spent_s * max(1.0, look.worst().share) ** 2, str(document["decisions"][-1])
+    return spent_s * max(1.0, look.worst().share) ** 2, str(document["conclusion"]["decisions"][-1])
 
 
 if __name__ == "__main__":

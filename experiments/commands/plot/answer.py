@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from dataclasses import replace
 from pathlib import Path
 
 from sengu.experiments.api.answer import Answer
@@ -11,15 +10,10 @@ from sengu.experiments.api.arguments import ArgumentError, report_write_errors
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.api.progress import print_status_once
 from sengu.experiments.api.studies import add_outages, open_years
-from sengu.experiments.commands.run.figure_options import (
-    OPTION_KINDS,
-    explain_waterfall_metric,
-    list_foreign_options,
-)
+from sengu.experiments.commands.run.figure_options import check_options
 from sengu.experiments.commands.run.figures import KINDS, OF_CHOICES, OF_WHOLE_YEARS, draw_figure
 from sengu.experiments.figures.picture import NotDrawable, make_target, save
 from sengu.experiments.figures.plot_options import PlotOptions
-from sengu.experiments.phrases import join_words
 from sengu.experiments.study.annual_tables import estimate_study
 from sengu.experiments.study.context import read_context
 from sengu.experiments.study.errors import StudyRefused
@@ -48,17 +42,13 @@ def plot_study(
     if kind not in KINDS:
         hint = did_you_mean(kind, list(KINDS)) or f"; choose from {', '.join(KINDS)}"
         raise NotDrawable(f"unknown figure '{kind[:60]}'{hint}")
-    for name in list_foreign_options(kind, options):
-        flag = "ID" if name == "incident" else f"--{name}"
-        raise NotDrawable(f"{flag} applies only to {join_words(OPTION_KINDS[name])}, not to {kind}")
-    if kind == "waterfall" and (reason := explain_waterfall_metric(options)):
-        raise ArgumentError("metric", reason)
+    check_options(kind, options)  # Before the study is read, which may simulate.
     try:
         target = make_target(None, size)
     except ValueError as error:
         raise ArgumentError("size", str(error)) from None
     result = _open_result(kind, directory, options)
-    figure = draw_figure(kind, result, replace(options, is_strict=True), target)
+    figure = draw_figure(kind, result, options, target)
     for note in result.describe_version():
         print_status_once(note)
     for path in out:

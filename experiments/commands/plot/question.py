@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.argument_types import SAVED_THRESHOLD, Output
+from sengu.experiments.api.argument_types import Output
 from sengu.experiments.api.arguments import read_integer, read_threshold_override
 from sengu.experiments.api.question import question
 from sengu.experiments.figures.plot_options import PlotOptions
@@ -50,7 +50,7 @@ def plot(
     profile: str | None = None,
     by: str | None = None,
     metric: str | None = None,
-    long_split_brain: str = SAVED_THRESHOLD,
+    long_split_brain: str | None = None,
     rows: int | None = None,
     title: str = "",
     xlabel: str = "",
@@ -59,6 +59,7 @@ def plot(
     """Draw a figure of a study.
 
     * `nines`: downtime, split-brain risk and lost writes of each design or point
+    * `differences`: each design's paired difference from the lowest, in one metric
     * `ccdf`: the distribution of yearly downtime
     * `waterfall`: downtime by stage or by cause; split brain, its risk or lost writes by cause
     * `timeline`: one incident, second by second; by default the worst

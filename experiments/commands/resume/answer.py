@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -13,7 +13,6 @@ from sengu.experiments.api.arguments import (
     expose_to_python,
 )
 from sengu.experiments.api.designs import load_scripts
-from sengu.experiments.api.display import format_paragraph
 from sengu.experiments.api.studies import (
     awaits_model,
     complete_context,
@@ -28,7 +27,6 @@ from sengu.experiments.commands.run.promises import (
     derive_slo_exit_code,
 )
 from sengu.experiments.commands.sweep.answer import Sweep
-from sengu.experiments.study.analysis.sweep.grid import find_swept_paths
 from sengu.experiments.study.context import read_context, save_context
 from sengu.experiments.study.execution import Execution, end_study
 from sengu.experiments.study.result import PlannedYears, StudyResult
@@ -42,39 +40,19 @@ from sengu.experiments.study.storage import (
 from sengu.experiments.study.stored_years import StoredYears
 
 if TYPE_CHECKING:
-    from rich.table import Table
-
-
-class ReopenedSweep(Sweep):
-    """A stored sweep. Its SLO verdicts, ``--all`` and JSON are those of any stored study."""
-
-    def parts(self) -> Iterable[Table | str]:
-        yield from format_paragraph([verdict.text for verdict in self.slo_results])
-        yield from super().parts()
-
-    def printed(self) -> Iterable[Table | str]:
-        return self.parts()
-
-    def every_number(self) -> Iterable[Table | str]:
-        yield from format_paragraph([verdict.text for verdict in self.slo_results])
-        yield from self.details()
-        yield "\nAll metrics of the whole years:"
-        yield from self.summary().parts()
-
-    def json(self) -> object:
-        return Results.json(self)
+    pass
 
 
 @expose_to_python
 def open_study(directory: Path | str, *, scripts: Script | Sequence[Script] = ()) -> Results:
-    """Open a results directory, written by ``out`` or ``sengu run --out``.
+    """Open a results directory, written by ``out`` or by a command.
 
     ``scripts`` supplies the code of the study's scripts, as for :func:`design`; it is needed only
     to replay incidents. Raises StudyRefused if there is no complete study.
     """
     load_scripts(scripts)
     years = open_years(Path(directory))
-    return _wrap(years, Path(directory), None)
+    return _wrap(years, None)
 
 
 def resume_results(
@@ -99,16 +77,16 @@ def resume_results(
         result = finish_model_study(directory, read_context(directory), execution)
         if long_split_brain_s is not None:
             result = _load_result(directory, long_split_brain_s, execution)
-        return _wrap(result, directory, slo)
+        return _wrap(result, slo)
 
     if failed is None or continues:
         if as_is:
             end_study(directory)
         else:
             continue_study(directory, execution)
-        return _wrap(_load_result(directory, long_split_brain_s, execution), directory, slo)
+        return _wrap(_load_result(directory, long_split_brain_s, execution), slo)
 
-    results = _wrap(_load_result(directory, long_split_brain_s, execution), directory, slo)
+    results = _wrap(_load_result(directory, long_split_brain_s, execution), slo)
     # The stopping outcome was reported when the study finished.
     message = f"{directory}: the study is already complete"
     if has_more_time and not ran_out:
@@ -129,15 +107,7 @@ def _load_result(
     return load_estimates(years, context.with_threshold(long_split_brain_s), execution)
 
 
-def _wrap(
-    source: StudyResult | StoredYears | PlannedYears, directory: Path, slo: SloRequest | None
-) -> Results:
+def _wrap(source: StudyResult | StoredYears | PlannedYears, slo: SloRequest | None) -> Results:
     """Return the results of a sweep, or those of any other study."""
-    context = read_context(directory)
-    values = read_swept_values(source.document)
-    if not values:
-        return Results(source, slo=slo)
-
-    keys = next(iter(values.values()))
-    paths = context.paths or [*find_swept_paths(source.document, keys).values()]
-    return ReopenedSweep(source, slo=slo, base=context.base or "sweep", paths=paths)
+    kind = Sweep if read_swept_values(source.document) else Results
+    return kind(source, slo=slo)

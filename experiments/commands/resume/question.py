@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.argument_types import SAVED_THRESHOLD, Share
+from sengu.experiments.api.argument_types import Share
 from sengu.experiments.api.question import ViewOption, question
 
 if TYPE_CHECKING:
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     examples=("sengu resume results", "sengu resume results --slo 99.95%"),
     also=("continue",),
     typed={"directory": "DIR"},
-    prints=(ViewOption("--all", "Print all numbers.", "every_number"),),
+    prints=(ViewOption("--all", "Print all numbers.", "details"),),
 )
 def resume(
     directory: Path | str,
@@ -30,7 +30,7 @@ def resume(
     max_time: str | None = None,
     slo: Share | None = None,
     at_most: Share = 0.01,
-    long_split_brain: str = SAVED_THRESHOLD,
+    long_split_brain: str | None = None,
 ) -> Results:
     """Resume an interrupted study, or show a finished one again.
 

@@ -162,7 +162,7 @@ def _format_run_options(request: StudyRequest) -> list[str]:
     if request.years is not None:
         words += ["--years", str(request.years)]
     words += ["--seed", str(request.seed)]
-    if request.horizon != "1y":
+    if request.horizon is not None:
         words += ["--horizon", request.horizon]
     if request.long_split_brain_s != LONG_SPLIT_BRAIN_S:
         words += ["--long-split-brain", request.long_split_brain]

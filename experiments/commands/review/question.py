@@ -8,7 +8,7 @@ from functools import wraps
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, ParamSpec
 
-from sengu.experiments.api.argument_types import HORIZON, DefaultIncidents, Output, Price, Share
+from sengu.experiments.api.argument_types import DefaultIncidents, Output, Price, Share
 from sengu.experiments.api.question import question
 
 if TYPE_CHECKING:
@@ -65,7 +65,7 @@ def review(
     slo: Share | None = None,
     at_most: Share = 0.01,
     max_time: str | None = None,
-    horizon: str = HORIZON,
+    horizon: str | None = None,
     settings: Sequence[str] = (),
     sensitivity: Varied = (),
     study: Path | str | None = None,

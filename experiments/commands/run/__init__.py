@@ -2,12 +2,15 @@
 
 question.py         `sengu.run`, `sengu.compare` and their commands
 answer.py           `Results`: estimates, tables and figures
-summary.py          `Summary` and `Overview`: tables of all metrics
+comparison.py       `Comparison`: results with a recommendation
+differences.py      the paired differences from a reference
+study_json.py       the JSON of results
+summary.py          `Summary`: the table of all metrics
 headline.py         the table of the main metrics
 promises.py         SLO compliance
 data_frames.py      tables with plain NumPy types
 figures.py          the kinds of figure, by name
 figure_options.py   which options each kind takes
-breakdown_table.py  each harm by cause or stage, as a data frame
+breakdown_table.py  each harm by cause, stage or fault, as a data frame
 metric_names.py     the metrics of sweeps and curves, by name
 """

@@ -5,7 +5,13 @@ from __future__ import annotations
 import math
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    HARM,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WRITES_LOST,
+)
 from sengu.experiments.results.wording import STAGES, cause_label
 from sengu.experiments.study.analysis.breakdown import split_metric
 
@@ -49,6 +55,23 @@ def tabulate_breakdown(estimates: AnnualEstimates, by: str) -> pd.DataFrame:
             numbers = [by_column.get(column, missing[column]) for column in columns]
             rows.append((design, profile, key, _label(key, by), *numbers))
     return pd.DataFrame(rows, columns=["design", "profile", by, "label", *columns])
+
+
+def tabulate_faults(estimates: AnnualEstimates) -> pd.DataFrame:
+    """Return a row for each design, profile and fault, the most harmful fault first."""
+    import pandas as pd
+
+    numbers = [metric.number + end for metric in HARM for end in ("", "_low", "_high")]
+    rows = []
+    for point, costs in estimates.list_fault_costs().items():
+        for cost in costs:
+            row = [*point, cost.name, cost.cause, cost.target, cost.times_per_year]
+            for mean in (cost.harms[metric] for metric in HARM):
+                row += [mean.estimate, mean.low, mean.high]
+            rows.append(row)
+
+    labels = ["design", "profile", "fault", "cause", "target", "times_per_year"]
+    return pd.DataFrame(rows, columns=[*labels, *numbers]).astype(dict.fromkeys(numbers, float))
 
 
 def _label(key: str, by: str) -> str:

@@ -5,7 +5,7 @@ Each function reads the data that its figure needs, and delegates the drawing to
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
@@ -13,8 +13,6 @@ from sengu.experiments.api.arguments import ArgumentError, read_choice
 from sengu.experiments.commands.incidents.figure import plot_incident_timeline, plot_names_timeline
 from sengu.experiments.commands.run.figure_options import (
     WATERFALL_METRICS,
-    drop_ignored_options,
-    warn_ignored,
 )
 from sengu.experiments.commands.run.metric_names import (
     find_swept_metric,
@@ -43,14 +41,15 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
     WORST_YEAR,
-    WRITES_LOST,
     Metric,
     to_word,
 )
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.results.statistics.interval import NONE_SEEN
 from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.study.analysis.comparison_table import confidence_levels
 from sengu.experiments.study.analysis.loads import measure_balances
+from sengu.experiments.study.analysis.paired_comparison import Ranking
 from sengu.experiments.study.analysis.sweep.changes import SweptPoints
 from sengu.experiments.study.analysis.sweep.conclusion import (
     describe_total_risk,
@@ -86,6 +85,7 @@ METRICS: Final[Mapping[str, Mapping[str, str]]] = {
         FAILOVERS_MISSED.word: FAILOVERS_MISSED.number,
         FAILOVERS_NEEDLESS.word: FAILOVERS_NEEDLESS.number,
     },
+    "differences": HARM_COLUMNS,
     "paired": HARM_COLUMNS,
     "waterfall": {metric.word: metric.column for metric in WATERFALL_METRICS},
     "convergence": {word: word for word in PRECISION_ESTIMATORS},
@@ -93,7 +93,7 @@ METRICS: Final[Mapping[str, Mapping[str, str]]] = {
 """The accepted values of ``metric`` for each figure, and the column or metric behind each."""
 
 
-OF_CHOICES: Final = ("nines", "pareto", "ccdf")
+OF_CHOICES: Final = ("nines", "differences", "pareto", "ccdf")
 """The figures whose titles favour one of several designs, and so need `add_outages`."""
 
 OF_WHOLE_YEARS: Final = ("timeline", "paired", "convergence", "names", "load")
@@ -116,20 +116,13 @@ def draw_figure(kind: str, result: StudyResult, options: PlotOptions, target: Pl
     Args:
         kind: a key of `KINDS`.
         result: a complete study.
-        options: the selection to draw.
+        options: the selection to draw, which `check_options` has accepted.
         target: where to draw.
 
     Raises:
         KeyError: for an unknown kind.
         NotDrawable: if the study lacks data that the figure needs; the message gives details.
     """
-    if kind == "nines" and options.x_label:
-        raise NotDrawable("nines has no x-axis to label")
-    curve_texts = options.list_curve_texts()
-    if curve_texts and kind != "curve":
-        raise NotDrawable(f"only a curve takes {join_words(curve_texts)}")
-    options = drop_ignored_options(kind, options)
-
     captions = Captions(title=options.title, x_label=options.x_label, headings=options.y_labels)
     if kind != "curve":  # A curve adds its note to the subtitle.
         captions = captions._replace(subtitle=options.subtitle, footnote=options.footnote)
@@ -159,24 +152,18 @@ def _select_finished(study: StoredStudy) -> SweptPoints:
     return select_points(study, study.finished_summaries)
 
 
-def choose_default_figure(
-    result: StudyResult, options: PlotOptions, target: PlotTarget
-) -> tuple[str, PlotOptions]:
-    """Return the kind of figure for a study, and its options.
+def choose_sweep_figure(result: StudyResult, options: PlotOptions) -> tuple[str, PlotOptions]:
+    """Return the default kind of figure of a sweep, and its options.
 
-    A sweep gets curves over its first setting with numbers, and bars if it has none; its rates are
-    like profiles, so a sweep of a setting and a rate gets a group of bars for each rate. With
-    chosen metrics, axes or labels, it gets curves over its first parameter.
+    It gets curves over its first setting with numbers, and bars if it has none; its rates are like
+    profiles, so a sweep of a setting and a rate gets a group of bars for each rate. With chosen
+    metrics, it gets curves over its first parameter.
     """
-    summaries = result.estimates.summaries
-    if not result.swept_values:
-        return "pareto" if len(summaries) > 1 else "ccdf", options
-
-    has_labels = options.list_curve_texts() or options.x_label or options.y_labels
-    if has_labels or options.metric or result.context.metrics or options.by or target.ax:
+    if options.metric or result.context.metrics or options.by:
         return "curve", options
+
     sweep = SweptPoints.of(result)
-    if len(sweep.groups) > 1 and len(summaries) <= _MAX_BARS:
+    if len(sweep.groups) > 1 and len(sweep.summaries) <= _MAX_BARS:
         return "nines", options
 
     values = collect_values(result.swept_values.values())
@@ -190,8 +177,6 @@ def _draw_nines(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.nines import plot_nines
 
     study, metrics = _choose_panels(study, default=[])
-    if not metrics and study.choice.y_labels:  # The labels are those of three fixed panels.
-        metrics = [DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST]
     shown = Alternatives(study, _select_finished(study), metrics)
 
     title = shown.title
@@ -210,15 +195,8 @@ def _draw_nines(study: StoredStudy, target: PlotTarget) -> Axes:
 
 
 def _choose_panels(study: StoredStudy, default: list[Metric]) -> tuple[StoredStudy, list[Metric]]:
-    """Return the study with the chosen metrics, and those; Python warns if it cannot draw them."""
-    if study.choice.metric:
-        try:
-            return _measure_panels(study, study.choice.metric)
-        except (ArgumentError, NotDrawable) as error:
-            if study.choice.is_strict:
-                raise
-            warn_ignored("metric", error.why if isinstance(error, ArgumentError) else str(error))
-    return study, default
+    """Return the study with the chosen metrics, and those."""
+    return _measure_panels(study, study.choice.metric) if study.choice.metric else (study, default)
 
 
 def _measure_panels(study: StoredStudy, names: str) -> tuple[StoredStudy, list[Metric]]:
@@ -237,6 +215,54 @@ def _measure_panels(study: StoredStudy, names: str) -> tuple[StoredStudy, list[M
     metrics = _replace_endless_outage(study, metrics)
     require_panels(summaries, metrics)
     return study, metrics
+
+
+def _draw_differences(study: StoredStudy, target: PlotTarget) -> Axes:
+    from sengu.experiments.figures.differences import plot_differences
+    from sengu.experiments.figures.sample_text import describe_study
+
+    metric = _resolve_harm(study, "differences")
+    points = _select_finished(study)
+    designs = dict.fromkeys(summary.design for summary in points.summaries)
+    if len(designs) < 2:
+        raise NotDrawable("differences need two designs")
+
+    by_harm = {harm: _rank_by_profile(study, harm) for harm in HARM}
+    return plot_differences(
+        by_harm[metric],
+        target.axes(),
+        sample=describe_study(study.finished_summaries),
+        caveat=" ".join(_describe_other_winners(by_harm[metric], by_harm.values())),
+        fatal=list(filter(points.leaves_users_down, designs)),
+        grow=target.is_resizable,
+    )
+
+
+def _rank_by_profile(study: StoredStudy, metric: Metric) -> list[Ranking]:
+    """Rank the selected designs under each profile; raises NotDrawable if they cannot be."""
+    confidence = confidence_levels(study.stopping).get(metric, 0.95)
+    summaries = study.finished_summaries
+
+    rankings = []
+    for profile in dict.fromkeys(summary.profile for summary in summaries):
+        points = [summary.point for summary in summaries if summary.profile == profile]
+        ranking = study.result.estimates.rank(points, metric, confidence)
+        if ranking is None or len(points) < 2:
+            raise NotDrawable(f"under {profile}, the designs have no completed year in common")
+        rankings.append(ranking)
+    return rankings
+
+
+def _describe_other_winners(
+    drawn: Sequence[Ranking], by_harm: Iterable[Sequence[Ranking]]
+) -> Iterator[str]:
+    """Yield a sentence for each harm in which another design is significantly the best."""
+    for rankings in by_harm:
+        for shown, ranking in zip(drawn, rankings, strict=True):
+            winner, runner_up, *_ = ranking.standings
+            if runner_up.sure and winner.design != shown.standings[0].design:
+                condition = f" under {ranking.profile}" if len(drawn) > 1 else ""
+                yield f"{winner.design} has the {ranking.metric.least}{condition}."
 
 
 def _draw_ccdf(study: StoredStudy, target: PlotTarget) -> Axes:
@@ -273,12 +299,8 @@ def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
     if metric == SPLIT_BRAIN_RISK and not (
         all(selected) and any(part.parts for part in selected if part)
     ):
-        reason = "the study has no long split brain, or did not record its causes"
-        if study.choice.is_strict:
-            raise ArgumentError("metric", reason)
-        warn_ignored("metric", reason)
-        return _draw_waterfall(
-            StoredStudy(study.result, replace(study.choice, metric=None)), target
+        raise ArgumentError(
+            "metric", "the study has no long split brain, or did not record its causes"
         )
 
     shown = Alternatives(study, _select_finished(study))
@@ -300,7 +322,7 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.curve import CurveText, plot_curve
 
     choice = study.choice
-    metric_names = _name_curve_metrics(study, target)
+    metric_names = _name_curve_metrics(study)
     study = _measure_missing(study, set(metric_names))
     parameters = _list_swept_parameters(study)
     x_parameter = read_choice("by", choice.by or parameters[0], parameters)
@@ -329,13 +351,10 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     return plot_curve(record, target.axes(), metrics, x_parameter, text)
 
 
-def _name_curve_metrics(study: StoredStudy, target: PlotTarget) -> list[str]:
+def _name_curve_metrics(study: StoredStudy) -> list[str]:
     """Return the names of the metrics to draw; none for the default panels."""
     if study.choice.metric:
         return split_metrics(study.choice.metric)
-    # Callers with their own axes or labels expect one panel, as in every release.
-    if target.ax is not None or study.choice.y_labels:
-        return [DOWNTIME.word]
     return list(study.result.context.metrics)
 
 
@@ -439,11 +458,9 @@ def _choose_pareto_metric(study: StoredStudy) -> tuple[StoredStudy, Metric]:
     if first != DOWNTIME and is_known and not others:
         return study, first
 
-    reason = "pareto draws downtime against one other metric that every design has"
-    if study.choice.is_strict:
-        raise ArgumentError("metric", reason)
-    warn_ignored("metric", reason)
-    return study, SPLIT_BRAIN
+    raise ArgumentError(
+        "metric", "pareto draws downtime against one other metric that every design has"
+    )
 
 
 def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
@@ -478,7 +495,6 @@ def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
 
 def _draw_paired(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.paired import plot_paired
-    from sengu.experiments.study.analysis.comparison_table import confidence_levels
     from sengu.experiments.study.analysis.verdict import verdicts
 
     metric = _resolve_harm(study, "paired")
@@ -581,6 +597,9 @@ def _draw_tornado(study: StoredStudy, target: PlotTarget) -> Axes:
 KINDS: Final[Mapping[str, FigureKind]] = {
     "nines": FigureKind(
         "downtime, split-brain risk and lost writes of each design or point", _draw_nines
+    ),
+    "differences": FigureKind(
+        "each design's paired difference from the lowest, in one metric", _draw_differences
     ),
     "ccdf": FigureKind("the distribution of yearly downtime", _draw_ccdf),
     "waterfall": FigureKind(

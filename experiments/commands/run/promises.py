@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from numbers import Real
+from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
-from sengu.experiments.api.arguments import ArgumentError
+from sengu.experiments.api.arguments import ArgumentError, ArgumentTypeError
 from sengu.experiments.api.display import Renderable
 from sengu.experiments.commands.run.data_frames import SweptValues, add_swept_columns
 from sengu.experiments.fmea.findings.finding_builder import build_finding
@@ -44,6 +45,8 @@ def read_slo(promise: float | None, at_most: float) -> SloRequest | None:
 def require_shares(promise: float, at_most: float) -> None:
     """Raise ArgumentError unless both shares are strictly between 0 and 1."""
     for name, value in (("slo", promise), ("at_most", at_most)):
+        if not isinstance(cast("object", value), Real):
+            raise ArgumentTypeError(f"{name}: expected a share such as 0.9995, not {value!r:.60}")
         if not 0 < value < 1:
             message = (
                 f"expected a share between 0 % and 100 %, such as 99.95%, not {100 * value:g} %"
@@ -118,16 +121,7 @@ class Promises(Renderable, list[Promise]):
             {
                 "design": verdict.design,
                 "profile": verdict.profile,
-                "share": verdict.share,
-                "at_most": verdict.at_most,
-                "answer": verdict.answer,
-                "chance": verdict.missed.share,
-                "low": verdict.missed.low,
-                "high": verdict.missed.high,
-                "seen": verdict.missed.seen,
-                "periods": verdict.missed.periods,
-                "years_needed": verdict.years_needed,
-                "uncertain_rate": verdict.to_count,
+                **verdict.to_row(),
             }
             for verdict in self
         ]

@@ -7,13 +7,13 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.argument_types import HORIZON, YEARS, Output, Share
+from sengu.experiments.api.argument_types import Output, Share
 from sengu.experiments.api.question import FileOption, ViewOption, question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
-    from sengu.experiments.commands.compare.answer import Comparison
     from sengu.experiments.commands.run.answer import Results
+    from sengu.experiments.commands.run.comparison import Comparison
 
 
 @question(
@@ -23,16 +23,16 @@ if TYPE_CHECKING:
         "sengu run my-design.yaml --profile evidence-2026 --slo 99.95%",
     ),
     also=("simulate", "start"),
-    prints=(ViewOption("--all", "Print all numbers.", "every_number"),),
+    prints=(ViewOption("--all", "Print all numbers.", "details"),),
 )
 def run(
     designs: DesignLike | Sequence[DesignLike],
-    profile: ProfileLike | Sequence[ProfileLike],
+    profile: ProfileLike | Sequence[ProfileLike] | None = None,
     *,
-    years: int | None = YEARS,
+    years: int | None = None,
     seed: int = 0,
     workers: int = 0,
-    horizon: str = HORIZON,
+    horizon: str | None = None,
     precision: Share | None = None,
     metrics: Sequence[str] = ("downtime",),
     max_years: int | None = 100_000,
@@ -54,9 +54,9 @@ def run(
     are simulated instead. All designs meet the same faults, with any number of workers.
 
     Args:
-        designs, profile: one or more names, paths or objects. ``designs`` may also be a mapping
-            from names to designs.
-        years: any value, even 100, selects whole years instead of the annual model. With
+        designs: one or more names, paths or objects, or a mapping from names to designs.
+        profile: one or more profiles; by default the one that matches the designs' sites.
+        years: simulate this many whole years, instead of using the annual model. With
             ``precision`` or ``decide``, it is the minimum.
         seed, workers, horizon, settings: random seed; processes; the length of a run; overrides.
         precision, metrics: run until each metric's mean has this relative error (0.05 is 5 %).
@@ -108,7 +108,7 @@ def compare(
     designs: Sequence[DesignLike],
     profile: ProfileLike | Sequence[ProfileLike] | None = None,
     *,
-    years: int | None = YEARS,
+    years: int | None = None,
     seed: int = 0,
     workers: int = 0,
     decide: str | None = None,
@@ -116,7 +116,7 @@ def compare(
     max_years: int | None = 10_000,
     dask: str | None = None,
     max_time: str | None = None,
-    horizon: str = HORIZON,
+    horizon: str | None = None,
     settings: Sequence[str] = (),
     out: Path | str | None = None,
     force: bool = False,
@@ -142,9 +142,8 @@ def compare(
     from sengu.experiments.api.designs import Design
     from sengu.experiments.api.planning import StudyRequest
     from sengu.experiments.api.studies import build_execution, simulate_designs
-    from sengu.experiments.commands.compare.answer import build_comparison
     from sengu.experiments.commands.compare.single_faults import FaultContrast
-    from sengu.experiments.commands.run.answer import Results
+    from sengu.experiments.commands.run.comparison import Comparison
     from sengu.experiments.spec.catalogue import split_overrides
 
     if len(as_list(designs)) < 2:
@@ -182,5 +181,4 @@ def compare(
         before_start=simulate_faults,
         needs_outages=True,
     )
-    results = Results(result, notes)
-    return build_comparison(result, notes, faults, results, is_profile_guessed=is_guessed)
+    return Comparison(result, notes, faults, is_profile_guessed=is_guessed)

@@ -23,7 +23,7 @@ from sengu.experiments.api.display import format_notes
 from sengu.experiments.api.planning import StudyRequest, build_varied_study, read_variations
 from sengu.experiments.api.progress import Notes
 from sengu.experiments.api.studies import simulate_study
-from sengu.experiments.commands.run.answer import Results
+from sengu.experiments.commands.run.answer import Results, guess_profile
 from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.metrics import DOWNTIME, Metric, to_word
@@ -92,6 +92,7 @@ class Sensitivity(Answer):
         notes = map(self._describe_rare_causes, result.estimates.summaries)
         warnings = dict.fromkeys(f"{note}.\n" for note in notes if note)
         return [
+            *self.results._profile_notes,
             *warnings,
             self._table,
             *describe_mistakes(point.profile for point in result.points),
@@ -131,7 +132,7 @@ class Sensitivity(Answer):
 
 def analyse_sensitivity(
     base: DesignLike,
-    profile: ProfileLike,
+    profile: ProfileLike | None,
     vary: Varied,
     request: StudyRequest,
     execution: Execution,
@@ -151,6 +152,11 @@ def analyse_sensitivity(
         raise
     except ValueError as error:
         raise ArgumentError("vary", str(error)) from None
+
+    profile_notes: list[str] = []
+    if profile is None:
+        profile, profile_notes = guess_profile(base, request.settings)
+
     cube = None
     notes = Notes()
     seed = request.seed
@@ -163,7 +169,7 @@ def analyse_sensitivity(
     if cube is None:
         estimates = effects(result, ranges, metric)
         frame = effects_to_frame(estimates)
-        results = Results(replace(result, effects=frame), notes)
+        results = Results(replace(result, effects=frame), notes, profile_notes=profile_notes)
         if result.directory is not None:
             save_effects(frame, result.directory)
         table = build_effects_table(estimates, metric)
@@ -184,9 +190,8 @@ def analyse_sensitivity(
         f"{metric}{unit} a year, by {method}: {indices.blocks} samples{excluded}; sampling"
         f" noise is at most {100 * min(indices.noise_share, 1.0):.0f} % of the variance"
     )
-    return Sensitivity(
-        indices.table, build_indices_table(indices.table, title), Results(result, notes), measure
-    )
+    results = Results(result, notes, profile_notes=profile_notes)
+    return Sensitivity(indices.table, build_indices_table(indices.table, title), results, measure)
 
 
 def _sample_cube(method: Method, ranges: Sequence[Range], samples: int, seed: int) -> Floats:

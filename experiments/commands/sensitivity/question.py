@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.argument_types import HORIZON, DefaultYears
 from sengu.experiments.api.question import question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
     from sengu.experiments.commands.sensitivity.answer import Sensitivity
 
-_YEARS: Final = DefaultYears(50)
+_YEARS: Final = 50
+"""The whole years of each point, where the annual model does not apply."""
 
 
 @question(
@@ -31,16 +32,16 @@ _YEARS: Final = DefaultYears(50)
 )
 def sensitivity(
     design: DesignLike,
-    profile: ProfileLike,
-    vary: Varied,
+    profile: ProfileLike | None = None,
+    vary: Varied = (),
     *,
     metric: str = "downtime",
     method: str = "one-at-a-time",
     samples: int = 16,
-    years: int = _YEARS,
+    years: int | None = None,
     seed: int = 0,
     workers: int = 0,
-    horizon: str = HORIZON,
+    horizon: str | None = None,
     out: Path | str | None = None,
     force: bool = False,
     dask: str | None = None,
@@ -54,7 +55,7 @@ def sensitivity(
 
     Args:
         design: a name from ``sengu list``, or a YAML file.
-        profile: the failure rates and repair times.
+        profile: the failure profile; by default the one that matches the design's sites.
         vary: a setting and the two ends of its range: ``sentinel.foo.quorum=1,3``. For a setting
             of the profile, add a prefix: ``profile.people.crew=1,2``.
         metric: the metric to analyse: downtime, split-brain, split-brain-risk, writes-lost,
@@ -69,6 +70,8 @@ def sensitivity(
     from sengu.experiments.commands.sensitivity.answer import analyse_sensitivity
 
     request = StudyRequest(years, seed, horizon, settings, fresh_start).choose_method()
+    if years is None:
+        request = replace(request, years=_YEARS)
     execution = build_execution(workers, dask)
     return analyse_sensitivity(
         design, profile, vary, request, execution, out, metric, method, samples, force=force

@@ -3,27 +3,25 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from dataclasses import asdict
+from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
 from sengu.experiments.api.arguments import ArgumentError, attribute_errors_to
-from sengu.experiments.api.design_input import choose_profile_name
 from sengu.experiments.api.designs import Design, Profile, caption_design
-from sengu.experiments.api.display import format_notes
+from sengu.experiments.api.display import format_notes, format_paragraph
 from sengu.experiments.api.latent_faults import describe_study_latent_faults
 from sengu.experiments.api.missing_operators import describe_missing_operators
 from sengu.experiments.api.planning import StudyRequest, build_varied_study, read_variations
 from sengu.experiments.api.progress import Notes
 from sengu.experiments.api.studies import simulate_study
-from sengu.experiments.commands.run.answer import Results
+from sengu.experiments.commands.run.answer import Results, guess_profile
 from sengu.experiments.commands.run.metric_names import (
     find_swept_metric,
     require_stores,
     split_metrics,
 )
-from sengu.experiments.commands.run.promises import SloRequest
 from sengu.experiments.commands.sweep.current import find_current
 from sengu.experiments.commands.sweep.main_table import format_main_table, has_intervals
 from sengu.experiments.commands.sweep.tables import (
@@ -31,12 +29,11 @@ from sengu.experiments.commands.sweep.tables import (
     render_differences,
     render_levels,
 )
-from sengu.experiments.figures.plot_options import join_metrics
+from sengu.experiments.figures.plot_options import PlotOptions, join_metrics
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
-from sengu.experiments.results.summary_table import replace_infinities, to_json
-from sengu.experiments.spec.catalogue import read_path, split_overrides
-from sengu.experiments.study.analysis.assumed_rates import describe_mistakes, describe_profile_guess
+from sengu.experiments.spec.catalogue import read_path
+from sengu.experiments.study.analysis.assumed_rates import describe_mistakes
 from sengu.experiments.study.analysis.loads import (
     has_uneven_loads,
     is_load_notable,
@@ -45,6 +42,7 @@ from sengu.experiments.study.analysis.loads import (
 )
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
 from sengu.experiments.study.analysis.sweep.conclusion import (
+    conclude,
     describe_always_fatal,
     describe_effect,
     describe_fatal_values,
@@ -54,18 +52,16 @@ from sengu.experiments.study.analysis.sweep.grid import (
     label,
     name_parameters,
 )
+from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     LOAD_METRICS,
-    TRIAL_METRICS,
-    add_sweep_metrics,
 )
 from sengu.experiments.study.analysis.sweep.no_effect import describe_ineffective
+from sengu.experiments.study.analysis.sweep.record import SweepRecord
 from sengu.experiments.study.context import StudyContext
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.plan import Study
-from sengu.experiments.study.result import PlannedYears, StudyResult
-from sengu.experiments.study.stored_years import StoredYears
 from sengu.models.base.override import parse_override
 
 if TYPE_CHECKING:
@@ -96,9 +92,7 @@ def run_sweep(
 
     profile_notes: list[str] = []
     if profile is None:
-        for_design, _ = split_overrides(request.settings)
-        profile = choose_profile_name([design], for_design)
-        profile_notes += describe_profile_guess([Design.of(design, for_design).spec])
+        profile, profile_notes = guess_profile(design, request.settings)
 
     try:
         points = [(label(point), point) for point in combinations(variations)]
@@ -132,7 +126,7 @@ def run_sweep(
 
     for warning in describe_missing_operators(study, result):
         notes.add(warning)
-    return Sweep(result, notes, base=design.name, paths=paths, profile_notes=profile_notes)
+    return Sweep(result, notes, profile_notes=profile_notes)
 
 
 def _read_metrics(argument: str | None) -> list[Metric]:
@@ -169,29 +163,24 @@ def _needs_loads(study: Study, metrics: Sequence[Metric]) -> bool:
 
 
 class Sweep(Results):
-    """The results of a sweep: a table and a conclusion.
+    """The results of a sweep, with a conclusion."""
 
-    Attributes:
-        base: the name of the design.
-        paths: the varied keys.
-    """
+    @cached_property
+    def _record(self) -> SweepRecord:
+        """The estimates, and which of their differences are clear."""
+        return judge_sweep(self._sweep, self._metrics)
 
-    def __init__(
-        self,
-        stored: StudyResult | StoredYears | PlannedYears,
-        notes: Sequence[str] = (),
-        slo: SloRequest | None = None,
-        site_losses: Sequence[str] = (),
-        *,
-        base: str = "",
-        paths: Sequence[str] = (),
-        profile_notes: Sequence[str] = (),
-    ) -> None:
-        """Wrap a study as `Results` does."""
-        super().__init__(stored, notes, slo, site_losses)
-        self.base = base
-        self.paths = paths
-        self._profile_notes = profile_notes
+    @property
+    def _base(self) -> str:
+        """The name of the design; before 0.11.0, a study did not record it."""
+        return self._stored.context.base or "sweep"
+
+    @property
+    def conclusion(self) -> str:
+        """The best value and the clear effects, in words; empty if nothing can be said."""
+        if self._stored.known_errors:
+            return " ".join(self._stored.known_errors)
+        return " ".join(paragraph.strip() for paragraph in conclude(self._record))
 
     @property
     def best(self) -> str | None:
@@ -208,20 +197,22 @@ class Sweep(Results):
         yield "Paired differences and all metrics: --all"
 
     def details(self) -> Iterable[Table | str]:
-        """Yield the output of ``--all``: every metric, and the paired differences."""
+        """Yield every metric, and the paired differences."""
         return self._build_parts(complete=True)
 
     def _build_parts(self, *, complete: bool) -> Iterable[Table | str]:
         stored = self._stored
         estimates = stored.estimates
+        paths = self._list_paths()
         ineffective = {}
         if stored.points:
             ineffective = describe_ineffective(
-                estimates, self._sweep.summaries, self.paths, stored.points
+                estimates, self._sweep.summaries, paths, stored.points
             )
-        has_effect = len(ineffective) < len(self.paths)
+        has_effect = len(ineffective) < len(paths)
 
         yield from self._profile_notes
+        yield from format_paragraph([verdict.text for verdict in self.slo_results])
         if complete:
             yield from self._render_all_tables(has_effect=has_effect)
         else:
@@ -248,7 +239,7 @@ class Sweep(Results):
         yield from describe_study_latent_faults(stored.points)
 
     def _render_main_table(self) -> Iterable[Table | str]:
-        title = f"An average year of {self.base} under {self._sweep.summaries[0].profile}"
+        title = f"An average year of {self._base} under {self._sweep.summaries[0].profile}"
         if not self._stored.estimates.totals:
             title += f", {self._describe_sample()}"
         yield f"{title} (95 % CI)" if has_intervals(self._record) else title
@@ -256,7 +247,7 @@ class Sweep(Results):
 
     def _render_all_tables(self, *, has_effect: bool) -> Iterable[Table | str]:
         summaries = self._sweep.summaries
-        title = f"{self.base} under {summaries[0].profile}, {self._describe_sample()}"
+        title = f"{self._base} under {summaries[0].profile}, {self._describe_sample()}"
         columns = choose_columns(self._sweep, self._metrics)
         yield render_levels(self._sweep, columns, title)
         if has_effect and len(summaries) > 1:
@@ -283,30 +274,13 @@ class Sweep(Results):
         """Draw the figure of ``--figure``."""
         return self.figure()
 
-    def json(self) -> object:
-        """Return each point's metrics from whole years; its annual estimate is under ``annual``.
+    def _choose_figure(self, options: PlotOptions) -> tuple[str, PlotOptions]:
+        from sengu.experiments.commands.run.figures import choose_sweep_figure
 
-        ``differences`` are the printed ones, from the point ``reference``.
-        """
-        years = self._stored.simulate_years()
-        sweep = self._sweep
-        points = to_json(add_sweep_metrics(self._stored, years.summaries))
-        for point, estimated in zip(points, self._stored.estimates.to_json(), strict=False):
-            point["annual"] = estimated
+        return choose_sweep_figure(self._stored, options)
 
-        metrics = choose_columns(sweep, self._metrics)
-        for point, summary in zip(points, sweep.summaries, strict=True):
-            reference = sweep.references[summary.design]
-            differences = {}
-            if summary is not reference:
-                for metric in metrics:
-                    if change := sweep.compare(metric, reference, summary):
-                        difference = asdict(change.difference)
-                        differences[change.metric.number] = replace_infinities(difference)
+    def _list_compared(self) -> Sequence[Metric]:
+        return choose_columns(self._sweep, self._metrics)
 
-            point["reference"] = reference.design
-            point["differences"] = differences
-            for metric in TRIAL_METRICS:
-                if outage := summary.estimate(metric):
-                    point[metric.number] = asdict(outage)
-        return points
+    def _conclusion_to_json(self) -> dict[str, object]:
+        return {"best": self.best, "text": self.conclusion}

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.argument_types import HORIZON, YEARS, Output
+from sengu.experiments.api.argument_types import Output
 from sengu.experiments.api.question import FileOption, ViewOption, question
 
 if TYPE_CHECKING:
@@ -34,13 +34,13 @@ def sweep(
     profile: ProfileLike | None = None,
     vary: Varied = (),
     *,
-    years: int = YEARS,
+    years: int | None = None,
     seed: int = 0,
     workers: int = 0,
     out: Path | str | None = None,
     force: bool = False,
     dask: str | None = None,
-    horizon: str = HORIZON,
+    horizon: str | None = None,
     settings: Sequence[str] = (),
     long_split_brain: str = "60s",
     fresh_start: bool = False,

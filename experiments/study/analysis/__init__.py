@@ -6,7 +6,7 @@ year_totals.py         the annual harm of each fault in whole years
 paired_comparison.py   designs ranked by their paired differences
 design_choice.py       the recommended design, and its clear differences from the first one
 comparison_table.py    rankings for the terminal and as JSON
-metric_table.py        the compact table of `compare`
+fault_costs.py         the annual cost of each fault
 breakdown.py           each harm by cause, and downtime by stage
 pareto.py              the designs that no other design dominates
 sweep/                 one design with several values of its settings

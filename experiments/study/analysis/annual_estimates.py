@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from sengu.experiments.annual.harm import Floats
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary, Point
+    from sengu.experiments.study.analysis.fault_costs import FaultCost
     from sengu.experiments.study.analysis.paired_comparison import Ranking
     from sengu.experiments.study.analysis.promise import Promise
 
@@ -115,6 +116,21 @@ class AnnualEstimates(ABC):
         """Return the downtime by "stage" or "cause"; see `downtime_by_stage`."""
 
     @abstractmethod
+    def estimate_stages(self) -> Mapping[Point, Mapping[str, Interval]]:
+        """Return the minutes of downtime a year in each stage that has any."""
+
+    @abstractmethod
+    def list_fault_costs(self) -> Mapping[Point, Sequence[FaultCost]]:
+        """Return the annual cost of each fault, the most harmful first."""
+
+    @abstractmethod
+    def tabulate_exceedance(self, metric: Metric, more_than: float, period: str) -> pd.DataFrame:
+        """Return the probability that a harm in a period exceeds an amount of its column.
+
+        The columns are `CHANCE_COLUMNS`. There are no rows if the runs are shorter than the period.
+        """
+
+    @abstractmethod
     def measure_stuck_shares(self) -> dict[Point, float]:
         """Return the share of each point's downtime in which clients are stuck, if there is one."""
 
@@ -125,7 +141,3 @@ class AnnualEstimates(ABC):
     @abstractmethod
     def describe_method(self) -> Iterable[str]:
         """Return notes on the method: why it was used, and its limits."""
-
-    def to_json(self) -> list[dict[str, object]]:
-        """Return each point's model estimates as plain values; none for whole years."""
-        return []

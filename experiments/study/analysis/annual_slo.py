@@ -77,9 +77,6 @@ class EstimatedSlo(Promise):
         extent = "mostly" if is_majority else "most often"
         return f"{extent} from {CAUSES.get(cause, cause)}"
 
-    def to_json(self) -> dict[str, object]:
-        return {**super().to_json(), "drawn": True}
-
 
 def estimate_slo(
     point: Point, year: YearlyTotal, share: float, at_most: float, per: str

@@ -1,4 +1,4 @@
-"""Rankings as tables and sentences for the terminal, and as JSON.
+"""Rankings as tables and sentences for the terminal.
 
 A `Ranking` orders the designs by one metric under one profile. A `Verdict` compares one of them
 with the best; its field ``more`` is the confidence interval of that design's excess.
@@ -6,8 +6,7 @@ with the best; its field ``more`` is the confidence interval of that design's ex
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from dataclasses import asdict
+from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.results.estimate_text import is_unseen
@@ -17,7 +16,6 @@ from sengu.experiments.results.formatting import (
     format_range,
 )
 from sengu.experiments.results.metrics import (
-    CLASS_DOWN,
     COMPARED,
     DOWNTIME,
     HARM,
@@ -28,14 +26,13 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.number_table import ROUGH_NOTE, number_table, stacked_cell
 from sengu.experiments.results.statistics.decision import CONFIDENCE, RISK
 from sengu.experiments.results.statistics.interval import INCIDENT, NONE_SEEN
-from sengu.experiments.results.summary_table import replace_infinities, small_sample_note
+from sengu.experiments.results.summary_table import small_sample_note
 from sengu.experiments.results.wording import choose_formatter, format_probability, strip_time_unit
 from sengu.experiments.study.analysis.paired_comparison import (
     Ranking,
     Standing,
     describe_ranking_changes,
 )
-from sengu.experiments.study.analysis.pareto import pareto_front
 from sengu.experiments.study.analysis.verdict import Verdict, verdicts
 from sengu.experiments.study.decision import Decision
 
@@ -292,35 +289,3 @@ def describe_flips(rankings: Sequence[Ranking]) -> str:
     lines = ["The best design changes significantly with the profile:"]
     lines += [f"  {sentence}" for sentence in sentences]
     return "\n".join(lines)
-
-
-def rankings_to_json(rankings: Sequence[Ranking], hosts: Mapping[str, int]) -> dict[str, object]:
-    """Return the rankings and each profile's Pareto front as plain values.
-
-    ``hosts`` is the number of hosts of each design.
-    """
-    profiles = list(dict.fromkeys(ranking.profile for ranking in rankings))
-    fronts = {profile: pareto_front(rankings, profile, hosts) for profile in profiles}
-
-    # Callers index the list by position. So each profile begins with CLASS_DOWN (``class_down_s``),
-    # and the rankings by total downtime come after those of all profiles.
-    def position(ranking: Ranking) -> tuple[bool, int, bool]:
-        is_at_end = ranking.metric == DOWNTIME
-        is_first_of_profile = ranking.metric == CLASS_DOWN
-        return is_at_end, profiles.index(ranking.profile), not is_first_of_profile
-
-    entries = [
-        {
-            "profile": ranking.profile,
-            "metric": ranking.metric.column,
-            "runs": ranking.runs,
-            "standings": [_standing_to_json(standing) for standing in ranking.standings],
-        }
-        for ranking in sorted(rankings, key=position)
-    ]
-    return {"rankings": entries, "hosts": dict(hosts), "beaten_by_none": fronts}
-
-
-def _standing_to_json(standing: Standing) -> dict[str, object]:
-    fields = {key: replace_infinities(value) for key, value in asdict(standing).items()}
-    return {**fields, "sure": standing.sure}

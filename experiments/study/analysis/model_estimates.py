@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import asdict, replace
+from dataclasses import replace
 from functools import cached_property, partial
+from operator import itemgetter
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
+from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.estimate import YearlyTotal
-from sengu.experiments.annual.harm import Floats
-from sengu.experiments.annual.sources import compute_three_faults_s
+from sengu.experiments.annual.harm import MEASURED, Floats
 from sengu.experiments.annual.summary import minutes_by_stage, summarise_year
 from sengu.experiments.results.downtime_breakdown import tabulate_parts
 from sengu.experiments.results.metrics import (
@@ -23,9 +24,9 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.statistics.differences import change_confidence
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary, Point
-from sengu.experiments.results.summary_table import replace_infinities
 from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
 from sengu.experiments.study.analysis.annual_slo import estimate_slo
+from sengu.experiments.study.analysis.fault_costs import FaultCost, list_fault_costs
 from sengu.experiments.study.analysis.first_year import (
     describe_data_loss,
     describe_escalation,
@@ -35,7 +36,9 @@ from sengu.experiments.study.analysis.model_limits import (
     describe_wide_risk,
 )
 from sengu.experiments.study.analysis.paired_comparison import Ranking, Standing
+from sengu.experiments.study.analysis.periods import CHANCE_COLUMNS, PERIODS
 from sengu.experiments.study.analysis.promise import Promise
+from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -43,6 +46,9 @@ if TYPE_CHECKING:
 
 _QUANTILES: Final = 1000
 """The number of evenly spaced quantiles that stand for the drawn years in a plot."""
+
+_MAX_PERIODS: Final = 1_000_000
+"""Heuristic: weeks and days are drawn from fewer years, to limit the memory."""
 
 
 class ModelEstimates(AnnualEstimates):
@@ -149,13 +155,31 @@ class ModelEstimates(AnnualEstimates):
         return estimate.value / metric.scale, np.sqrt(estimate.variance) / metric.scale
 
     def split_downtime(self, by: str) -> pd.DataFrame:
-        parts = {summary.point: self._split(summary)[by] for summary in self.summaries}
-        return tabulate_parts(parts, by)
+        if by == "stage":
+            return tabulate_parts(self.estimate_stages(), by)
+        return tabulate_parts({each.point: each.by_cause(DOWNTIME) for each in self.summaries}, by)
 
-    def _split(self, summary: DesignSummary) -> dict[str, dict[str, Interval]]:
-        """Return a point's minutes of downtime a year, by "cause" and by "stage"."""
-        stages = minutes_by_stage(self.totals[summary.point])
-        return {"cause": summary.downtime_by_cause, "stage": stages}
+    def estimate_stages(self) -> dict[Point, dict[str, Interval]]:
+        return {point: minutes_by_stage(year) for point, year in self.totals.items()}
+
+    def list_fault_costs(self) -> dict[Point, list[FaultCost]]:
+        return {point: list_fault_costs(year) for point, year in self.totals.items()}
+
+    def tabulate_exceedance(self, metric: Metric, more_than: float, period: str) -> pd.DataFrame:
+        import pandas as pd
+
+        per_year = round(YEAR_S / PERIODS[period])
+        select_harm = itemgetter((slice(None), MEASURED.index(metric.harm)))  # harms[:, index]
+
+        rows = []
+        for point, year in self.totals.items():
+            assert isinstance(year.distribution, DrawnYears)
+            drawn = year.distribution.shorten(_MAX_PERIODS // per_year)
+            chance = drawn.exceedance(more_than, per_year, select_harm)
+            periods = drawn.lives.years * per_year
+            seen = round(chance.estimate * periods)
+            rows.append((*point, chance.estimate, chance.low, chance.high, seen, periods))
+        return pd.DataFrame(rows, columns=[*CHANCE_COLUMNS])
 
     def measure_stuck_shares(self) -> dict[Point, float]:
         shares = {}
@@ -219,30 +243,3 @@ class ModelEstimates(AnnualEstimates):
             else:
                 designs = list(dict.fromkeys(design for design, _ in points))
                 yield describe_data_loss(self.totals[points[0]], designs)
-
-    def to_json(self) -> list[dict[str, object]]:
-        entries = []
-        for summary in self.summaries:
-            stores = {name: _to_plain(store.numbers) for name, store in summary.stores.items()}
-            downtime = self._split(summary)
-            entry: dict[str, object] = {
-                "design": summary.design,
-                "profile": summary.profile,
-                "incidents": summary.runs,
-                "long_split_brain_s": summary.long_split_brain_s,
-                "three_faults_s_per_year": compute_three_faults_s(
-                    fault.source for fault in self.totals[summary.point].faults
-                ),
-                "numbers": _to_plain(summary.numbers),
-                "stores": stores,
-                "downtime_by_cause": _to_plain(downtime["cause"]),
-                "split_brain_risk_by_cause": _to_plain(summary.risk_by_cause),
-                "unserved_minutes_by_stage": _to_plain(downtime["stage"]),
-            }
-            entries.append(entry)
-        return entries
-
-
-def _to_plain(intervals: Mapping[str, Interval]) -> dict[str, object]:
-    """Convert named intervals to values that JSON can represent."""
-    return {name: replace_infinities(asdict(interval)) for name, interval in intervals.items()}

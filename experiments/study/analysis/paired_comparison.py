@@ -23,14 +23,12 @@ from sengu.experiments.results.metrics import (
     CLASS_DOWN,
     COMPARED,
     DOWNTIME,
-    SPLIT_BRAIN_RISK,
     Metric,
 )
 from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
 from sengu.experiments.results.statistics.differences import (
     change_confidence,
     difference_of_designs,
-    difference_of_means,
     subtract_paired,
 )
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
@@ -48,7 +46,7 @@ PAIRED_BY: Final = ("design", "profile", "replication", "status", "horizon_s")
 """The columns of ``runs`` that pair the years of two points."""
 
 RANKED: Final = (*COMPARED, CLASS_DOWN)
-"""The metrics of `rankings`. The last one appears only in JSON and data frames."""
+"""The metrics of `rankings`. Only an early study's ``--decide`` refers to the last one."""
 
 
 @dataclass(frozen=True)
@@ -119,28 +117,6 @@ def rankings(
                 raise ValueError(f"no replication under {profile} completed for every design")
             results.append(ranking)
     return results
-
-
-def rank_risks(estimates: AnnualEstimates) -> list[Ranking]:
-    """Rank the designs by their split-brain risk, under each profile."""
-    by_profile: dict[str, dict[str, Interval]] = {}
-    for summary in estimates.summaries:
-        if risk := summary.estimate(SPLIT_BRAIN_RISK):
-            by_profile.setdefault(summary.profile, {})[summary.design] = risk
-
-    return [_rank_risk(estimates, profile, risks) for profile, risks in by_profile.items()]
-
-
-def _rank_risk(estimates: AnnualEstimates, profile: str, risks: Mapping[str, Interval]) -> Ranking:
-    best, *others = sorted(risks, key=lambda design: risks[design].estimate)
-    standings = [Standing(best, rank=1, value=risks[best], difference=None, p_better=None)]
-
-    for rank, design in enumerate(others, start=2):
-        excess = estimates.difference(SPLIT_BRAIN_RISK, (design, profile), (best, profile))
-        if excess is None:  # Both had equally many years with a long split brain.
-            excess = difference_of_means(risks[design], risks[best])
-        standings.append(Standing(design, rank, risks[design], difference=excess, p_better=None))
-    return Ranking(profile=profile, metric=SPLIT_BRAIN_RISK, runs=0, standings=tuple(standings))
 
 
 def paired_years(runs: pd.DataFrame, metric: Metric) -> dict[str, Floats] | None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from functools import cached_property
@@ -11,7 +12,11 @@ import numpy as np
 
 from sengu.experiments.annual.estimator import may_need_whole_years
 from sengu.experiments.annual.harm import Floats
-from sengu.experiments.results.downtime_breakdown import downtime_by_cause, downtime_by_stage
+from sengu.experiments.results.downtime_breakdown import (
+    downtime_by_cause,
+    downtime_by_stage,
+    read_minutes_by_stage,
+)
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -25,6 +30,7 @@ from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary, Point
 from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
+from sengu.experiments.study.analysis.fault_costs import FaultCost, measure_fault_costs
 from sengu.experiments.study.analysis.first_year import describe_first_years
 from sengu.experiments.study.analysis.paired_comparison import (
     PAIRED_BY,
@@ -34,9 +40,16 @@ from sengu.experiments.study.analysis.paired_comparison import (
     rank_years,
     subtract_years,
 )
+from sengu.experiments.study.analysis.periods import (
+    NOT_STORED,
+    downtime_column,
+    exceedance_probabilities,
+    split_by_period,
+)
 from sengu.experiments.study.analysis.promise import Promise
 from sengu.experiments.study.analysis.stages import sum_stages
 from sengu.experiments.study.analysis.whole_years_slo import check_slo
+from sengu.models.base.spec.remarks import user_stacklevel
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -168,6 +181,22 @@ class WholeYears(AnnualEstimates):
     def split_downtime(self, by: str) -> pd.DataFrame:
         measure = downtime_by_stage if by == "stage" else downtime_by_cause
         return measure(self.stored.directory)
+
+    def estimate_stages(self) -> dict[Point, dict[str, Interval]]:
+        return read_minutes_by_stage(self.stored.directory)
+
+    def list_fault_costs(self) -> dict[Point, list[FaultCost]]:
+        return measure_fault_costs(self.stored.directory, self.summaries)
+
+    def tabulate_exceedance(self, metric: Metric, more_than: float, period: str) -> pd.DataFrame:
+        tables = self.stored.tables
+        periods = split_by_period(tables.runs, tables.incidents, period)
+
+        column = metric.column
+        if metric == DOWNTIME and downtime_column(periods) != column:
+            warnings.warn(NOT_STORED, stacklevel=user_stacklevel())
+            column = downtime_column(periods)
+        return exceedance_probabilities(periods, column, more_than, period)
 
     def measure_stuck_shares(self) -> dict[Point, float]:
         stuck_s = sum_stages(self.stored.directory, ["stuck"], by=("design", "profile"))

@@ -83,7 +83,7 @@ class SimulatedYears(HarmDistribution):
         harms: Floats,
         origins: list[IncidentSource],
     ) -> None:
-        self._summary = summary
+        self.summary = summary
         self._origins = origins
         self.harms = harms
         self.causes = [row["cause"] for row in incidents]
@@ -122,7 +122,7 @@ class SimulatedYears(HarmDistribution):
             if source.duration is not None:
                 usual_s = source.duration.value_at(0.5)
                 lasts_s = min(self._durations_s[first], max(usual_s, harm[DOWN], harm[SPLIT]))
-            yield IncidentRow(source, per_year=1 / self._summary.runs, harm=harm, lasts_s=lasts_s)
+            yield IncidentRow(source, per_year=1 / self.summary.runs, harm=harm, lasts_s=lasts_s)
 
     def exceedance(
         self, amount: float, per_year: int = 1, measure: Measure = downtime_of
@@ -136,8 +136,8 @@ class SimulatedYears(HarmDistribution):
         return quantile(self.totals(), p)
 
     def risk(self, longer_than_s: float = LONG_SPLIT_BRAIN_S) -> Interval:
-        if longer_than_s == self._summary.long_split_brain_s:
-            return self._summary.numbers[SPLIT_BRAIN_RISK.number]
+        if longer_than_s == self.summary.long_split_brain_s:
+            return self.summary.numbers[SPLIT_BRAIN_RISK.number]
         return super().risk(longer_than_s)
 
 

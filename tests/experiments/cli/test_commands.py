@@ -167,7 +167,7 @@ def test_run_prints_json(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["run", "deck-redis", *SHORT, "--json"]) == 0
     captured = capsys.readouterr()
     document = json.loads(captured.out)
-    assert document["summaries"][0]["runs"] == 3
+    assert document["points"][0]["sample"]["runs"] == 3
     (note,) = captured.err.splitlines()
     assert note.startswith("sengu: note: in deck-redis, the figures omit the effect of packet loss")
 
@@ -186,7 +186,8 @@ def test_json_identifies_its_study(
     for name in ("version", "source", "seed", "years", "horizon_s", "engine"):
         assert document[name] == spec[name]
     assert document["spec"] == json.loads((tmp_path / "complete.json").read_text())["spec"]
-    assert document["points"] == [{"design": name, "profile": "cloud-2015"} for name in designs]
+    points = [(point["design"], point["profile"]) for point in document["points"]]
+    assert points == [(name, "cloud-2015") for name in designs]
 
 
 def test_run_refuses_a_foreign_directory(
@@ -241,7 +242,6 @@ def test_a_failed_run_is_a_row(
 
 INVALID_COMMANDS = [
     (["run", "deck-reds", *SHORT], "design 'deck-reds': there is no such design; did you mean"),
-    (["run", "deck-redis"], "sengu run: Missing option '--profile'. The profile sets the faults"),
     (["run", "deck-redis", "--profile", "cloud2015"], "profile 'cloud2015': there is no such"),
     (["run", "deck-redis", *PROFILE, "--years", "x"], "sengu run: Invalid value for '--years'"),
     (["run", "deck-redis", *PROFILE, "--years", "0"], "sengu run: Invalid value for '--years'"),

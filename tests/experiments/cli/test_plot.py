@@ -123,10 +123,13 @@ def test_the_default_file_is_named_after_the_kind(
         ),
         (["nines", "STUDY", "--profile", "x"], "no profile 'x'; available: cloud-2015"),
         (["timeline", "STUDY", "a/b/1/2"], "no incident 'a/b/1/2'"),
-        (["ccdf", "STUDY", "a/b/1/2"], "ID applies only to timeline and names, not to ccdf"),
+        (
+            ["ccdf", "STUDY", "a/b/1/2"],
+            "an incident applies only to timeline and names, not to ccdf",
+        ),
         (
             ["nines", "STUDY", "--by", "stage"],
-            "--by applies only to waterfall and curve, not to nines",
+            "--by: applies only to waterfall and curve, not to nines",
         ),
         (
             ["waterfall", "STUDY", "--by", "colour"],

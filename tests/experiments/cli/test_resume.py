@@ -232,7 +232,7 @@ def test_resuming_a_complete_study_prints_its_summary(
     )
     assert (tmp_path / "runs.parquet").stat().st_mtime_ns == before
     assert main(["resume", str(tmp_path), "--json"]) == 0
-    assert json.loads(capsys.readouterr().out)["summaries"][0]["runs"] == 3
+    assert json.loads(capsys.readouterr().out)["points"][0]["sample"]["runs"] == 3
 
 
 @pytest.mark.slow

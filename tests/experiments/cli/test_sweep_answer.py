@@ -263,5 +263,5 @@ def test_a_percentile_is_computed_once_and_only_if_read(monkeypatch: pytest.Monk
     assert "is best" in str(sweep)
     assert computed == [0.95, 0.95]  # The rule of `compare` reads the bad year.
 
-    assert sweep.frame["downtime_min_p95"].equals(sweep.compare().by_design["downtime_min_p95"])
+    assert sweep.frame["downtime_min_p95"].equals(sweep.compare().frame["downtime_min_p95"])
     assert sorted(computed) == [0.5, 0.5, 0.95, 0.95]

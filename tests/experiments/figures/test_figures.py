@@ -554,7 +554,7 @@ def test_metrics_table_preserves_missing_bounds() -> None:
     assert list(table["metric"]) == list(numbers)
     assert table["high"].isna().tolist() == [False, True]
     assert table["p_any_high"].isna().tolist() == [True, False]
-    assert table["thin"].tolist() == [False, True]
+    assert table["rough"].tolist() == [False, True]
 
 
 def test_a_long_title_has_lines_of_about_equal_length() -> None:

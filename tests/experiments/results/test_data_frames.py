@@ -126,7 +126,7 @@ def test_the_probability_of_a_bad_month_has_an_interval(results: sengu.Results) 
         assert row["periods"] == len(own) == 72
         assert 0 <= row["low"] <= row["chance"] <= row["high"] <= 1
     assert (results.exceeds("0s", per="year")["chance"] == 1).all()
-    with pytest.raises(ValueError, match=r"period: expected one of .*; got 'moth'; did you mean"):
+    with pytest.raises(ValueError, match=r"per: expected one of .*; got 'moth'; did you mean"):
         results.exceeds("30min", per="moth")
     with pytest.raises(ValueError, match="amount: expected a number of writes"):
         results.exceeds("30min", metric="writes-lost")

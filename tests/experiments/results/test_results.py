@@ -15,6 +15,7 @@ from pyarrow import compute as pc
 from rich.console import Console
 
 from sengu.experiments.api.display import render_text
+from sengu.experiments.api.estimate_json import point_to_json
 from sengu.experiments.api.year_table import read_summary, year_table
 from sengu.experiments.commands.run.headline import headline
 from sengu.experiments.results.estimates import downtime_min
@@ -23,7 +24,7 @@ from sengu.experiments.results.parquet import read_tables, to_arrow
 from sengu.experiments.results.sample import Sample, read_sample
 from sengu.experiments.results.schema import TABLES, ResultsError, incident_id
 from sengu.experiments.results.summary import summarise_sample
-from sengu.experiments.results.summary_table import render_summary, to_json
+from sengu.experiments.results.summary_table import render_summary
 from sengu.experiments.results.tables import Tables, conform, table_from_rows
 from tests.support.paths import ROOT
 from tests.support.stored_tables import summarise, write_tables
@@ -336,10 +337,7 @@ def test_a_mean_of_few_outages_is_marked_rough() -> None:
     [line] = [line for line in out.getvalue().splitlines() if "downtime a year  " in line]
     assert "2.4 s (rough, " in line
     assert "fewer than 30 events" in out.getvalue()
-    assert (
-        json.loads(json.dumps(to_json([rare])))[0]["numbers"]["availability_nines"]["method"]
-        == interval.method
-    )
+    assert point_to_json(rare, {}, [])["metrics"]["downtime_min_per_year"]["rough"]
 
 
 def test_rare_outages_are_bounded_by_the_repair_time() -> None:
@@ -382,11 +380,11 @@ def test_the_table_fits_a_hundred_columns() -> None:
 
 def test_json_has_no_infinity_and_no_nan() -> None:
     """If this fails, other programs would reject the output."""
-    text = json.dumps(to_json(summarise(study())), allow_nan=False)
+    text = json.dumps([point_to_json(each, {}, []) for each in summarise(study())], allow_nan=False)
     weak, calm = json.loads(text)
-    assert weak["numbers"]["class_down_min_per_year"]["estimate"] == pytest.approx(20.5)
-    assert calm["numbers"]["availability_nines"]["estimate"] is None
-    assert calm["numbers"]["availability_nines"]["low"] > 1
+    assert weak["metrics"]["class_down_min_per_year"]["estimate"] == pytest.approx(20.5)
+    assert calm["metrics"]["availability_nines"]["estimate"] is None
+    assert calm["metrics"]["availability_nines"]["low"] > 1
 
 
 def test_the_headline_omits_uninformative_rows() -> None:

@@ -143,13 +143,14 @@ def test_only_a_profile_with_counts_adds_json_keys(
     """If this fails, the JSON of existing profiles would gain new keys."""
     few = ["run", "sentinel-2-hosts", "--years", "2", "--workers", "1", "--json", "--profile"]
     assert main([*few, "evidence-2026"]) == 0
-    (ranged,) = json.loads(capsys.readouterr().out)["summaries"]
+    (ranged,) = json.loads(capsys.readouterr().out)["points"]
     assert main([*few, "clean-lab"]) == 0
-    (plain,) = json.loads(capsys.readouterr().out)["summaries"]
-    assert {*ranged} - {*plain} == {*("unknown", "least_known", "range_told", "harm_by_cause")}
-    more = {*ranged["numbers"]} - {*plain["numbers"]}
-    assert "class_down_min_per_year_with_unknown_rates" in more
-    assert all(name.endswith("_with_unknown_rates") for name in more)
+    (plain,) = json.loads(capsys.readouterr().out)["points"]
+    more = {*ranged["metrics"]["downtime_min_per_year"]} - {
+        *plain["metrics"]["downtime_min_per_year"]
+    }
+    assert more >= {"rates_low", "rates_high"}
+    assert ranged["metrics"].keys() == plain["metrics"].keys()
 
 
 @pytest.mark.slow
@@ -162,5 +163,5 @@ def test_the_python_api_reports_the_same_range() -> None:
     assert f"with uncertain rates 1.9 min to 3 h 5 min {bounds}" in " ".join(str(results).split())
     interval = summary.estimate("class_down_min_per_year")
     assert interval is not None and interval.needed is None
-    (ranking, *_) = results.compare().rankings
+    (ranking, *_) = results.compare()._rankings
     assert ranking.standings[0].value.needed is None

@@ -111,7 +111,7 @@ def test_similar_designs_share_most_of_their_variance(seed: int) -> None:
     # a forced failover that is half an hour late by chance raises it to between 640 and 1,150 s.
     assert differences_s.abs().quantile(0.75) < 2
     assert differences_s.std() < 500
-    ranking = months.compare().rankings[0]
+    ranking = months.compare()._rankings[0]
     assert ranking.metric.column == "total_downtime_s"
     # The factor also depends on how long the shared outages are, and ranges from 8 to 200.
     pairing = ranking.standings[1].pairing_factor
@@ -142,16 +142,16 @@ def test_compare_prints_tables_and_json(
     assert "more than the best" in details and "split-brain risk (> 60 s in 20 days)" in details
     assert main([*words, "--json"]) == 0
     document = json.loads(capsys.readouterr().out)
-    results = document["rankings"]
-    assert document["faults"][0].startswith(
+    conclusion = document["conclusion"]
+    assert conclusion["single_faults"][0].startswith(
         "When a01 hangs: with “deck-redis”, redundancy returns by itself; "
         "with “deck-redis-never-moved”, redundancy stays lost"
     )
-    assert set(document["beaten_by_none"]["cloud-2015"]) <= {words[1], words[2]}
-    assert document["recommendations"]["cloud-2015"]["design"] is None
-    assert document["hosts"][words[1]] == 5
-    assert [ranking["metric"] for ranking in results][:2] == ["class_down_s", "split_brain_s"]
-    assert {standing["design"] for standing in results[0]["standings"]} == {words[1], words[2]}
+    assert set(conclusion["profiles"]["cloud-2015"]["pareto_front"]) <= {words[1], words[2]}
+    assert conclusion["profiles"]["cloud-2015"]["design"] is None
+    assert conclusion["hosts"][words[1]] == 5
+    assert [point["design"] for point in document["points"]] == words[1:3]
+    assert "downtime_min_per_year" in document["points"][1]["differences"]
 
 
 @pytest.mark.parametrize(

@@ -103,7 +103,7 @@ def test_the_command_ends_when_it_is_decided(
     main([*words, *options, "--out", str(out), "--json"])
     document = json.loads(capsys.readouterr().out)
     assert document["stopping"]["reached"] and document["years"] < 10_000
-    assert " has less downtime than " in document["decisions"][0]
+    assert " has less downtime than " in document["conclusion"]["decisions"][0]
     main(["resume", str(out)])
 
 

@@ -110,6 +110,6 @@ def test_a_stored_shared_table_opens_whole_with_a_warning(tmp_path, monkeypatch)
 
     warning = "figures of instances=[far,near] were computed with the order of hosts of"
     assert warning in " ".join(str(reopened).split())
-    assert warning in reopened.json()["annual"]["version_note"]
+    assert warning in " ".join(reopened.json()["notes"])
     assert warning in reopened.conclusion
     assert "no effect" not in str(saved)

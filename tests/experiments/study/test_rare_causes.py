@@ -60,7 +60,7 @@ def test_a_study_warns_about_a_cause_it_may_have_missed() -> None:
     for mean in means:
         assert mean.text() == "too few years (about 80 needed)"
     assert few.seconds_by_class["good"].needed == 80
-    downtime = results.compare().frame.query("metric == 'downtime, min/year'")
+    downtime = results.differences().query("metric == 'downtime_min_per_year'")
     assert not downtime["significant"].any()
 
 

@@ -140,7 +140,7 @@ def test_the_tables_of_a_reopened_study_need_no_model(by_model, monkeypatch) -> 
     """Reading a table would wait for the annual estimates."""
     monkeypatch.delattr(annual_tables, "summarise_table")
     reopened = sengu.open_study(by_model.directory)
-    assert len(reopened.tables.runs) == sum(point.runs for point in reopened.summary().designs)
+    assert len(reopened.tables.runs) == 100 * len(by_model.frame)
 
 
 def test_whole_years_are_simulated_once_and_removed_with_the_results(monkeypatch) -> None:
@@ -248,7 +248,7 @@ def test_every_text_of_a_curve_can_be_replaced_or_removed(by_model, tmp_path) ->
             re.findall(r"[A-Za-z]{4,}", " ".join(re.findall(r">([^<]*)</text>", file.read_text())))
         )
 
-    own = {"title": "T", "xlabel": "X", "ylabel": "Y", "xticklabels": [5, 30]}
+    own = {"metric": "downtime", "title": "T", "xlabel": "X", "ylabel": "Y", "xticklabels": [5, 30]}
     picture = by_model.figure(**own, subtitle="oben", footnote="unten", legend=["Linie"])
     file = picture.save(tmp_path / "curve.svg")
     assert read_words(file) == {"oben", "unten", "Linie"}

@@ -69,8 +69,8 @@ def test_a_setting_changes_only_the_risk_of_its_store(by_model) -> None:
     assert risks.loc[3, "carts"] == pytest.approx(by_model.frame["split_brain_risk"][1])
     assert re.search("Better: [^:]*split-brain risk in cache from", by_model.conclusion)
     assert "carts" not in by_model.conclusion
-    before, after = by_model.json()
-    assert before["annual"]["stores"]["cache"]["split_brain_risk"]["estimate"] == risks["cache"][2]
+    before, after = by_model.json()["points"]
+    assert before["stores"]["cache"]["split_brain_risk"]["estimate"] == risks["cache"][2]
     difference = after["differences"]["split_brain_risk:cache"]
     assert difference["estimate"] == pytest.approx(-risks.loc[2, "cache"])
     for ax, store in zip(by_model.figure(metric=RISKS).figure.axes, risks, strict=True):
@@ -81,7 +81,7 @@ def test_a_setting_changes_only_the_risk_of_its_store(by_model) -> None:
 
 def test_whole_years_pair_the_years_of_one_store(by_years) -> None:
     """The difference in one store would be that of all stores together."""
-    differences = by_years.json()[1]["differences"]
+    differences = by_years.json()["points"][1]["differences"]
     rows = by_years.tables.stores.query("store == 'cache'")
     lost = rows.groupby("quorum")["writes_lost"].sum() / 20
     assert lost[2] > 0

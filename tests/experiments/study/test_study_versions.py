@@ -82,7 +82,7 @@ def test_an_unfinished_study_can_be_ended(
     assert main(["resume", str(directory), "--as-is", "--json"]) == 0
     assert len(read_tables(directory).runs) == saved_runs
     document = json.loads(capsys.readouterr().out)
-    simulated_years = max(summary["runs"] for summary in document["summaries"])
+    simulated_years = max(point["sample"]["runs"] for point in document["points"])
     assert document["years"] == simulated_years < study.replications
     assert load_if_complete(directory, study) is None
 

@@ -47,11 +47,12 @@ def test_a_point_equals_a_run_with_the_same_settings(capsys: pytest.CaptureFixtu
     """If this fails, a point of a sweep differs from a run with the same --set."""
     profile = ["--profile", "cloud-2015", *SHORT, "--json"]
     assert main(["sweep", "deck-redis", "--vary", "sentinel.foo.quorum=1,2", *profile]) == 0
-    swept = json.loads(capsys.readouterr().out)
+    swept = json.loads(capsys.readouterr().out)["points"]
     assert [point["design"] for point in swept] == ["quorum=1", "quorum=2"]
     assert main(["run", "deck-redis", "--set", "sentinel.foo.quorum=1", *profile]) == 0
-    (alone,) = json.loads(capsys.readouterr().out)["summaries"]
-    assert swept[0]["numbers"].items() >= alone["numbers"].items()
+    (alone,) = json.loads(capsys.readouterr().out)["points"]
+    assert swept[0]["metrics"].items() >= alone["metrics"].items()
+    assert swept[0]["values"] == {"sentinel.foo.quorum": 1}
 
 
 def test_a_value_of_the_profile_can_be_varied(capsys: pytest.CaptureFixture[str]) -> None:

@@ -395,7 +395,7 @@ def pings() -> sengu.Results:
 
 def test_detection_time_follows_the_retries(pings: sengu.Results) -> None:
     """If this fails, the detection time does not follow mysqlfailover's retry loop."""
-    frame = pings.overview().frame
+    frame = pings.summary().frame
     times = frame[frame["metric"] == "detection_time_s"]
     assert len(times) == 6
     for row in times.to_dict("records"):
@@ -411,7 +411,7 @@ def test_a_curve_has_one_line_per_value_of_the_second_parameter(pings: sengu.Res
     """If this fails, the curve would mix the points of two lines, or draw other numbers than the
     table has.
     """
-    frame = pings.overview().frame
+    frame = pings.summary().frame
     slow = frame[(frame["metric"] == "detection_time_s") & (frame["ping-wait"] == 3)]
     (ax,) = pings.figure("curve", metric="detection-time").figure.axes
     assert ax.get_ylabel() == "Detection time, seconds"
@@ -428,12 +428,11 @@ def test_a_curve_has_one_line_per_value_of_the_second_parameter(pings: sengu.Res
     assert left.get_position().x1 < right.get_position().x0
 
 
-def test_own_axes_or_labels_keep_the_single_panel(pings: sengu.Results) -> None:
-    """If this fails, a released call gets a second panel that it has no room or label for."""
-    assert len(pings.figure().figure.axes) > 2
-    assert read_headings(pings.figure(ylabel="lost").figure) == ["lost"]
-    (heading,) = read_headings(pings.figure(ax=new_figure()[1]).figure)
-    assert heading.startswith("Downtime")
+def test_own_axes_get_the_same_panels(pings: sengu.Results) -> None:
+    """If this fails, passing axes silently changes what a figure shows."""
+    headings = read_headings(pings.figure().figure)
+    assert len(headings) > 2
+    assert read_headings(pings.figure(ax=new_figure()[1]).figure) == headings
 
 
 def test_title_and_axis_labels_can_be_replaced(pings: sengu.Results) -> None:

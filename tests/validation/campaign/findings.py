@@ -252,7 +252,7 @@ def _list_major(analysis: Analysis) -> Iterator[Finding]:
 def check_agreement(case: Case) -> Figures:
     """Compare the recommendations of `compare`, `review` and the board for a pair of designs."""
     designs, profile = [case.load(), choose_alternative(case)], case.short_profile()
-    (advice,) = sengu.run(designs, profile, workers=1).compare().recommendations.values()
+    (advice,) = sengu.run(designs, profile, workers=1).compare()._recommendations.values()
     with TemporaryDirectory() as directory:
         page = sengu.review(designs, profile, out=Path(directory, "page.html"), workers=1)
         (title,) = re.findall("<h1>(.*)</h1>", page.read_text("utf-8"))

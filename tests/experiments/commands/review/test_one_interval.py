@@ -49,7 +49,7 @@ def extract_page_text(page: str) -> str:
 @pytest.mark.slow
 def test_the_mean_of_a_design_has_one_interval(study: sengu.Results) -> None:
     """If this fails, two pages of one study would give different numbers for the same quantity."""
-    ranking = study.compare().rankings[0]
+    ranking = study.compare()._rankings[0]
     text = extract_page_text(study._repr_html_())
     whole = [extract_figure_text(study.figure("waterfall", by=by)) for by in ("cause", "stage")]
     names = name_causes([sengu.profile("cloud-2015").spec])
@@ -89,7 +89,7 @@ def test_a_late_effect_lowers_no_upper_bound(study: sengu.Results) -> None:
 @pytest.mark.slow
 def test_the_difference_of_two_designs_has_one_interval(study: sengu.Results) -> None:
     """If this fails, the table and the figure below it would disagree."""
-    ranking = study.compare().rankings[0]
+    ranking = study.compare()._rankings[0]
     best, other = ranking.standings
     more = other.difference
     assert more is not None and more.low is not None and more.high is not None
@@ -113,7 +113,6 @@ def test_every_printed_number_has_its_interval(study: sengu.Results) -> None:
     places = {
         "results": extract_page_text(study._repr_html_()),
         "summary": extract_page_text(study.summary()._repr_html_()),
-        "overview": extract_page_text(study.overview()._repr_html_()),
         "comparison": extract_page_text(study.compare()._repr_html_()),
     }
     for place, text in places.items():
@@ -132,7 +131,7 @@ def test_a_sensitivity_has_the_intervals_of_a_comparison(tmp_path: Path) -> None
     results = sengu.open_study(place)
     differences = {
         frozenset((best.design, other.design)): other.difference
-        for ranking in results.compare().rankings[:1]
+        for ranking in results.compare()._rankings[:1]
         for best, *others in [ranking.standings]
         for other in others
     }

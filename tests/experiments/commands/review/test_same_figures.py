@@ -64,7 +64,7 @@ def test_every_output_prints_the_same_annual_figures(
 
     other = sengu.design(design).set("sentinel.shop.quorum", 3, name="other")
     swept = sengu.sweep(design, profile, {"sentinel.shop.quorum": [2, 3]}, workers=1).frame
-    compared = sengu.compare([design, other], profile, workers=1).by_design
+    compared = sengu.compare([design, other], profile, workers=1).frame
     for frame in (sengu.run(design, profile, workers=1).frame, compared, swept):
         row = frame.iloc[0]
         assert 60 * row["downtime_min_per_year"] == pytest.approx(year.mean_of("down_s"))

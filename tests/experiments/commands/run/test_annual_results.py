@@ -76,10 +76,8 @@ def test_a_sweep_has_a_column_for_the_detection_time() -> None:
 def test_every_result_gives_the_same_estimates(sweep: Any) -> None:
     """If this fails, `run`, `compare`, `sweep` and `faults` would disagree about one design."""
     comparison = sweep.compare()
-    outage = ["failover_outage_s", "failover_outage_s_low", "failover_outage_s_high"]
-    outage += ["failover_host", "write_outage_s", "write_outage_s_low", "write_outage_s_high"]
-    assert comparison.by_design.equals(sweep.frame.drop(columns=outage))
-    (advice,) = comparison.recommendations.values()
+    assert comparison.frame.equals(sweep.frame)
+    (advice,) = comparison._recommendations.values()
     for fact in (advice.headline, *advice.fields["Better"]):
         assert fact in comparison.conclusion and fact in " ".join(str(comparison).split())
     design = sengu.design(DESIGN).set(TIMEOUT, "5s")
@@ -101,7 +99,7 @@ def test_whole_years_have_the_same_shape_and_keep_their_methods() -> None:
     assert years["total_downtime_s"].tolist() == pytest.approx(runs["total_downtime_s"].tolist())
     annual = results.check_slo(0.9999999, per="year").frame.iloc[0]
     assert (annual["seen"], annual["periods"]) == ((runs["total_downtime_s"] > 3.156).sum(), 10)
-    assert not {"promise", "promised", "parts", "ending", "every_number"} & {*dir(results)}
+    assert not {"promise", "promised", "parts", "ending", "details"} & {*dir(results)}
 
 
 @pytest.mark.parametrize(
@@ -111,9 +109,9 @@ def test_whole_years_have_the_same_shape_and_keep_their_methods() -> None:
         (lambda sweep: float(sweep.downtime), SLOW),
         (lambda sweep: sweep.figure("ccdf", designs="typo"), FAST),
         (lambda sweep: sweep.figure("curve", metric="typo"), "downtime"),
-        (lambda sweep: sweep.overview().of("typo"), FAST),
-        (lambda sweep: sweep.overview().of(FAST).numbers["typo"], "writes_lost_per_year"),
-        (lambda sweep: sweep.overview().of(FAST).rate_range("typo"), "writes_lost_per_year"),
+        (lambda sweep: sweep.summary().of("typo"), FAST),
+        (lambda sweep: sweep.summary().of(FAST).numbers["typo"], "writes_lost_per_year"),
+        (lambda sweep: sweep.summary().of(FAST).rate_range("typo"), "writes_lost_per_year"),
     ],
 )
 def test_a_wrong_name_lists_the_valid_ones(
@@ -141,14 +139,13 @@ def test_the_python_guide_runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) 
 
 def test_differences_have_only_their_own_bounds(sweep: Any) -> None:
     """If this fails, a bound would stand beside an estimate that it does not belong to."""
-    comparison, downtime = sweep.compare(), sweep.downtime.estimate
-    row = comparison.differences.set_index("metric").loc["downtime, min/year"]
-    assert (row["best"], row["design"]) == (downtime.idxmin(), downtime.idxmax())
+    downtime = sweep.downtime.estimate
+    row = sweep.differences(to=downtime.idxmin()).set_index("metric").loc["downtime_min_per_year"]
+    assert (row["reference"], row["design"]) == (downtime.idxmin(), downtime.idxmax())
     assert row["difference"] == pytest.approx(downtime.max() - downtime.min())
     assert row["difference_low"] < row["difference"] < row["difference_high"]
-    assert len(comparison.differences) == 4
     ax = Figure().add_subplot()
-    assert comparison.figure(ax=ax, title="Ours").figure is ax.figure
+    assert sweep.figure("differences", ax=ax, title="Ours").figure is ax.figure
     assert ax.get_title("left") == "Ours"
     (line,) = (line for line in ax.lines if line.get_gid() == f"{row['design']}/interval")
     assert [*line.get_xdata()] == [row["difference_low"], row["difference_high"]]  # type: ignore[misc]
@@ -281,15 +278,15 @@ def test_a_comparison_has_the_risk_and_the_tables_of_a_run(sweep: Any) -> None:
     """If this fails, a headline metric or its causes would be missing from a comparison."""
     comparison = sweep.compare()
     risks = sweep.split_brain_risk.estimate
-    row = comparison.differences.iloc[-1]
-    assert (row["metric"], row["best"]) == ("split-brain risk", risks.idxmin())
-    assert row["difference"] == pytest.approx(risks.max() - risks.min())
+    row = comparison.differences().set_index("metric").loc["split_brain_risk"]
+    assert (row["reference"], row["design"]) == (FAST, SLOW)
+    assert row["difference"] == pytest.approx(risks[SLOW] - risks[FAST])
     assert row["difference_low"] < row["difference"] < row["difference_high"]
 
-    assert comparison.figure("split-brain-risk").about == sweep.figure("nines").about
-    assert "differences in split brain" in comparison.figure(metric="split-brain").about
+    with pytest.raises(ValueError, match=r"use figure\('differences', metric='split-brain'\)"):
+        comparison.figure("split-brain")
     assert comparison.breakdown("stage").equals(sweep.breakdown("stage"))
-    assert comparison.years is sweep.years
+    assert comparison.years.equals(sweep.years)
     assert comparison.check_slo(0.9999).frame.equals(sweep.check_slo(0.9999).frame)
     with pytest.raises(ValueError, match="did you mean 'nines'"):
         comparison.figure("nine")
@@ -299,16 +296,7 @@ def test_equal_risks_in_whole_years_have_an_interval() -> None:
     """If this fails, two years without a difference would prove that there is none."""
     designs = [sengu.design(DESIGN, name) for name in ("one", "two")]
     comparison = sengu.compare(designs, PROFILE, years=2, workers=1)
-    row = comparison.differences.iloc[-1]
+    row = comparison.differences().set_index("metric").loc["split_brain_risk"]
     assert row["difference_low"] < row["difference"] == 0 < row["difference_high"]
     assert not row["significant"]
     assert "cause" in comparison.breakdown()
-
-
-def test_jupyter_shows_each_estimate_beside_its_own_bounds(sweep: Any) -> None:
-    """If this fails, the bounds of a difference would seem to be those of the estimate."""
-    frame = sweep.compare().frame
-    assert [*frame][4:] == [
-        *("estimate", "estimate_low", "estimate_high"),
-        *("difference", "difference_low", "difference_high", "significant"),
-    ]

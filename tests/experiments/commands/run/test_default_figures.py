@@ -63,7 +63,7 @@ def test_a_comparison_and_a_sweep_draw_and_decide_alike(comparison) -> None:
     assert read_headings(comparison.figure().figure) == PANELS
     assert read_headings(sweep.figure().figure) == PANELS
 
-    (advice,) = comparison.recommendations.values()
+    (advice,) = comparison._recommendations.values()
     assert (sweep.best is None) == (comparison.best is None)
     assert ("A trade-off" in sweep.conclusion) == (advice.outcome == "trade-off")
     assert read_title(comparison.figure().figure).startswith(f"“{advice.leaders[0]}” ")
@@ -99,9 +99,10 @@ def test_a_comparison_draws_bars_by_default() -> None:
     comparison = sengu.run({"fast": ALONE, "slow": slow}, crashes, workers=1).compare()
     assert read_title(comparison.figure().figure).startswith("“fast” leads: with “slow”, downtime")
 
-    for picture in (comparison.figure("downtime"), comparison.figure(ax=new_figure()[1])):
-        (heading,) = read_headings(picture.figure)
-        assert heading.endswith("in excess of the lowest")
+    headings = read_headings(comparison.figure().figure)
+    assert read_headings(comparison.figure(ax=new_figure()[1]).figure) == headings
+    (heading,) = read_headings(comparison.figure("differences").figure)
+    assert heading.endswith("in excess of the lowest")
 
 
 def test_the_risk_has_other_causes_than_the_minutes(results) -> None:
@@ -133,9 +134,8 @@ def test_whole_years_have_causes_unless_they_lack_the_episodes(tmp_path) -> None
 
     years._stored.estimates.summaries = [summary]
     assert all(map(math.isnan, years.breakdown()["split_brain_risk"]))
-    with pytest.warns(UserWarning, match="metric is ignored"):
-        picture = years.figure("waterfall", metric="split-brain-risk")
-    assert "downtime" in read_title(picture.figure).lower()
+    with pytest.raises(ValueError, match="did not record its causes"):
+        years.figure("waterfall", metric="split-brain-risk")
 
 
 def test_a_sensitivity_analysis_takes_the_risk() -> None:
@@ -156,17 +156,6 @@ def test_a_sensitivity_table_does_not_round_to_five_minutes() -> None:
     text = render_text([table])
     assert "77 min (72 to 82 min)" in text
     assert "-30 s" in text
-
-
-def test_a_summary_says_that_it_comes_from_whole_years(results, monkeypatch) -> None:
-    """One result would show two downtimes without a word."""
-    years = sengu.run(DESIGN, PROFILE, years=1, workers=1)
-    assert "whole simulated years" not in str(years.summary())
-
-    monkeypatch.setattr(results, "_estimate_from_years", years._estimate_from_years)
-    text = " ".join(str(results.summary()).split())
-    assert "whole simulated years" in text
-    assert ".frame" in text
 
 
 def test_the_band_of_convergence_is_the_printed_interval(monkeypatch):

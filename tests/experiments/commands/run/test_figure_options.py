@@ -1,4 +1,4 @@
-"""The options of ``figure()``: lists of metrics, titles, and those that a kind ignores."""
+"""The options of ``figure()``: lists of metrics, titles, and those that a kind refuses."""
 
 from __future__ import annotations
 
@@ -42,7 +42,9 @@ def test_metric_takes_a_list(study: Any, kind: str) -> None:
 def test_a_kind_with_one_metric_takes_a_list_of_one(study: Any) -> None:
     """If this fails, the same argument works for one kind only."""
     assert "lost writes" in read_headings(study.figure("paired", metric=["writes-lost"]).figure)[0]
-    assert read_headings(study.compare().figure(["writes-lost"]).figure)[0].startswith("Lost")
+    assert read_headings(study.compare().figure("differences", metric=["writes-lost"]).figure)[
+        0
+    ].startswith("Lost")
     with pytest.raises(ValueError, match="expected one of"):
         study.figure("paired", metric=["downtime", "writes-lost"])
 
@@ -50,7 +52,7 @@ def test_a_kind_with_one_metric_takes_a_list_of_one(study: Any) -> None:
 def test_nines_marks_the_current_point_and_takes_headings(study: Any) -> None:
     """If this fails, a slide does not show which row is today's design."""
     figure = study.figure("nines", ylabel=["Ours", "", "Theirs"]).figure
-    assert read_headings(figure) == ["Ours", "Split-brain risk", "Theirs"]
+    assert read_headings(figure) == ["Ours", "Split-brain risk", "Theirs", "Outage per failover"]
     assert sum(text.endswith("(current)") for text in read_texts(figure)) == 1
     require_readable(figure)
     with pytest.raises(ValueError, match="no x-axis"):
@@ -73,29 +75,28 @@ def test_each_harm_is_split_by_cause(study: Any, metric: str, column: str) -> No
 
 
 @pytest.mark.parametrize(
-    ("kind", "options", "warning"),
+    ("kind", "options", "message"),
     [
-        ("ccdf", {"metric": "split-brain"}, "metric is ignored: it applies only to nines"),
-        ("nines", {"metric": "availability"}, "metric is ignored: .*availability"),
-        ("nines", {"metric": "split-brain:absent"}, "metric is ignored: no data store"),
-        ("nines", {"metric": "peak-load"}, "metric is ignored: the study has no value"),
-        ("pareto", {"by": "cause"}, "by is ignored"),
+        ("ccdf", {"metric": "split-brain"}, "metric: applies only to nines"),
+        ("nines", {"metric": "availability"}, "metric: .*availability"),
+        ("nines", {"metric": "split-brain:absent"}, "no data store"),
+        ("nines", {"metric": "peak-load"}, "the study has no value"),
+        ("pareto", {"by": "cause"}, "by: applies only"),
         ("pareto", {"metric": "downtime"}, "against one other metric"),
         ("pareto", {"metric": "split-brain,writes-lost"}, "against one other metric"),
-        ("nines", {"rows": 3}, "rows is ignored"),
-        ("ccdf", {"incident": "a/b/1/2"}, "incident is ignored"),
+        ("nines", {"rows": 3}, "rows: applies only"),
+        ("ccdf", {"incident": "a/b/1/2"}, "an incident applies only"),
         ("names", {"rows": 3}, "only with an incident"),
         ("waterfall", {"metric": "pages"}, "a waterfall draws one of"),
         ("waterfall", {"metric": "split-brain", "by": "stage"}, "only downtime has stages"),
     ],
 )
-def test_an_ignored_option_gives_a_warning(
-    study: Any, kind: str, options: dict[str, Any], warning: str
+def test_an_unusable_option_is_refused(
+    study: Any, kind: str, options: dict[str, Any], message: str
 ) -> None:
     """If this fails, a user believes that the figure shows what was asked for."""
-    with pytest.warns(UserWarning, match=warning) as caught:
-        assert read_title(study.figure(kind, **options).figure)
-    assert [each.filename for each in caught] == [__file__]
+    with pytest.raises(ValueError, match=message):
+        study.figure(kind, **options)
 
 
 def test_a_size_is_ignored_with_axes(study: Any) -> None:
