@@ -63,11 +63,13 @@ def _make_key(
     *,
     rough: bool = False,
     min_levels: tuple[float, ...] = (),
+    effort_factor: float = 1.0,
     map_over: object = None,
     on_progress: object = None,
 ) -> object:
-    effort = ROUGH if rough else FULL
-    return make_table_key(Setup(design, profile, seed), rates, (effort, FULL, min_levels))
+    full = FULL.scaled(effort_factor)
+    effort = ROUGH if rough else full
+    return make_table_key(Setup(design, profile, seed), rates, (effort, full, min_levels))
 
 
 @cached(_make_key)
@@ -79,6 +81,7 @@ def build_tables(
     *,
     rough: bool = False,
     min_levels: tuple[float, ...] = (),
+    effort_factor: float = 1.0,
     map_over: MapInOrder = map,
     on_progress: OnProgress = lambda share: None,
 ) -> list[IncidentTable]:
@@ -86,7 +89,7 @@ def build_tables(
 
     ``rates`` are its sources at one or more sets of rates. Each gets a table, with the same single
     incidents and its own pairs. The result does not depend on ``map_over``, which spreads the
-    incidents over workers. See `Effort` for the levels.
+    incidents over workers. See `Effort` for the levels, and `Effort.scaled` for the factor.
     """
     by_rate = sorted(rates, key=count_faults, reverse=True)
     distinct = {_list_rates(sources): sources for sources in by_rate}
@@ -94,15 +97,16 @@ def build_tables(
     require_integrable(design, highest)
     try:
         integration = Integration(design, profile, highest, seed, map_over)
-        effort = ROUGH if rough else FULL
+        full = FULL.scaled(effort_factor)
+        effort = ROUGH if rough else full
         integration.run(effort._replace(min_levels=min_levels), on_progress)
         if not others:
             return [integration.finish(effort._replace(min_levels=min_levels))] * len(rates)
 
         # Other states and faults may matter most at the lowest rates.
         integration.change_rates(others[-1])
-        more = integration.cost + FULL.max_events
-        integration.run(FULL._replace(max_events=more, overtime=1), on_progress)
+        more = integration.cost + full.max_events
+        integration.run(full._replace(max_events=more, overtime=1), on_progress)
         tables = {}
         for key, sources in distinct.items():
             integration.change_rates(sources)

@@ -127,6 +127,15 @@ class Effort(NamedTuple):
     triples: int = 16
     min_levels: tuple[float, ...] = ()
 
+    def scaled(self, factor: float) -> Effort:
+        """Return the effort of a sample that is so many times as large."""
+        return self._replace(
+            error_share=self.error_share / factor**0.5,
+            max_events=round(self.max_events * factor),
+            bound_events=round(self.bound_events * min(factor, 1.0)),
+            triples=round(self.triples * max(factor, 1.0)),
+        )
+
     @property
     def max_stand_in(self) -> float:
         """The largest share of the time for which another state may stand in for the real one."""

@@ -42,9 +42,10 @@ from sengu.experiments.simulation.world.unmodelled import describe_unmodelled_fa
 from sengu.experiments.spec.catalogue import restore_profile_prefix, split_overrides
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.analysis.sweep.grid import Variation, name_values, read_variation
+from sengu.experiments.study.annual_goal import MODELLED_GOALS
 from sengu.experiments.study.decision import DECIDABLE, DEFAULT_MARGIN, MIN_YEARS, Decision, Goal
 from sengu.experiments.study.frequent_faults import describe_frequent_faults
-from sengu.experiments.study.plan import Study, StudyPoint
+from sengu.experiments.study.plan import DEFAULT_YEARS, Study, StudyPoint
 from sengu.experiments.study.precision import PRECISION_ESTIMATORS, Precision
 from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.models.assembly.design.design import DesignSpec
@@ -54,7 +55,6 @@ from sengu.sim.engine import Engine, Kernel
 if TYPE_CHECKING:
     from sengu.experiments.study.execution import OnError
 
-DEFAULT_YEARS: Final = 100
 MAX_YEARS: Final = 10_000_000
 MAX_YEARS_FOR_PRECISION: Final = 100_000
 """The default limit on the years of a study with a precision target."""
@@ -112,7 +112,8 @@ class StudyRequest:
         """Select the model if a public function got no option of whole years."""
         options = ADVANCED_OPTIONS.get()
         has_default_length = self.years is None and self.horizon is None
-        needs_years = self.fresh_start or self.precision or self.decide
+        is_modelled = {*map(to_word, as_list(self.metrics))} <= MODELLED_GOALS
+        needs_years = self.fresh_start or (self.precision is not None and not is_modelled)
         is_annual = has_default_length and not needs_years and options.engine == "fast"
         return replace(self, method="annual" if is_annual else "years")
 
@@ -165,12 +166,6 @@ def build_study(
         for design in loaded
     )
     _note_unmodelled_faults(points, note)
-    if goal is not None:
-        # Incident mode estimates annual means between quiescent states. It does not apply to other
-        # horizons, or to user scripts, for which quiescence cannot be detected.
-        can_detect_quiescence = not any(design.spec.scripts for design in loaded)
-        by_year = horizon_ns == YEAR_NS and options.engine == "fast"
-        goal = replace(goal, incidents=can_detect_quiescence and by_year)
     life_runs = 1 if request.fresh_start or horizon_ns != YEAR_NS else SERVICE_LIFE_YEARS
     return Study(
         points, replications, seed, horizon_ns, options.engine, goal, life_runs, request.method

@@ -403,7 +403,7 @@ MODELLED: Final = (
 """The columns of ``runs`` that the annual model estimates, in the order of its summary."""
 
 ESTIMATED: Final = (*HARM, *FAILOVER_COUNTERS, PAGES)
-"""The metrics that incident mode can estimate; the first is the default."""
+"""The main means of a year; the first is the default of ``--metric``."""
 
 COMPARED: Final = (
     DOWNTIME,

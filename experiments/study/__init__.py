@@ -2,8 +2,8 @@
 
 plan            Study and StudyPoint, and their division into chunks
 precision       precision targets; decision: the goal of ranking designs
-stopping        interim checks against a goal; incident_looks: interim checks in incident mode
-incident_mode   the annual model with a sample of a given size
+stopping        interim checks against a goal
+annual_goal     the same for the annual model
 rare_causes     detects samples that are too small for a rare fault
 frequent_faults detects faults that are too frequent to simulate
 size_limit      refuses a design that is too large for an annual estimate

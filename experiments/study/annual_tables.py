@@ -40,17 +40,22 @@ from sengu.experiments.cache.memoize import is_cached
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.atomic_write import atomic_replace
 from sengu.experiments.results.checksums import digest
+from sengu.experiments.results.summary import Point
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.study.analysis.model_estimates import ModelEstimates
+from sengu.experiments.study.annual_goal import reach_goal
 from sengu.experiments.study.context import StudyContext
 from sengu.experiments.study.pace import TaskProgress
 from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.result import PlannedYears, StudyResult
 from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.experiments.study.spec_json import SPEC
+from sengu.experiments.study.stopping import Stopping
 from sengu.experiments.study.storage import (
     ANNUAL,
+    is_model_study,
     read_json_object,
+    read_stopping_outcome,
     skip_if_read_only,
 )
 from sengu.experiments.study.stored_years import StoredYears
@@ -93,6 +98,7 @@ class TableTask(NamedTuple):
     seed: int
     rough: bool
     min_levels: tuple[float, ...] = ()
+    effort_factor: float = 1.0
 
 
 class Tabulation(NamedTuple):
@@ -105,6 +111,10 @@ class Tabulation(NamedTuple):
     sources: Sequence[Sequence[IncidentSource]] = ()
     fallback: str = ""
     version: str = ""
+
+
+Tasks = Mapping[tuple[int, ...], Tabulation | TableTask]
+"""The stored table of each group of points, or the task that simulates it."""
 
 
 def group_points(points: Sequence[StudyPoint], *, ignore_order: bool = False) -> list[list[int]]:
@@ -137,12 +147,14 @@ def estimate_study(
     rough: bool = False,
     min_levels: tuple[float, ...] = (),
     sources: Sequence[list[IncidentSource]] = (),
+    max_time_s: float | None = None,
 ) -> StudyResult:
     """Return a study's result, with the model's estimates if it asks for them.
 
-    Where the model does not apply, whole years take its place; this is the only fallback. Any other
-    error of the model is raised, and StudyError if a file cannot be written. Tables are read and
-    saved in the study's directory. ``sources`` are those of each point, if they are known.
+    Where the model does not apply or cannot reach the study's goal, whole years take its place;
+    this is the only fallback. Any other error of the model is raised, and StudyError if a file
+    cannot be written. Tables are read and saved in the study's directory. ``sources`` are those of
+    each point, if they are known. ``max_time_s`` limits the pursuit of a goal.
     """
     study = years.study
     if study is None or study.estimator == "years":
@@ -150,24 +162,52 @@ def estimate_study(
     directory = years.directory
     try:
         tasks = _plan_tables(study, directory, sources, min_levels, rough=rough)
-        missing = {
-            group: task
-            for group, task in tasks.items()
-            if isinstance(task, TableTask) and not _is_cached(task)
-        }
-        with start_workers(len(missing)) as workers:
-            totals = _estimate_points(study, directory, tasks, missing, workers, rough=rough)
+        if study.precision is None or (directory is not None and is_model_study(directory)):
+            save = partial(_save, directory)
+            totals = _estimate_points(study, tasks, start_workers, save, rough=rough)
+            stopping = None if directory is None else read_stopping_outcome(directory)
+        else:
+            totals, stopping = _pursue_goal(study, directory, tasks, start_workers, max_time_s)
     except NotIntegrable as error:
         reason = str(error)
     else:
-        names = [(point.design_name, point.profile_name) for point in study.points]
-        by_point = dict(zip(names, totals, strict=True))
         versions = [task.version for task in tasks.values() if isinstance(task, Tabulation)]
         values = {point.design_name: point.values for point in study.points}
-        estimates = ModelEstimates(by_point, context.long_split_brain_s, versions, values)
+        estimates = ModelEstimates(totals, context.long_split_brain_s, versions, values)
         known_errors = tuple(_describe_wrongly_shared(study, tasks))
-        return StudyResult(years, estimates, context, known_errors=known_errors)
+        return StudyResult(years, estimates, context, stopping=stopping, known_errors=known_errors)
     return StudyResult.from_years(years, context, fallback=reason)
+
+
+def _pursue_goal(
+    study: Study,
+    directory: Path | None,
+    tasks: Tasks,
+    start_workers: StartWorkers,
+    max_time_s: float | None,
+) -> tuple[Mapping[Point, YearlyTotal], Stopping]:
+    """Enlarge the samples until the study's goal is reached, and save the last ones."""
+    assert study.precision is not None
+    latest: dict[int, Tabulation] = {}
+
+    def estimate(effort_factor: float) -> Mapping[Point, YearlyTotal]:
+        scaled = {
+            group: task._replace(effort_factor=effort_factor)
+            if isinstance(task, TableTask)
+            else task
+            for group, task in tasks.items()
+        }
+        return _estimate_points(study, scaled, start_workers, latest.__setitem__, rough=False)
+
+    try:
+        outcome = reach_goal(study.precision, estimate, max_time_s)
+    except NotIntegrable as error:
+        _save(directory, 0, Tabulation(fallback=str(error)))
+        raise
+
+    for first, tabulation in latest.items():
+        _save(directory, first, tabulation)
+    return outcome
 
 
 def _describe_wrongly_shared(study: Study, groups: Iterable[Sequence[int]]) -> Iterator[str]:
@@ -204,10 +244,15 @@ def _plan_tables(
 ) -> dict[tuple[int, ...], Tabulation | TableTask]:
     """Return the stored table of each group of points, or else the task that simulates it."""
     tasks: dict[tuple[int, ...], Tabulation | TableTask] = {}
+    # An interrupted study with a goal may have saved the tables of only some points.
+    are_final = study.precision is None or (directory is not None and is_model_study(directory))
     refusals: list[tuple[str, StudyPoint]] = []
     for group in map(tuple, _list_groups(study, directory)):
         points = [study.points[index] for index in group]
-        if stored := _load(directory, group[0], points):
+        stored = _load(directory, group[0], points)
+        if stored and stored.fallback:
+            raise NotIntegrable(stored.fallback)
+        if stored and are_final:
             tasks[group] = stored
             continue
         refuse_large_design(points[0].design_name, points[0].design)
@@ -238,14 +283,35 @@ def _name_point(reason: str, point: StudyPoint, study: Study) -> str:
 
 def _estimate_points(
     study: Study,
-    directory: Path | None,
-    tasks: Mapping[tuple[int, ...], Tabulation | TableTask],
+    tasks: Tasks,
+    start_workers: StartWorkers,
+    on_table: Callable[[int, Tabulation], object],
+    *,
+    rough: bool,
+) -> Mapping[Point, YearlyTotal]:
+    """Return each point's estimate; ``on_table`` gets each new table, after its first point."""
+    missing = {
+        group: task
+        for group, task in tasks.items()
+        if isinstance(task, TableTask) and not _is_cached(task)
+    }
+    with start_workers(len(missing)) as workers:
+        totals = _run_tasks(study, tasks, missing, workers, on_table, rough=rough)
+
+    names = [(point.design_name, point.profile_name) for point in study.points]
+    return dict(zip(names, totals, strict=True))
+
+
+def _run_tasks(
+    study: Study,
+    tasks: Tasks,
     missing: Mapping[tuple[int, ...], TableTask],
     workers: TableMaps,
+    on_table: Callable[[int, Tabulation], object],
     *,
     rough: bool,
 ) -> list[YearlyTotal]:
-    """Return each point's estimate. Only the ``missing`` tables are sent to the workers."""
+    """Return the estimates in order. Only the ``missing`` tables are sent to the workers."""
     work = partial(tabulate, on_progress=workers.progress, map_over=workers.map_incidents)
     new = iter(workers.map_tables(work, map(workers.revise, missing.values())))
 
@@ -258,7 +324,7 @@ def _estimate_points(
                 busiest = group[np.argmax([count_faults(sources) for sources in task.sources])]
                 reason = _name_point(tabulation.fallback, study.points[busiest], study)
                 tabulation = Tabulation(fallback=reason)
-            _save(directory, group[0], tabulation)
+            on_table(group[0], tabulation)
         else:
             tabulation = task
         if tabulation.fallback:
@@ -278,6 +344,7 @@ def _is_cached(task: TableTask) -> bool:
         task.sources,
         rough=task.rough,
         min_levels=task.min_levels,
+        effort_factor=task.effort_factor,
     )
 
 
@@ -291,6 +358,7 @@ def tabulate(task: TableTask, on_progress: OnProgress, map_over: MapInOrder) -> 
             task.sources,
             rough=task.rough,
             min_levels=task.min_levels,
+            effort_factor=task.effort_factor,
             map_over=map_over,
             on_progress=on_progress,
         )

@@ -12,13 +12,11 @@ from numpy.typing import NDArray
 
 from sengu.experiments.results.metrics import HARM, Metric
 from sengu.experiments.results.sample import Sample
-from sengu.experiments.results.statistics.decision import decision_distance, distance_of_excess
+from sengu.experiments.results.statistics.decision import decision_distance
 from sengu.experiments.results.statistics.stopping import interim_sample_sizes
 from sengu.experiments.study.precision import (
     PRECISION_ESTIMATORS,
     GoalDistance,
-    IncidentMean,
-    PointMetric,
     Precision,
 )
 
@@ -49,7 +47,6 @@ class Decision:
         metric: a key of `DECIDABLE`.
         margin_share: the equivalence margin, as a share of the best design's mean.
         first_look: the number of replications before the first interim check.
-        incidents: whether incident mode may replace further years.
 
     Raises ValueError for an unknown metric or a number out of range.
     """
@@ -57,7 +54,6 @@ class Decision:
     metric: str
     margin_share: float = DEFAULT_MARGIN
     first_look: int = MIN_YEARS
-    incidents: bool = False
 
     def __post_init__(self) -> None:
         if self.metric not in DECIDABLE:
@@ -115,31 +111,6 @@ class Decision:
                     differing_years = int(np.count_nonzero(own_values - values[best]))
                     yield GoalDistance(design, profile, self.metric, share, differing_years)
 
-    def pending_means(
-        self, reaches: Sequence[GoalDistance], names: Sequence[tuple[str, str]]
-    ) -> list[PointMetric]:
-        """Return the means of all designs under the profiles that are still undecided."""
-        undecided = {reach.profile for reach in reaches if reach.share > self.bound}
-        return [
-            PointMetric(design, profile, self.metric)
-            for design, profile in names
-            if profile in undecided
-        ]
-
-    def measure_with_incident_means(
-        self, reaches: Sequence[GoalDistance], means: Mapping[PointMetric, IncidentMean]
-    ) -> Iterator[GoalDistance]:
-        """Like `measure`, but using ``means`` from incident mode where available."""
-        for profile in dict.fromkeys(reach.profile for reach in reaches):
-            own = {mean.design: mean for mean in means.values() if mean.profile == profile}
-            if not own:
-                yield from (reach for reach in reaches if reach.profile == profile)
-            for design, mean in own.items():
-                if mean.excess is not None:
-                    margin = self.margin_share * own[mean.best].interval.estimate
-                    share = distance_of_excess(mean.excess, margin)
-                    yield GoalDistance(design, profile, self.metric, share, mean.interval.events)
-
     def _annual_values(self, sample: Sample) -> dict[int, float]:
         """Return the annual value of each successful replication, in the metric's unit."""
         metric = DECIDABLE[self.metric]
@@ -152,7 +123,6 @@ class Decision:
             "decide": self.metric,
             "worth": self.margin_share,
             "first-look": self.first_look,
-            **({"incidents": True} if self.incidents else {}),
         }
 
     @classmethod
@@ -162,7 +132,6 @@ class Decision:
             document["decide"],
             document["worth"],
             document["first-look"],
-            document.get("incidents", False),
         )
 
 

@@ -22,6 +22,8 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_NS
 from sengu.sim.engine import Engine
 
+DEFAULT_YEARS: Final = 100
+
 _DECAY: Final = 0.5
 """The per-chunk decay of the average cost of a run. A process's first run costs four times as much
 as later ones.
@@ -59,7 +61,7 @@ class Study:
 
     If ``precision`` is set, the study stops as soon as that goal is reached. For ``life_runs`` see
     `RunConfig`. ``estimator`` says whether the headline figures come from these whole years, or
-    from the annual model.
+    from the annual model; the goal applies to that method.
     """
 
     points: tuple[StudyPoint, ...]

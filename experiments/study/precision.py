@@ -55,16 +55,8 @@ class GoalDistance(NamedTuple):
     events: int | None
 
 
-class PointMetric(NamedTuple):
-    """A point and one of its metrics; identifies a mean that is not yet precise enough."""
-
-    design: str
-    profile: str
-    metric: str
-
-
 class IncidentMean(NamedTuple):
-    """A yearly mean estimated from single incidents, in the unit of its metric.
+    """A yearly mean from single incidents, which a study of 0.17.0 or earlier has stored.
 
     For a decision, ``excess`` is the paired difference from the mean of the design ``best``.
     """
@@ -83,7 +75,7 @@ class IncidentMean(NamedTuple):
             del document["best"], document["excess"]
         for name in {"interval", "excess"} & document.keys():
             document[name] = asdict(document[name])
-            # `needed` never applies to incident mode.
+            # `needed` never applies to single incidents.
             del document[name]["needed"]
         return document
 
@@ -94,13 +86,6 @@ class IncidentMean(NamedTuple):
         return cls(**{**document, **{name: Interval(**document[name]) for name in names}})
 
 
-INCIDENT_CHECK_SIZES: Final = tuple(1024 << doubled for doubled in range(6))
-"""The minimum number of incidents per design at each interim check.
-
-Heuristic: 512 incidents are often too few to judge, and 32,768 take ten minutes.
-"""
-
-
 @dataclass(frozen=True)
 class Precision:
     """The precision target of a study, for some metrics.
@@ -109,7 +94,6 @@ class Precision:
         error_share: the relative error that the estimates may have, such as 0.05.
         metrics: keys of `PRECISION_ESTIMATORS`.
         first_look: the number of replications before the first interim check.
-        incidents: whether incident mode may replace further years.
 
     Raises ValueError for an unknown metric or a number out of range.
     """
@@ -117,7 +101,6 @@ class Precision:
     error_share: float
     metrics: tuple[str, ...] = ("downtime",)
     first_look: int = FIRST_CHECK_SIZE
-    incidents: bool = False
 
     def __post_init__(self) -> None:
         unknown = [name for name in self.metrics if name not in PRECISION_ESTIMATORS]
@@ -154,36 +137,12 @@ class Precision:
                     design, profile, metric, relative_half_width(interval), interval.events
                 )
 
-    def pending_means(
-        self, reaches: Sequence[GoalDistance], names: Sequence[tuple[str, str]]
-    ) -> list[PointMetric]:
-        """Return the means that are not yet precise enough."""
-        return [
-            PointMetric(reach.design, reach.profile, reach.metric)
-            for reach in reaches
-            if reach.share > self.bound
-        ]
-
-    def measure_with_incident_means(
-        self, reaches: Sequence[GoalDistance], means: Mapping[PointMetric, IncidentMean]
-    ) -> Iterator[GoalDistance]:
-        """Like `measure`, but using ``means`` from incident mode where available."""
-        for reach in reaches:
-            mean = means.get(PointMetric(reach.design, reach.profile, reach.metric))
-            if mean is not None:
-                yield reach._replace(
-                    share=relative_half_width(mean.interval), events=mean.interval.events
-                )
-            else:
-                yield reach
-
     def to_json(self) -> dict[str, Any]:
         """Serialise the goal for ``spec.json``."""
         return {
             "error": self.error_share,
             "metrics": list(self.metrics),
             "first-look": self.first_look,
-            **({"incidents": True} if self.incidents else {}),
         }
 
     @classmethod
@@ -193,5 +152,4 @@ class Precision:
             document["error"],
             tuple(document["metrics"]),
             document["first-look"],
-            document.get("incidents", False),
         )

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.study.analysis.loads import describe_narrow_intervals
 from sengu.experiments.study.analysis.whole_years import WholeYears
+from sengu.experiments.study.plan import DEFAULT_YEARS
 from sengu.experiments.study.spec_json import Document, read_swept_values, study_to_document
 from sengu.experiments.study.storage import read_continuing_version, read_document
 from sengu.experiments.study.stored_years import StoredYears
@@ -45,15 +46,21 @@ class PlannedYears:
         self.stored: StoredYears | None = None
         self._run = run
 
-    def simulate(self) -> StoredYears:
-        """Return the years; only the first call simulates them."""
+    def simulate(self, *, is_fallback: bool = False) -> StoredYears:
+        """Return the years; only the first call simulates them.
+
+        They pursue the study's goal only if they replace the annual model.
+        """
+        study = self.study
+        if study.precision is not None and not is_fallback:
+            study = replace(study, precision=None, replications=DEFAULT_YEARS)
         if self.stored is None:
-            self.stored = self._run(self.study)
+            self.stored = self._run(study)
         return self.stored
 
 
-def _require_years(years: StoredYears | PlannedYears) -> StoredYears:
-    return years.simulate() if isinstance(years, PlannedYears) else years
+def _require_years(years: StoredYears | PlannedYears, *, is_fallback: bool = False) -> StoredYears:
+    return years.simulate(is_fallback=is_fallback) if isinstance(years, PlannedYears) else years
 
 
 @dataclass(frozen=True, eq=False)
@@ -64,6 +71,7 @@ class StudyResult:
         years: the whole years, stored or only planned.
         estimates: the estimates to print, from the annual model or from the whole years.
         context: the threshold of the split-brain risk, and what a sweep's conclusion needs.
+        stopping: the outcome of the stopping rule; None for a study without one.
         measured: by point, metrics that the annual model lacks and a figure has asked for.
         effects: the table of a new sensitivity analysis; a saved one has it in its directory.
         arguments: `StudyPoint.arguments` of a new study by design and profile; they are not saved.
@@ -73,6 +81,7 @@ class StudyResult:
     years: StoredYears | PlannedYears
     estimates: AnnualEstimates
     context: StudyContext
+    stopping: Stopping | None = None
     measured: Mapping[Point, Mapping[str, Interval]] = field(default_factory=dict)
     effects: pd.DataFrame | None = None
     arguments: Mapping[tuple[str, str], tuple[str, ...]] = field(default_factory=dict)
@@ -86,8 +95,9 @@ class StudyResult:
 
         ``fallback`` says why they replace the annual model.
         """
-        stored = _require_years(years)
-        return cls(stored, WholeYears(stored, context.long_split_brain_s, fallback), context)
+        stored = _require_years(years, is_fallback=bool(fallback))
+        estimates = WholeYears(stored, context.long_split_brain_s, fallback)
+        return cls(stored, estimates, context, stored.stopping)
 
     @property
     def document(self) -> Document:
@@ -137,11 +147,6 @@ class StudyResult:
     def has_years(self) -> bool:
         """Whether the whole years have been simulated."""
         return self.stored_years is not None
-
-    @property
-    def stopping(self) -> Stopping | None:
-        """The outcome of the stopping rule; None for a study without one."""
-        return self.years.stopping if isinstance(self.years, StoredYears) else None
 
     @property
     def own_years(self) -> WholeYears | None:

@@ -50,7 +50,8 @@ def parse_point_name(name: str) -> dict[str, str]:
 
 
 def migrate_goal(goal: Document) -> Document:
-    """Return a stored precision or decision with the current names of its metrics."""
+    """Return a stored precision or decision with the current keys and names."""
+    goal = {key: goal[key] for key in goal if key != "incidents"}
     if "metrics" not in goal:
         return goal
     metrics = [FAILED_REQUESTS if name == "availability" else name for name in goal["metrics"]]

@@ -13,7 +13,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
 
 from sengu.experiments.results.estimates import downtime_min
 from sengu.experiments.results.metrics import (
@@ -35,23 +35,23 @@ from sengu.experiments.study.spec_json import migrate_goal
 DOWNTIME_METRICS: Final = (DOWNTIME.word, FAILED_REQUESTS)
 """The goal metrics that a rare cause may affect."""
 
-COST_COLUMNS: Final = ("kernel_events", "faults")
-
-_YEAR_OVERHEAD, _INCIDENT_OVERHEAD = 640, 20
-"""Heuristic: the work besides simulating, such as building and recording, in events."""
-
 
 @dataclass(frozen=True)
 class Look:
     """An interim check after ``years`` replications of each point.
 
     ``reaches`` holds the distance of each point's metrics from the goal. ``incidents`` is the
-    least number of incidents of a design if the check used incident mode, and otherwise 0.
+    least number of incidents of a design if the check used the annual model, and otherwise 0.
     """
 
     years: int
     reaches: tuple[GoalDistance, ...]
     incidents: int = 0
+
+    def describe_sample(self, period: str = "year") -> str:
+        """Return the size of the sample: ``200 years``, ``4,100 single incidents``."""
+        sizes = {f"{period}s": self.years, "single incidents": self.incidents}
+        return " and ".join(f"{size:,} {unit}" for unit, size in sizes.items() if size)
 
     def worst(self) -> GoalDistance:
         """Return the metric that is furthest from the goal; the first one in case of a tie."""
@@ -92,8 +92,8 @@ class Stopping:
     """The interim checks of a study with a goal, up to the check that ended the study.
 
     ``limit`` is "years" or "time" if that limit stopped the study before its goal. ``means`` are
-    the estimates from incident mode. ``downtime`` is the column that the checks used for downtime;
-    earlier versions used ``class_down_s``.
+    estimates from single incidents, which only studies of 0.17.0 or earlier have. ``downtime`` is
+    the column that the checks used for downtime; early versions used ``class_down_s``.
     """
 
     precision: Goal
@@ -139,23 +139,6 @@ class Stopping:
         return cls(precision, looks, document["limit"], means, RENAMED.get(downtime, downtime))
 
 
-class Costs(NamedTuple):
-    """The cost, in events, of one year of all points and of one incident."""
-
-    per_year: float
-    per_incident: float
-
-    @classmethod
-    def of(cls, samples: Sequence[Sample]) -> Costs:
-        """Estimate the costs from the `COST_COLUMNS` columns of the years so far."""
-        finished = [sample.columns for sample in samples if sample.runs]
-        events, faults = (
-            sum(float(columns[name].mean()) for columns in finished) for name in COST_COLUMNS
-        )
-        per_year = events + _YEAR_OVERHEAD * len(finished)
-        return cls(per_year, events / max(faults, 1.0) + _INCIDENT_OVERHEAD)
-
-
 class InterimChecks:
     """The interim checks of a running study, each of which reads only the new chunks.
 
@@ -170,10 +153,6 @@ class InterimChecks:
         self.years = 0
         self.completed: list[Look] = []
 
-    def costs(self) -> Costs:
-        """Estimate the cost of years and of incidents from the runs so far."""
-        return Costs.of([sample for (sample,) in self.samples])
-
     def run_check(self, years: int, chunks: Iterable[Chunk]) -> Look:
         """Check replications 0 to ``years`` - 1 of each point, which must be in ``chunks``.
 
@@ -185,7 +164,7 @@ class InterimChecks:
                 sample = read_sample(
                     [tables["runs"]],
                     [tables["incidents"]],
-                    measured=(*MEASURED, *COST_COLUMNS, "service_year"),
+                    measured=(*MEASURED, "service_year"),
                 )
                 self.samples[chunk.point].append(sample)
         # Merge the samples, because many small arrays waste memory.

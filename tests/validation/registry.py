@@ -134,7 +134,7 @@ VALIDATIONS: Final[dict[str, Validation]] = {
         lambda settings: validate_stages(workers=settings.workers),
     ),
     "incident-mode": Validation(
-        "Incident mode against whole years",
+        "A large sample of the annual model against whole years",
         lambda settings: validate_incident_mode(workers=settings.workers),
     ),
     "improvements": Validation(

@@ -15,6 +15,7 @@ from sengu.experiments.api.arguments import (
 from sengu.experiments.api.designs import load_scripts
 from sengu.experiments.api.studies import (
     awaits_model,
+    begin_model_study,
     complete_context,
     continue_study,
     finish_model_study,
@@ -30,9 +31,10 @@ from sengu.experiments.commands.sweep.answer import Sweep
 from sengu.experiments.study.context import read_context, save_context
 from sengu.experiments.study.execution import Execution, end_study
 from sengu.experiments.study.result import PlannedYears, StudyResult
-from sengu.experiments.study.spec_json import read_swept_values
+from sengu.experiments.study.spec_json import read_swept_values, study_from_document
 from sengu.experiments.study.storage import (
     count_failed_runs,
+    is_model_study,
     is_unfinished,
     read_document,
     read_stopping_outcome,
@@ -73,6 +75,10 @@ def resume_results(
         raise ArgumentError("max_time", problem)
     ran_out = stopping is not None and stopping.limit == "time"
     continues = ran_out and has_more_time and not as_is
+    if continues and is_model_study(directory):
+        study = study_from_document(document, directory)
+        begin_model_study(study, directory, read_context(directory), force=False)
+
     if is_unfinished(directory) and awaits_model(directory) and not as_is:
         result = finish_model_study(directory, read_context(directory), execution)
         if long_split_brain_s is not None:

@@ -44,6 +44,7 @@ from sengu.experiments.study.analysis.model_estimates import ModelEstimates
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.claiming import claim_directory
 from sengu.experiments.study.context import StudyContext
+from sengu.experiments.study.plan import DEFAULT_YEARS
 from sengu.experiments.study.worker_map import worker_map
 from sengu.sim.clock import parse_duration, to_seconds
 
@@ -169,7 +170,9 @@ def run_review(
 
     context = StudyContext(plan.long_split_brain_s)
     stored = simulate_study(plan.study, execution, directory, context, force=force)
-    years = stored.stopping.looks[-1].years if stored.stopping else plan.study.replications
+    years = DEFAULT_YEARS if stored.stopping else plan.study.replications
+    if stored.stopping and stored.has_years:
+        years = stored.stopping.looks[-1].years
 
     specs = {name: design.spec for name, design in plan.designs.items()}
     profiles = _collect_profiles(plan)

@@ -59,7 +59,8 @@ def run(
         years: simulate this many whole years, instead of using the annual model. With
             ``precision`` or ``decide``, it is the minimum.
         seed, workers, horizon, settings: random seed; processes; the length of a run; overrides.
-        precision, metrics: run until each metric's mean has this relative error (0.05 is 5 %).
+        precision, metrics: sample until each metric's mean has this relative error (0.05 is 5 %).
+            A coarse one, such as 0.2, is quicker than the default.
         max_years, max_time: limits for ``precision`` and ``decide``.
         out, force: a directory to save the results in; overwrite its contents.
         decide, worth: run until it is clear which design has less downtime, split-brain or
@@ -111,6 +112,8 @@ def compare(
     years: int | None = None,
     seed: int = 0,
     workers: int = 0,
+    precision: Share | None = None,
+    metrics: Sequence[str] = ("downtime",),
     decide: str | None = None,
     worth: Share = 0.1,
     max_years: int | None = 10_000,
@@ -129,9 +132,9 @@ def compare(
     with the same fault sequence (common random numbers). Pass several profiles to see whether the
     ranking depends on the profile.
 
-    ``--years`` simulates whole years instead of single incidents. ``--decide downtime`` adds years
-    until one design has significantly less downtime, or the difference is too small to matter. The
-    exit code is 1 if ``--max-years`` is reached first.
+    ``--years`` simulates whole years instead of single incidents. ``--decide downtime`` enlarges
+    the sample until one design has significantly less downtime, or the difference is too small to
+    matter.
 
     Args:
         designs: two or more designs: YAML files, or names from ``sengu list``.
@@ -161,6 +164,8 @@ def compare(
         settings=settings,
         fresh_start=fresh_start,
         long_split_brain=long_split_brain,
+        precision=precision,
+        metrics=metrics,
         decide=decide,
         worth=worth,
         max_years=max_years,
@@ -168,9 +173,7 @@ def compare(
 
     design_settings, _ = split_overrides(settings)
     loaded = [Design.of(design, design_settings) for design in as_list(designs)]
-
     faults = FaultContrast()
-    simulate_faults = partial(faults.simulate, loaded)
     result, notes = simulate_designs(
         designs,
         profile,
@@ -178,7 +181,7 @@ def compare(
         execution,
         out,
         force=force,
-        before_start=simulate_faults,
+        before_start=partial(faults.simulate, loaded),
         needs_outages=True,
     )
     return Comparison(result, notes, faults, is_profile_guessed=is_guessed)

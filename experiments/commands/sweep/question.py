@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.argument_types import Output
+from sengu.experiments.api.argument_types import Output, Share
 from sengu.experiments.api.question import FileOption, ViewOption, question
 
 if TYPE_CHECKING:
@@ -45,6 +45,9 @@ def sweep(
     long_split_brain: str = "60s",
     fresh_start: bool = False,
     metric: str | None = None,
+    precision: Share | None = None,
+    max_years: int | None = 10_000,
+    max_time: str | None = None,
 ) -> Sweep:
     """Simulate several values of a setting, all with the same fault sequence.
 
@@ -79,7 +82,9 @@ def sweep(
         settings=settings,
         fresh_start=fresh_start,
         long_split_brain=long_split_brain,
+        precision=precision,
+        max_years=max_years,
     )
-    execution = build_execution(workers, dask)
+    execution = build_execution(workers, dask, max_time)
     request = request.choose_method()
     return run_sweep(design, profile, vary, request, execution, out, force=force, metric=metric)

@@ -111,9 +111,9 @@ def describe_decisions(rankings: Sequence[Ranking], stopping: Stopping) -> list[
     if undecided or not stopping.is_goal_reached:
         return decided + undecided
 
-    sample = f"{last_check.years:,} {all_verdicts[0].period}s"
+    sample = last_check.describe_sample(all_verdicts[0].period)
     if last_check.incidents:
-        sample += f" and {last_check.incidents:,} single incidents of each design"
+        sample += " of each design"
 
     if any(_depends_on_rates(verdict) for verdict in all_verdicts):
         conclusion = f"Stopped after {sample}: more years would not settle the comparison."

@@ -128,7 +128,7 @@ def wait_until(condition: object) -> None:
 
 def build_decision_arguments(out: Path) -> list[str]:
     """Return the arguments of a comparison that takes several seconds."""
-    goal = ["--decide", "downtime", "--worth", "30%", "--seed", "5", "--json"]
+    goal = ["--decide", "downtime", "--worth", "30%", "--years", "10", "--seed", "5", "--json"]
     return ["compare", *DESIGNS, "--profile", "cloud-2015", *goal, "--out", str(out)]
 
 

@@ -176,7 +176,7 @@ def test_a_review_page_quotes_an_equivalent_command() -> None:
     designs = [sengu.design("sentinel-2-hosts"), "sentinel-3-hosts"]
     request = StudyRequest(years=40, decide="writes-lost", worth=0.2, max_years=500)
     plan = plan_page(designs, "no-faults", request)
-    assert plan.study.precision == Decision("writes-lost", 0.2, 40, incidents=True)
+    assert plan.study.precision == Decision("writes-lost", 0.2, 40)
     assert plan.command == (
         "sengu review sentinel-2-hosts sentinel-3-hosts --profile no-faults --years 40 --seed 0"
         " --decide writes-lost --worth 20% --max-years 500"

@@ -1,19 +1,16 @@
-"""Validate the means of incident mode against whole simulated years."""
+"""Validate the means of a large sample of the annual model against whole simulated years."""
 
 from __future__ import annotations
 
 from typing import Final, NamedTuple
 
+from sengu.experiments.annual.estimator import build_tables, summarise_table
+from sengu.experiments.annual.incidents import NotIntegrable
+from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.results.metrics import parse_metric
 from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.study.execution import Execution, run_study
-from sengu.experiments.study.incident_mode import (
-    IncidentConfig,
-    IncidentStudy,
-    estimate_metric,
-    run_incident_study,
-)
 from sengu.experiments.study.plan import Study, StudyPoint
 from tests.support.shipped_specs import design_of, profile_of
 from tests.validation.report import Fact, Report
@@ -35,7 +32,8 @@ CASES: Final = (
 )
 
 METRICS: Final = ("downtime", "split-brain", "writes-lost", "missed-failovers", "pages")
-INCIDENTS: Final = 12_000
+EFFORT_FACTOR: Final = 16
+"""The multiple of the default sample."""
 
 CONFIDENCE: Final = 0.997
 """With twenty differences, about one report in twenty has a miss by chance."""
@@ -49,16 +47,21 @@ def validate_incident_mode(*, share: float = 1.0, workers: int = 1) -> list[Repo
 def _make_report(case: Case, share: float, workers: int) -> Report:
     names = case.design, design_of(case.design), case.profile, profile_of(case.profile)
     title, years = f"{case.design} under {case.profile}", max(30, round(share * case.years))
-    sample = run_incident_study(IncidentConfig(*names, max(1, round(share * INCIDENTS)), seed=2))
-    if not isinstance(sample, IncidentStudy):
-        return Report(title, facts=[Fact(f"the annual model does not apply: {sample}", False)])
+    _, design, _, profile = names
+    sources = list_sources(design, profile)
+    try:
+        (table,) = build_tables(design, profile, 2, [sources], effort_factor=share * EFFORT_FACTOR)
+    except NotIntegrable as error:
+        return Report(title, facts=[Fact(f"the annual model does not apply: {error}", False)])
+    year = summarise_table(table, sources, seed=2)
+
     study = Study((StudyPoint(*names),), years, seed=1, life_runs=SERVICE_LIFE_YEARS)
     result = run_study(study, Execution(workers))
     (summary,), facts = result.summaries(), []
     for metric in map(parse_metric, METRICS):
-        by_incidents = estimate_metric(sample.year, metric).scaled(1 / metric.scale)
+        by_incidents = year.interval_of(metric).scaled(1 / metric.scale)
         by_years = summary.numbers[metric.number]
         gap = difference_of_means(by_incidents, by_years, confidence=CONFIDENCE)
         text = f"{by_years.text(brief=True)} by years, {by_incidents.text(brief=True)} by incidents"
         facts.append(Fact(f"{metric.label}: {text}", not gap.is_significant))
-    return Report(f"{title}: {years:,} years, {sample.incidents:,} incidents", facts=facts)
+    return Report(f"{title}: {years:,} years, {year.sample_size:,} incidents", facts=facts)
