@@ -49,7 +49,7 @@ def test_a_published_outage_is_reproduced_and_its_remedy_ends_it(client: str) ->
         trials = sengu.inject(
             sengu.design(design), f"{fault} at 60s for 2h", trials=21, until="150min", workers=1
         )
-        return median(float(row["down_s"]) for row in trials.rows)
+        return median(float(row["class_down_s"]) for row in trials.rows)
 
     assert simulate_downtime_s(pool) > 900.0
     assert simulate_downtime_s({**pool, **remedy}) < 200.0
@@ -71,4 +71,4 @@ def test_an_haproxy_restart_can_cause_a_long_outage(
     for path, value in {"haproxy.local.listen.primary.on-marked-down": None, **settings}.items():
         design = design.set(path, value)
     (row,) = sengu.inject(design, "restart haproxy@web2 at 60s after 5s").rows
-    assert min_s <= float(row["down_s"]) <= max_s
+    assert min_s <= float(row["class_down_s"]) <= max_s

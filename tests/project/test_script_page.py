@@ -58,7 +58,7 @@ def test_the_fix_prevents_the_split_brain() -> None:
     assert "split_brain_s" not in rows["cured.py"]
     # The fixed script must still fail over.
     down = sengu.inject(sengu.design("watched.yaml", scripts="cured.py"), "down a at 60s").rows[0]
-    assert 5 < down["down_s"] < 20
+    assert 5 < down["class_down_s"] < 20
 
 
 PROFILE = """\

@@ -297,7 +297,7 @@ def replay_command(command: str, *settings: str) -> dict[str, float] | None:
     stores = result["stores"].values()
     return {
         "outage": result["total_downtime_s"],
-        "split brain": max(store["two_masters_s"] for store in stores),
+        "split brain": max(store["split_brain_s"] for store in stores),
         "lost writes": sum(store["lost_in_the_end"] for store in stores),
     }
 

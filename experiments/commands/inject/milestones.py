@@ -60,7 +60,7 @@ def _read_log(trial: Trial, store: Store) -> EventLog:
 
 def list_columns(design: DesignSpec) -> list[str]:
     """Return every column that `outcome` can have for a design and its initial Sentinels."""
-    columns = ["down_s", "split_brain_s", "down_at_end", "lost_in_the_end"]
+    columns = ["class_down_s", "split_brain_s", "class_down_at_end", "lost_in_the_end"]
     if design.redis:
         sentinels = {name for group in design.sentinel.values() for name in group.processes}
         columns += list_redis_columns(sorted(sentinels))
@@ -73,18 +73,18 @@ def list_columns(design: DesignSpec) -> list[str]:
 def outcome(trial: Trial) -> Milestones:
     """Return the impact of a trial together with its milestones.
 
-    ``total_downtime_s`` is the downtime, and ``down_s`` the part of it outside a split brain.
+    ``total_downtime_s`` is the downtime, and ``class_down_s`` the part of it outside a split brain.
     A column that ends in ``_at_end`` is present if that state outlasted the trial.
     ``lost_in_the_end`` counts the acknowledged writes that are lost, or will inevitably be lost.
     """
     seconds = trial.class_seconds()
     final_class, *_ = trial.classes[-1]
 
-    row: Milestones = {"down_s": seconds.get("down", 0.0)}
+    row: Milestones = {"class_down_s": seconds.get("down", 0.0)}
     if "split-brain" in seconds:
         row["split_brain_s"] = seconds["split-brain"]
     if final_class == "down":
-        row["down_at_end"] = 1
+        row["class_down_at_end"] = 1
 
     lost_writes = sum(store.lost for store in harm_of(trial))
     if lost_writes >= 1:

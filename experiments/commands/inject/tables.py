@@ -24,7 +24,7 @@ _HARMS: Final[dict[str, tuple[str, Formatter]]] = {
 
 _UNFINISHED: Final = {
     "total_downtime_s": "outage_at_end",
-    "down_s": "down_at_end",
+    "class_down_s": "class_down_at_end",
     "split_brain_s": "split_brain_at_end",
     "lost_in_the_end": "split_brain_at_end",
 }

@@ -51,7 +51,7 @@ class Harm(NamedTuple):
     def row(self) -> dict[str, object]:
         """The numeric fields, as plain values."""
         return {
-            "two_masters_s": self.two_masters_s,
+            "split_brain_s": self.two_masters_s,
             "lost_in_the_end": self.lost,
             "lost_at_worst": self.lost_at_worst,
             "only_on": self.only_on,

@@ -42,10 +42,12 @@ def test_downtime_includes_outages_during_a_split_brain() -> None:
     config = plan_trials("deck-redis", "cut east-west at 60s for 10min", until="12min")[1][0]
     trial, timeline = record_timeline(config)
     users = timeline.intervals.query("kind == 'class' and state == 'down'")
-    assert row["down_s"] == pytest.approx(trial.class_seconds()["down"])
-    assert float(row["total_downtime_s"]) > float(row["down_s"])
+    assert row["class_down_s"] == pytest.approx(trial.class_seconds()["down"])
+    assert float(row["total_downtime_s"]) > float(row["class_down_s"])
     assert row["total_downtime_s"] == pytest.approx(trial.recorder.unserved_s)
-    assert row["total_downtime_s"] >= (users["end_s"] - users["start_s"]).sum() > row["down_s"]
+    assert (
+        row["total_downtime_s"] >= (users["end_s"] - users["start_s"]).sum() > row["class_down_s"]
+    )
 
 
 def test_the_title_and_the_label_count_the_same_lost_writes() -> None:

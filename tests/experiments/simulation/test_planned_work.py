@@ -78,7 +78,7 @@ def test_a_reboot_during_a_reboot_adds_nothing() -> None:
     design = {"hosts": ["d", "w"], "postgresql": {"db": ["d"]}, "applications": {"web": ["w"]}}
     once = sengu.inject(design, "reboot d at 60s", until="10min")
     twice = sengu.inject(design, ["reboot d at 60s", "reboot d at 60.1s"], until="10min")
-    assert twice.milestones["down_s"].iloc[0] == once.milestones["down_s"].iloc[0] < 150
+    assert twice.milestones["class_down_s"].iloc[0] == once.milestones["class_down_s"].iloc[0] < 150
 
 
 @pytest.mark.parametrize("first", ["shutdown d at 60s for 30s", "reboot d at 60s"])
@@ -87,7 +87,7 @@ def test_a_shutdown_during_a_shutdown_lasts_until_its_own_end(first: str) -> Non
     design = {"hosts": ["d", "w"], "postgresql": {"db": ["d"]}, "applications": {"web": ["w"]}}
     second = "shutdown d at 60.1s for 200s"
     alone, both = (
-        sengu.inject(design, faults, until="10min").milestones["down_s"].iloc[0]
+        sengu.inject(design, faults, until="10min").milestones["class_down_s"].iloc[0]
         for faults in ([second], [first, second])
     )
     assert both == pytest.approx(alone, abs=2)

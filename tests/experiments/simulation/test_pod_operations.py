@@ -29,7 +29,7 @@ ZALANDO = {
 
 def down_s(design: object, fault: str, *settings: str) -> float:
     trials = sengu.inject(design, fault, until="15min", settings=[*settings])  # type: ignore[arg-type]
-    return float(trials.rows[0]["down_s"])
+    return float(trials.rows[0]["class_down_s"])
 
 
 @pytest.mark.parametrize(
@@ -89,7 +89,7 @@ def test_all_pods_start_only_when_the_last_has_stopped() -> None:
     trials = sengu.inject(
         "cloudnative-pg", "stop-all orders at 60s for 10s", trials=6, until="10min"
     )
-    assert trials.milestones["down_s"].between(120, 150).all()
+    assert trials.milestones["class_down_s"].between(120, 150).all()
     # A replica that passes its probe first is not promoted while the primary is up.
     assert not trials.milestones["db_lost"].any()
 
@@ -108,7 +108,9 @@ def test_all_shards_of_a_cluster_stop_together() -> None:
 
 def test_a_trial_lasts_until_its_update_is_done() -> None:
     """If this fails, the trial ends before the primary's turn, and reports no outage."""
-    assert sengu.inject("cloudnative-pg", "rolling-update orders at 60s").rows[0]["down_s"] > 120
+    assert (
+        sengu.inject("cloudnative-pg", "rolling-update orders at 60s").rows[0]["class_down_s"] > 120
+    )
 
 
 def test_a_supervised_update_leaves_the_primary_alone() -> None:
@@ -121,7 +123,7 @@ def test_the_budget_of_a_single_instance_blocks_its_drain() -> None:
     """If this fails, the only instance is evicted. For a reboot, the runbook lifts the budget."""
     alone = "postgresql.orders.replicas=[]"
     drained = sengu.inject("cloudnative-pg", "drain node-a at 60s", settings=[alone])
-    assert drained.rows[0]["down_s"] == 0
+    assert drained.rows[0]["class_down_s"] == 0
     assert down_s("cloudnative-pg", "reboot node-a at 60s", alone) > 0
 
 
@@ -129,4 +131,4 @@ def test_the_budget_allows_one_replica_eviction_at_a_time() -> None:
     """If this fails, two drains evict both replicas, and synchronous commits block for minutes."""
     drains = [f"drain node-{host} at 60s for 5min" for host in "bc"]
     synchronous = ["cloudnative-pg.orders.synchronous={number: 1}"]
-    assert sengu.inject("cloudnative-pg", drains, settings=synchronous).rows[0]["down_s"] < 1
+    assert sengu.inject("cloudnative-pg", drains, settings=synchronous).rows[0]["class_down_s"] < 1

@@ -598,7 +598,7 @@ def test_a_name_follows_the_master_only_with_a_consul_leader() -> None:
     down = "down redis@192.0.2.11 at 60s"
     alone = [f"down consul@{host} at 50s for 5min" for host in ("a", "b")]
     actual = [
-        sengu.inject(design, faults, until="4min").rows[0]["down_s"]
+        sengu.inject(design, faults, until="4min").rows[0]["class_down_s"]
         for faults in ([down], [down, *alone])
     ]
     assert actual[0] < 60

@@ -513,7 +513,7 @@ def test_refused_logins_stop_a_client_that_connects_for_each_request() -> None:
             design,
             "logins postgresql@a at 60s for 3min",
             settings=[f"applications.web.stores.db={{resolver: fixed, client: {client}}}"],
-        ).rows[0]["down_s"]
+        ).rows[0]["class_down_s"]
         for client in ("django", "sqlalchemy")
     }
     assert down_s == {"django": pytest.approx(180, abs=1), "sqlalchemy": 0}

@@ -60,26 +60,26 @@ def test_write_outage_of_each_fault(
     fault: str, settings: tuple[str, ...], least_s: float, most_s: float
 ) -> None:
     """If this fails, the simulated outage would differ from the documented or measured one."""
-    assert least_s <= seconds("down_s", fault, *settings) <= most_s
+    assert least_s <= seconds("class_down_s", fault, *settings) <= most_s
 
 
 def test_api_server_outage_does_not_block_writes() -> None:
     """If this fails, the primary would step down, as it does with Patroni."""
     lost = [f"down control-{zone} at 60s for 10min" for zone in "ab"]
-    assert seconds("down_s", lost) == 0.0
+    assert seconds("class_down_s", lost) == 0.0
 
 
 def test_operator_on_a_lost_node_returns_after_its_eviction() -> None:
     """The failover waits for the only operator pod, which is evicted after 5 min."""
     alone = "cloudnative-pg.orders.operator=[node-a]"
-    assert 5 * MIN < seconds("down_s", "down node-a at 60s for 15min", alone) < 8 * MIN
+    assert 5 * MIN < seconds("class_down_s", "down node-a at 60s for 15min", alone) < 8 * MIN
 
 
 def test_hung_primary_keeps_the_lease_in_1_30_0() -> None:
     """If this fails, 1.30.0 would fail over from a hung primary, or later versions would not."""
     hangs, old = "hang postgresql@node-a at 60s for 10min", "cloudnative-pg.orders.version=1.30.0"
-    assert seconds("down_s", hangs, old) > 9 * MIN
-    assert seconds("down_s", hangs) < 2 * MIN
+    assert seconds("class_down_s", hangs, old) > 9 * MIN
+    assert seconds("class_down_s", hangs) < 2 * MIN
 
 
 def test_isolated_primary_accepts_writes_for_3_min() -> None:
@@ -105,8 +105,8 @@ def test_the_quorum_check_promotes_no_replica_that_may_lack_a_commit() -> None:
     """With the primary and one replica lost, a replica that may lack commits is not promoted."""
     lost = [f"down node-{node} at 60s for 10min" for node in "ab"]
     synchronous = "cloudnative-pg.orders.synchronous={number: 1, data-durability: preferred%s}"
-    assert seconds("down_s", lost, synchronous % "") < 2 * MIN
-    assert seconds("down_s", lost, synchronous % ", failover-quorum: yes") > 10 * MIN
+    assert seconds("class_down_s", lost, synchronous % "") < 2 * MIN
+    assert seconds("class_down_s", lost, synchronous % ", failover-quorum: yes") > 10 * MIN
 
 
 @pytest.mark.parametrize(
@@ -114,7 +114,7 @@ def test_the_quorum_check_promotes_no_replica_that_may_lack_a_commit() -> None:
 )
 def test_commits_that_need_every_replica_resume_when_all_are_back(fault: str) -> None:
     """The Service leaves the old primary, and a stopped server restarts."""
-    down_s = seconds("down_s", fault, "cloudnative-pg.orders.synchronous={number: 2}")
+    down_s = seconds("class_down_s", fault, "cloudnative-pg.orders.synchronous={number: 2}")
     assert 5 * MIN <= down_s < 8 * MIN
 
 
@@ -122,7 +122,9 @@ def test_the_quorum_check_counts_only_the_replicas_that_commits_wait_for() -> No
     """If this fails, a long-absent replica that is in no quorum would block the failover."""
     lost = ["down node-b at 60s for 1h", "down node-a at 5min for 1h"]
     synchronous = "{number: 1, data-durability: preferred, failover-quorum: yes}"
-    assert seconds("down_s", lost, f"cloudnative-pg.orders.synchronous={synchronous}") < 2 * MIN
+    assert (
+        seconds("class_down_s", lost, f"cloudnative-pg.orders.synchronous={synchronous}") < 2 * MIN
+    )
 
 
 @pytest.mark.parametrize(("least", "waits_for"), [(0, 0), (1, 1)])
@@ -138,13 +140,13 @@ def test_max_sync_replicas_falls_to_the_minimum(least: int, waits_for: int) -> N
 def test_a_replica_with_a_full_disk_blocks_failover() -> None:
     """If this fails, the operator would fail over although it is waiting for a larger volume."""
     faults = ["disk-full postgresql@node-b at 60s for 10min", "down node-a at 2min for 1h"]
-    assert seconds("down_s", faults) > 9 * MIN
+    assert seconds("class_down_s", faults) > 9 * MIN
 
 
 def test_a_target_on_a_lost_node_is_dropped_only_after_its_eviction() -> None:
     """If this fails, a second failure during a failover would cost 2 min instead of 7."""
     hit = [
-        seconds("down_s", ["down node-a at 60s for 1h", f"down node-{host} at 119s for 1h"])
+        seconds("class_down_s", ["down node-a at 60s for 1h", f"down node-{host} at 119s for 1h"])
         for host in "bc"
     ]
     assert 6 * MIN < max(hit) < 8 * MIN
@@ -155,7 +157,7 @@ def test_a_released_lease_is_taken_at_the_next_retry() -> None:
     """If this fails, a long retryPeriodSeconds would not delay a switchover."""
     slow = ["cloudnative-pg.orders.lease-retry-period=15s"]
     trials = sengu.inject("cloudnative-pg", "switchover orders at 60s", trials=8, settings=slow)
-    assert 8 < trials.milestones["down_s"].max() < 19
+    assert 8 < trials.milestones["class_down_s"].max() < 19
 
 
 def store_after(faults: list[str], *settings: str) -> Store:

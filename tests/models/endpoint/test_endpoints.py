@@ -32,7 +32,7 @@ def down_s(
         "applications": {"app": {"instances": ["web"], "stores": {"pg": use}}},
     }
     (row,) = sengu.inject(sengu.design(design), fault, until=until).rows
-    return float(row["down_s"])
+    return float(row["class_down_s"])
 
 
 def test_a_failover_takes_the_stated_time() -> None:
@@ -57,7 +57,7 @@ def test_an_idle_host_does_not_prevent_a_failover() -> None:
         "applications": {"app": {"instances": ["web"], "stores": ["pg"]}},
     }
     (row,) = sengu.inject(sengu.design(design), "isolate a at 60s for 10min").rows
-    assert row["down_s"] == pytest.approx(20.0, abs=3.0)
+    assert row["class_down_s"] == pytest.approx(20.0, abs=3.0)
 
 
 def test_no_failover_to_an_isolated_replica() -> None:
@@ -70,7 +70,7 @@ def test_no_failover_to_an_isolated_replica() -> None:
     }
     trials = sengu.inject(sengu.design(design), "isolate b at 60s for 5min", until="10min")
     (row,) = trials.rows
-    assert 280.0 < float(row["down_s"]) < 310.0
+    assert 280.0 < float(row["class_down_s"]) < 310.0
 
 
 def test_cached_names_route_to_the_old_server() -> None:
@@ -121,7 +121,7 @@ def test_service_follows_the_patroni_leader() -> None:
     assert loaded.spec.applications["app"].stores["pg"].resolver == "endpoint"
     assert not loaded.spec.fixed_failover_notes
     (row,) = sengu.inject(loaded, LOST, until="20min").rows
-    assert 15.0 < float(row["down_s"]) < 60.0
+    assert 15.0 < float(row["class_down_s"]) < 60.0
 
 
 def test_old_master_returns_as_a_replica() -> None:

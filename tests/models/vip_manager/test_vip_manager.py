@@ -134,7 +134,7 @@ def test_the_address_returns_when_consul_recovers() -> None:
         "applications": {"app": {"instances": {"app2": "h1"}}},
     }
     trials = sengu.inject(sengu.design(design), "down h2 at 60s for 1min", until="10min", trials=8)
-    assert max(float(row["down_s"]) for row in trials.rows) < 300.0
+    assert max(float(row["class_down_s"]) for row in trials.rows) < 300.0
 
 
 def test_old_versions_block_on_an_unresponsive_member() -> None:

@@ -142,13 +142,13 @@ def test_rows_begin_with_the_downtime() -> None:
     """If this fails, a table lists each step, but not how long the service was down."""
     replaced = trial("down a at 0s", design="patroni-3-hosts", until_s=120)
     result = outcome(replaced)
-    assert next(iter(result)) == "down_s"
-    assert result["down_s"] == pytest.approx(replaced.class_seconds()["down"])
-    assert "down_at_end" not in result
-    assert 25 < float(result["down_s"]) < 45
+    assert next(iter(result)) == "class_down_s"
+    assert result["class_down_s"] == pytest.approx(replaced.class_seconds()["down"])
+    assert "class_down_at_end" not in result
+    assert 25 < float(result["class_down_s"]) < 45
     unrecovered = outcome(trial("down k at 5s", design="patroni-3-hosts", until_s=40))
-    assert unrecovered["down_at_end"] == 1
-    assert unrecovered["down_s"] == pytest.approx(35.0, abs=1.5)
+    assert unrecovered["class_down_at_end"] == 1
+    assert unrecovered["class_down_s"] == pytest.approx(35.0, abs=1.5)
     sentence = describe_user_impact(
         [
             {"total_downtime_s": 2.0},

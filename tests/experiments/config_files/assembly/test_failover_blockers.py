@@ -126,7 +126,7 @@ def test_the_write_quorum_follows_from_the_sites(tmp_path: Path) -> None:
         cut = sengu.inject(design, "cut dc1-dc2 at 60s for 3min", until="5min").milestones
         lost[value] = cut["lost_in_the_end"].iloc[0]
         trial = sengu.inject(design, "down dc2 at 60s", until="4min")
-        down_s[value] = trial.milestones["down_s"].iloc[0]
+        down_s[value] = trial.milestones["class_down_s"].iloc[0]
     assert lost[2] < lost[1] / 5
     assert down_s[2] > down_s[1] + 120
 

@@ -59,7 +59,7 @@ def test_a_single_instance_is_down_until_its_node_is_back() -> None:
     for count in (1, 3):
         result = draft_yaml(Deployment(parse_configs(text.replace("3", str(count)), "orders.yaml")))
         trial = sengu.inject(sengu.parse_design(result), "down orders-1 at 60s for 10min")
-        down_s.append(trial.rows[0]["down_s"])
+        down_s.append(trial.rows[0]["class_down_s"])
     alone_s, replaced_s = down_s
     assert alone_s > 10 * 60
     assert replaced_s < 2 * 60
@@ -114,10 +114,10 @@ def test_an_upgrade_of_the_control_plane_is_a_fault_of_its_own() -> None:
     tried = {entry.name: entry.orders for entry in possible_faults(design.spec, REPAIRED_NS)}
     assert {"drain orders-0", "evict orders-0"} <= tried.keys()
     result = sengu.inject(design, [*tried["upgrade kubernetes"]], until="35min")
-    assert result.rows[0]["down_s"] > 1700
+    assert result.rows[0]["class_down_s"] > 1700
     failsafe = ["patroni.orders.failsafe-mode=yes"]
     result = sengu.inject(design, [*tried["upgrade kubernetes"]], until="5min", settings=failsafe)
-    assert result.rows[0]["down_s"] == 0
+    assert result.rows[0]["class_down_s"] == 0
 
 
 def read_deployment(**texts: str) -> Deployment:
@@ -294,8 +294,8 @@ def test_the_hook_of_a_chart_makes_a_drain_cheap() -> None:
         sengu.inject(design, f"{kind} redis-node-0 at 60s for 2min", until="5min").rows[0]
         for kind in ("drain", "down")
     )
-    assert drained["down_s"] < 10
-    assert lost["down_s"] > 60
+    assert drained["class_down_s"] < 10
+    assert lost["class_down_s"] > 60
 
 
 def test_proposed_changes_are_expressible_in_a_manifest() -> None:
@@ -326,7 +326,7 @@ def test_a_disruption_budget_delays_a_second_drain() -> None:
     """If this fails, draining quickly would show an outage that the disruption budget prevents."""
     drains = ["drain orders-0 at 60s for 2min", "drain orders-1 at 90s for 2min"]
     design = sengu.parse_design(draft_yaml(read_deployment(**{"a.yaml": ZALANDO})))
-    assert sengu.inject(design, drains, until="10min").rows[0]["down_s"] < 15
+    assert sengu.inject(design, drains, until="10min").rows[0]["class_down_s"] < 15
 
 
 def test_a_runbook_switches_over_and_lifts_a_single_instances_budget() -> None:

@@ -99,7 +99,7 @@ def test_a_chain_is_replayed_by_its_command(capsys: pytest.CaptureFixture[str]) 
     assert isinstance(chain["remedy"]["costs"], list)
     assert main([*shlex.split(chain["command"])[1:], "--json"]) == 0
     (store,) = json.loads(capsys.readouterr().out)["stores"].values()
-    assert store["two_masters_s"] == pytest.approx(chain["harm"], abs=0.001)
+    assert store["split_brain_s"] == pytest.approx(chain["harm"], abs=0.001)
 
 
 def test_an_empty_result_says_what_was_searched(capsys: pytest.CaptureFixture[str]) -> None:
