@@ -3,6 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import Final
+
+QUOTED: Final = "“{}”"
+"""The format of a design's name in a sentence, since a name may be any words."""
 
 
 def join_words(words: Sequence[str], last_word: str = "and") -> str:

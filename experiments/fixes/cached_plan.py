@@ -37,9 +37,10 @@ from sengu.experiments.fmea.findings.finding import SHOWN, Finding
 from sengu.experiments.fmea.trials.consequences import Consequences
 from sengu.experiments.fmea.trials.failure_modes import FailureMode
 from sengu.experiments.fmea.trials.fault import Fault
+from sengu.experiments.fmea.trials.outcomes import FaultCase
 from sengu.experiments.fmea.trials.placements import Placement
 from sengu.experiments.fmea.verdict.failovers import Failover
-from sengu.experiments.fmea.verdict.survival import FatalFault, FaultCase, Survival
+from sengu.experiments.fmea.verdict.survival import FatalFault, Survival
 from sengu.models.assembly.design.design import DesignSpec
 
 _RECORDS: Final = (

@@ -22,7 +22,7 @@ from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.cli import main
 from sengu.experiments.fmea.differences.evaluator import TRIALS as FULL_TRIALS
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
-from sengu.experiments.fmea.tables.fault_table import finding_command
+from sengu.experiments.fmea.tables.replay_commands import finding_command
 from sengu.experiments.fmea.trials.clauses import describe_fault
 from sengu.experiments.fmea.trials.survey import FaultOutcome
 from sengu.models.base.spec.blocks import iter_blocks

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING
 
-from sengu.experiments.fmea.tables.contrast import QUOTED
+from sengu.experiments.phrases import QUOTED
 from sengu.experiments.results.formatting import short_number
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.sim.clock import NS_PER_S

@@ -12,7 +12,7 @@ from sengu.experiments.commands.compare.survival import Resilience
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.fmea.analysis import find_weaknesses, judge_design
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
-from sengu.experiments.fmea.tables.contrast import contrast_designs, list_remarks
+from sengu.experiments.fmea.tables.comparison import list_differing_lines, warn_of_threshold
 from sengu.experiments.fmea.tables.outcome_rows import DesignTrials
 from sengu.experiments.fmea.tables.outcome_table import tabulate_outcomes
 from sengu.experiments.study.worker_map import worker_map
@@ -51,9 +51,8 @@ class FaultContrast:
                 self.resilience[name] = Resilience.of(survival)
             table = tabulate_outcomes(columns)
 
-        contrasts = contrast_designs(specs, outcomes)
-        commits = list(describe_commit_latency(specs))
-        self.sentences = [contrast.text for contrast in contrasts] + commits
+        remarks = [*warn_of_threshold(table), *describe_commit_latency(specs)]
+        self.sentences = [*list_differing_lines(table), *remarks]
 
-        self.parts += [table.format(), *list_remarks(contrasts, table), *commits]
+        self.parts += [table.format(), *remarks]
         emit(*self.parts)

@@ -1,4 +1,4 @@
-"""The FMEA table as a figure: one row for each fault, one coloured cell for each harm."""
+"""The table of single faults as a figure, with a coloured cell for each harm."""
 
 from __future__ import annotations
 
@@ -19,7 +19,6 @@ from sengu.experiments.figures.palette import (
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style
-from sengu.experiments.fmea.tables.fault_table import group_equal_outcomes, group_name
 from sengu.experiments.fmea.tables.headline import headline
 from sengu.experiments.fmea.trials.consequences import LONG_S
 from sengu.experiments.fmea.trials.fault_row import (
@@ -30,6 +29,7 @@ from sengu.experiments.fmea.trials.fault_row import (
     FaultRow,
     fault_row,
 )
+from sengu.experiments.fmea.trials.outcomes import FaultCase
 from sengu.experiments.fmea.trials.survey import FaultOutcome
 
 if TYPE_CHECKING:
@@ -63,13 +63,11 @@ EMPTY_CELL: Final = TableCell("", WHITE)
 UNPROTECTED_CELL: Final = TableCell("unprotected", AT_RISK)
 
 
-def plot_faults(
-    outcomes: Sequence[FaultOutcome], ax: Axes, *, design: str, grow: bool = False
-) -> Axes:
+def plot_faults(cases: Sequence[FaultCase], ax: Axes, *, design: str, grow: bool = False) -> Axes:
     """Draw a row for each harmful fault, with a cell for each consequence.
 
     Args:
-        outcomes: the harmful faults, worst first. Faults with the same outcome share a row.
+        cases: the harmful rows, worst first. Faults with the same outcome share a row.
         ax: the axes to draw on, which are returned.
         design: the design's name, for the title.
         grow: resize the figure to fit the rows.
@@ -77,7 +75,7 @@ def plot_faults(
     Raises:
         NotDrawable: if no fault does harm.
     """
-    groups = group_equal_outcomes(outcomes)
+    groups = _group_equal(cases)
     if not groups:
         raise NotDrawable(f"no fault of {design} does harm")
     drawn = groups[:MAX_ROWS]
@@ -85,10 +83,10 @@ def plot_faults(
     with figure_style(em(ax)):
         _set_up_grid(ax, row_labels=[_label(group) for group in drawn])
         for row, group in enumerate(drawn):
-            for column, cell in enumerate(list_cells(group[0])):
+            for column, cell in enumerate(list_cells(group[0].outcome)):
                 _draw_cell(ax, row, column, cell)
 
-        summary = headline(outcomes, design)
+        summary = headline(_select_worst(cases), design)
         title = choose_title(summary, "The harm of each fault")
         subtitle = "" if title == summary else summary
         set_heading(ax, title, subtitle)
@@ -180,17 +178,41 @@ def _draw_cell(ax: Axes, row: int, column: int, cell: TableCell) -> None:
     )
 
 
-def _label(group: Sequence[FaultOutcome]) -> str:
-    """Return the label of a row of faults with equal outcomes."""
-    name = group_name(group)
-    if len(name) <= LONGEST_NAME or len(group) == 1:
-        return name
-    return f"{group[0].fault} and {len(group) - 1} more"
+def _select_worst(cases: Sequence[FaultCase]) -> list[FaultOutcome]:
+    """Return each fault in its worst placement, which comes first."""
+    worst: dict[str, FaultOutcome] = {}
+    for outcome, _ in cases:
+        worst.setdefault(outcome.fault, outcome)
+    return list(worst.values())
 
 
-def _footnote(drawn: Sequence[Sequence[FaultOutcome]], omitted_count: int) -> str:
+def _group_equal(cases: Sequence[FaultCase]) -> list[list[FaultCase]]:
+    """Group the faults of one kind and placement whose cells are equal."""
+    groups: dict[object, list[FaultCase]] = {}
+    for case in cases:
+        key = _name_kind(case.outcome), case.placement, list_cells(case.outcome)
+        groups.setdefault(key, []).append(case)
+    return list(groups.values())
+
+
+def _name_kind(outcome: FaultOutcome) -> str:
+    """Return a fault's name without its last target: ``kill``, ``down a01, then kill``."""
+    return outcome.fault.removesuffix(f" {outcome.mode.faults[-1].target}")
+
+
+def _label(group: Sequence[FaultCase]) -> str:
+    """Return the label of some faults with equal outcomes: ``kill a1@a01, a2@a02``."""
+    first, placement = group[0]
+    targets = ", ".join(case.outcome.mode.faults[-1].target for case in group)
+    name = f"{_name_kind(first)} {targets}"
+    if len(name) > LONGEST_NAME and len(group) > 1:
+        name = f"{first.fault} and {len(group) - 1} more"
+    return placement.qualify(name)
+
+
+def _footnote(drawn: Sequence[Sequence[FaultCase]], omitted_count: int) -> str:
     note = "Each row shows the worst of several trials."
-    if any(UNPROTECTED_CELL in list_cells(group[0]) for group in drawn):
+    if any(UNPROTECTED_CELL in list_cells(group[0].outcome) for group in drawn):
         note += " Unprotected: until an operator acts, the system may not survive another failure."
     if omitted_count:
         note += f" {omitted_count} less harmful rows are omitted."

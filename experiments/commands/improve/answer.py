@@ -49,7 +49,7 @@ from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
 from sengu.experiments.fmea.differences.evaluator import BASELINE, QUICK, THOROUGH, FixEvaluator
 from sengu.experiments.fmea.differences.remedy import Remedy
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
-from sengu.experiments.fmea.tables.fault_table import design_arguments
+from sengu.experiments.fmea.tables.replay_commands import design_arguments
 from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.trials.survey import sort_worst_first
 from sengu.experiments.results.atomic_write import atomic_write

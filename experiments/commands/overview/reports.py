@@ -26,7 +26,8 @@ from sengu.experiments.fixes.text.report import format_changes
 from sengu.experiments.fmea.findings.finding import SHOWN
 from sengu.experiments.fmea.findings.harm_coverage import measure_coverage
 from sengu.experiments.fmea.tables.annual_rows import list_annual_rows
-from sengu.experiments.fmea.tables.fault_table import format_findings
+from sengu.experiments.fmea.tables.fault_table import format_all
+from sengu.experiments.fmea.tables.findings_text import format_findings
 from sengu.experiments.fmea.tables.source_table import format_sources
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.study.analysis.assumed_rates import (
@@ -217,7 +218,7 @@ class FullReport(Report):
         yield ""
         yield from format_sources(year, profile.spec, findings)
         yield from format_findings(findings, self.arguments, everything=True)
-        yield from self.faults.table_parts()
+        yield from format_all(verdict.survival.outcomes)
         yield CAPACITY
 
     def format_chain(self, chains: Preview) -> Iterator[Part]:

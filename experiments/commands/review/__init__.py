@@ -9,8 +9,6 @@ design_table  the table of several designs or profiles
 change_table  the annual figures of each change
 charts        the exceedance curve, downtime against risk, and the sources of each harm
 assumptions   what a reader must check before trusting the result
-fault_table   the table of single faults, in plain words
-outage_cell   the outage of one of its rows
 outcomes      the outcome table of the designs, or of one without and with its changes
 avoided_findings  the flaws that the annual figures omit, and another design avoids
 differences   a design's layout, and how it differs from another

@@ -8,10 +8,8 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.fmea.differences.counterparts import match_faults
 from sengu.experiments.fmea.findings.finding import Finding
-from sengu.experiments.fmea.tables.contrast import (
-    QUOTED,
-)
 from sengu.experiments.fmea.trials.fault_row import fault_row
+from sengu.experiments.phrases import QUOTED
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review

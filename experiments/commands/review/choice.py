@@ -6,8 +6,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.commands.review.avoided_findings import list_avoided_findings
 from sengu.experiments.decisions.recommendation_reasons import CAN_LEAVE_DOWN, describe_gap
-from sengu.experiments.fmea.tables.contrast import QUOTED
-from sengu.experiments.phrases import join_words
+from sengu.experiments.phrases import QUOTED, join_words
 from sengu.experiments.results.metrics import HARM
 from sengu.experiments.study.analysis.difference_sources import explain_differences
 

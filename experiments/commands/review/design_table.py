@@ -16,7 +16,7 @@ from sengu.experiments.commands.review.annual_figures import (
     measure,
 )
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
-from sengu.experiments.fmea.tables.contrast import QUOTED
+from sengu.experiments.phrases import QUOTED
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     SPLIT_BRAIN_RISK,

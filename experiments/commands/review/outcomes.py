@@ -1,19 +1,34 @@
-"""The outcome table at the top of the review page."""
+"""The outcome table at the top of the review page, and all its rows for the appendix."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from itertools import zip_longest
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.commands.review.fault_table import FaultCell
 from sengu.experiments.fmea.tables import annual_rows
-from sengu.experiments.fmea.tables.contrast import contrast_designs, list_remarks
+from sengu.experiments.fmea.tables.fault_table import list_lines, select_harmful
 from sengu.experiments.fmea.trials.trial_summary import Harm, TrialSummary
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
     from sengu.experiments.fmea.tables.outcome_table import OutcomeTable
+    from sengu.experiments.fmea.verdict.verdict import DesignVerdict
+
+
+class FaultCell(NamedTuple):
+    """A cell's text, and its CSS class; each may be empty."""
+
+    text: str
+    colour: str = ""
+
+
+def build_fault_rows(verdict: DesignVerdict) -> Iterator[list[FaultCell]]:
+    """Yield the label and the outcome of every harmful fault, as ``--all`` prints them."""
+    table = verdict.survival.outcomes
+    for line in list_lines(select_harmful(table), table.design):
+        colour = _choose_colour(TrialSummary(line.cases[0].outcome))
+        yield [FaultCell(line.label), FaultCell(line.text, colour)]
 
 
 def build_outcome_rows(table: OutcomeTable) -> Iterator[list[FaultCell]]:
@@ -42,9 +57,3 @@ def build_annual_rows(review: Review) -> list[list[FaultCell]]:
     years = [review.annual[review.subject, review.first_profile], effect.after]
     rows = annual_rows.list_annual_rows(years, review.plan.long_split_brain_s)
     return [[FaultCell(text) for text in row] for row in rows]
-
-
-def list_contrast_remarks(review: Review) -> list[str]:
-    """Return what the single faults of several designs show besides the table."""
-    outcomes = {name: design.outcomes for name, design in review.designs.items()}
-    return list_remarks(contrast_designs(review.specs, outcomes), review.table)

@@ -26,7 +26,6 @@ from sengu.experiments.commands.review.differences import (
     group_by_drawing,
     list_own_options,
 )
-from sengu.experiments.commands.review.fault_table import build_fault_rows
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
@@ -39,7 +38,8 @@ from sengu.experiments.fixes.text.proposals import (
     format_command,
 )
 from sengu.experiments.fmea.tables.annual_rows import ANNUAL_HEADING
-from sengu.experiments.fmea.tables.fault_table import finding_command
+from sengu.experiments.fmea.tables.comparison import warn_of_threshold
+from sengu.experiments.fmea.tables.replay_commands import finding_command
 from sengu.experiments.fmea.verdict.survival_wording import describe_survival
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import format_odds, format_seconds
@@ -77,7 +77,7 @@ _HELPERS: Final = {
     "list_change_rows": list_change_rows,
     "draw": draw,
     "group_by_drawing": group_by_drawing,
-    "build_fault_rows": build_fault_rows,
+    "warn_of_threshold": warn_of_threshold,
     "describe_frequency": describe_frequency,
     "describe_profile_guess": describe_profile_guess,
     "design_table": design_table,

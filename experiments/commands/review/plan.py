@@ -21,7 +21,7 @@ from sengu.experiments.api.planning import (
 from sengu.experiments.api.prices import NO_PRICES, Prices
 from sengu.experiments.api.progress import Notes
 from sengu.experiments.commands.run.promises import SloRequest
-from sengu.experiments.fmea.tables.fault_table import design_arguments
+from sengu.experiments.fmea.tables.replay_commands import design_arguments
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.study.analysis.promise import AT_MOST

@@ -32,11 +32,11 @@ from sengu.experiments.fixes.text.proposals import (
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
-from sengu.experiments.fmea.tables.contrast import QUOTED
 from sengu.experiments.fmea.tables.outcome_rows import DesignTrials, list_example_cases
 from sengu.experiments.fmea.tables.outcome_table import OutcomeTable, tabulate_outcomes
 from sengu.experiments.fmea.trials.survey import load_operators
 from sengu.experiments.fmea.verdict.verdict import DesignVerdict
+from sengu.experiments.phrases import QUOTED
 from sengu.experiments.results.metrics import TROUBLE
 from sengu.experiments.simulation.maps import map_nested
 from sengu.experiments.simulation.trials.trial import TrialConfig

@@ -19,7 +19,7 @@ from sengu.experiments.fixes.text.proposals import (
 )
 from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
 from sengu.experiments.fmea.tables.annual_rows import ANNUAL_HEADING, list_annual_rows
-from sengu.experiments.fmea.tables.fault_table import count_columns, wrap_item
+from sengu.experiments.fmea.tables.findings_text import count_columns, wrap_item
 from sengu.experiments.fmea.tables.outcome_table import CHANGED, NOW
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.number_table import compact_table

@@ -6,7 +6,7 @@ the change does not affect has exactly the same consequences.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from statistics import fmean
 from typing import Final, NamedTuple
 
@@ -29,6 +29,7 @@ from sengu.experiments.fmea.trials.fault_row import (
     fault_row,
     recovery_rank,
 )
+from sengu.experiments.fmea.trials.placements import INITIAL, Placement
 from sengu.experiments.fmea.trials.survey import FaultOutcome
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.simulation.trials.causes import HarmKind
@@ -68,11 +69,28 @@ class Directions(NamedTuple):
 
 
 class Change(NamedTuple):
-    """The outcomes of a fault before and after a change; None if a design lacks the target."""
+    """The outcomes of a fault before and after a change; None if a design lacks the target.
+
+    ``placement`` is that of the masters in the changed design, and ``old_placement`` in the other.
+    """
 
     fault: str
     before: FaultOutcome | None
     now: FaultOutcome | None
+    placement: Placement = INITIAL
+    old_placement: Placement = INITIAL
+
+    @property
+    def name(self) -> str:
+        """The fault, and any masters that have moved before it."""
+        return self.placement.qualify(self.fault)
+
+    @property
+    def kind(self) -> str:
+        """The kind of the fault; that of the first, for a pair."""
+        outcome = self.now or self.before
+        assert outcome is not None
+        return outcome.mode.fault.kind
 
     @property
     def columns(self) -> Directions:
@@ -90,6 +108,10 @@ class Change(NamedTuple):
         is_small = _is_close(old.down, new.down) and _is_close(old.worst, new.worst)
         if is_small and self._trials_disagree("outage"):
             median_outage = worst_outage = UNCHANGED
+
+        lasts_in_both = not old.worst.is_brief and not new.worst.is_brief
+        if lasts_in_both and worst_outage == UNCHANGED:
+            worst_outage = _compare(old.affects_all_users, new.affects_all_users)
 
         split_brain = _compare_durations(old.two_masters, new.two_masters)
         if _is_close(old.two_masters, new.two_masters) and self._trials_disagree("split brain"):
@@ -125,32 +147,28 @@ class Change(NamedTuple):
         changed = [column for column in columns if column != UNCHANGED]
         return columns.needs_operator == WORSE and len(changed) == 1
 
-    @property
-    def worse_harms(self) -> list[HarmKind]:
-        """The harms that have grown. An outage must grow in most trials, since one is chance."""
-        columns = self.columns
-        harms: list[HarmKind] = []
-        if columns.median_outage == WORSE and self._is_longer_in_most_trials():
-            harms.append("outage")
-        if columns.split_brain == WORSE:
-            harms.append("split brain")
-        if columns.lost_writes == WORSE:
-            harms.append("lost writes")
-        if fault_row(self.now).unprotected and not fault_row(self.before).requires_operator:
-            harms.append("lost redundancy")
-        return harms
-
     def exceeds(self, limit_s: float) -> str:
-        """Return the harm by which this fault fails a CI check; empty if it passes."""
-        if self.direction != WORSE or self.now is None:
-            return ""
-        if self.now.exceeds(limit_s):
-            return OUTAGE
-        if self.now.split_brain_s > limit_s:
-            return TWO_MASTERS
+        """Return the harm by which this fault fails a CI check; empty if it passes.
 
-        added_loss = fault_row(self.now).writes_lost - fault_row(self.before).writes_lost
-        return LOST if added_loss >= MANY_WRITES else ""
+        Only a harm that has grown counts, since the earlier design had the others too.
+        """
+        if self.now is None:
+            return ""
+
+        columns = self.columns
+        new = fault_row(self.now)
+        is_longer = WORSE in (columns.median_outage, columns.worst_outage)
+        if is_longer and (self.now.down_worst_s > limit_s or new.worst.ends == PERSON):
+            return OUTAGE
+
+        is_long_split = self.now.split_brain_s > limit_s or new.two_masters.ends == PERSON
+        if columns.split_brain == WORSE and is_long_split:
+            return TWO_MASTERS
+        if columns.recovery == WORSE and new.returns == "by a person":
+            return OUTAGE
+
+        added_loss = new.writes_lost - fault_row(self.before).writes_lost
+        return LOST if columns.lost_writes == WORSE and added_loss >= MANY_WRITES else ""
 
     def _trials_disagree(self, harm: HarmKind) -> bool:
         """Return whether a harm has grown with one seed, and shrunk with another."""
@@ -161,29 +179,20 @@ class Change(NamedTuple):
         directions = {_compare(old.amount_of(harm), new.amount_of(harm)) for old, new in pairs}
         return WORSE in directions and BETTER in directions
 
-    def _is_longer_in_most_trials(self) -> bool:
-        """Return whether the outage is notably longer with more than half of the seeds."""
-        if self.before is None or self.now is None:
-            return True
-
-        before_s, now_s = measure_alike("outage", self.before, self.now)
-        growths_s = [new - old for old, new in zip(before_s, now_s, strict=False)]
-        notable_s = [growth_s for growth_s in growths_s if growth_s > NOTABLE_S.amount]
-        return len(notable_s) > len(growths_s) / 2
-
 
 def find_changes(before: SurveyedDesign, now: SurveyedDesign) -> list[Change]:
-    """Return the faults whose outcome changed: worse, mixed, less protected, then better.
-
-    Within each group, the most harmful fault comes first.
-    """
+    """Return the faults whose outcome has changed, with the masters as designed."""
     changes = []
     for row in match_faults([now, before]):
         new_outcome, old_outcome = row.found
         change = Change(row.name, before=old_outcome, now=new_outcome)
         if change.direction != UNCHANGED:
             changes.append(change)
+    return sort_changes(changes)
 
+
+def sort_changes(changes: Iterable[Change]) -> list[Change]:
+    """Sort some changes: worse, mixed, less protected, then better. Each group keeps its order."""
     return sorted(changes, key=lambda change: (-change.direction, change.only_after, change.mixed))
 
 

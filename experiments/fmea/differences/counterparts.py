@@ -20,6 +20,7 @@ from sengu.experiments.fmea.trials.fault import (
     simplify_partition,
 )
 from sengu.experiments.fmea.trials.fault_row import fault_row
+from sengu.experiments.fmea.trials.placements import Placement
 from sengu.experiments.fmea.trials.survey import FaultOutcome
 from sengu.models.assembly.design.design import DesignSpec
 
@@ -136,6 +137,18 @@ class Counterparts:
     def of(self, faults: Iterable[Fault]) -> Faults:
         """Translate a fault or a pair; a target without a match stays as it is."""
         return tuple(self._translate_single(fault) for fault in faults)
+
+    def place(self, placement: Placement) -> Placement:
+        """Translate a placement of the masters; a name without a match stays as it is."""
+
+        def translate(name: str) -> str:
+            return self._names.get(name, name)
+
+        return placement._replace(
+            store=translate(placement.store),
+            host=translate(placement.host),
+            others=tuple((translate(store), translate(host)) for store, host in placement.others),
+        )
 
     def _translate_single(self, fault: Fault) -> Fault:
         if fault.sort != "process":

@@ -1,27 +1,39 @@
-"""Render the findings and the FMEA table of a design, for a terminal and as rows."""
+"""All rows of the table of single faults: as plain values, and in the outcome table's words.
+
+The outcome table selects a dozen rows, and has their usual outcome. A gate judges the worst trial,
+so these lists add that.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.api.display import WIDTH, Verbatim, width
-from sengu.experiments.api.progress import is_command_line
-from sengu.experiments.fmea.differences.changes import Change
-from sengu.experiments.fmea.findings.finding import SHOWN, Finding
+from sengu.experiments.decisions.materiality import NOTABLE_S, NOTABLE_WRITES, judge_trials
 from sengu.experiments.fmea.findings.harm_rules import harms_of
-from sengu.experiments.fmea.trials.fault_row import REPAIR, FaultRow, fault_row
-from sengu.experiments.fmea.trials.survey import FaultOutcome, sort_worst_first
-from sengu.experiments.phrases import pluralise
-from sengu.experiments.results.number_table import number_table
-from sengu.experiments.results.wrapping import fill
-from sengu.models.base import local_shell
-from sengu.models.script.code import available_files, format_script_args
+from sengu.experiments.fmea.tables.outcome_cell import Cell
+from sengu.experiments.fmea.trials.clauses import affects_only, build_label, label_faults
+from sengu.experiments.fmea.trials.fault_row import fault_row
+from sengu.experiments.fmea.trials.outcomes import FaultCase, Outcomes
+from sengu.experiments.fmea.trials.placements import INITIAL, Placement
+from sengu.experiments.fmea.trials.trial_summary import TrialSummary
+from sengu.experiments.fmea.verdict.outcome_wording import (
+    NOT_APPLICABLE,
+    describe_placement,
+    describe_trials,
+    identify_role,
+)
+from sengu.experiments.phrases import join_words, pluralise
+from sengu.experiments.results.formatting import short_number
+from sengu.experiments.results.number_table import compact_table
 
 if TYPE_CHECKING:
     from rich.table import Table
 
-HEADS: Final = ("down (RTO)", "2 masters", "writes lost (RPO)", "service returns")
+    from sengu.experiments.fmea.differences.changes import Change
+    from sengu.experiments.fmea.trials.survey import FaultOutcome
+    from sengu.models.assembly.design.design import DesignSpec
 
 UNPROTECTED: Final = (
     "Unprotected: there is no failover for the next failure until an operator acts."
@@ -30,113 +42,24 @@ UNPROTECTED: Final = (
 _MAX_LIVE_ROWS: Final = 10
 """Heuristic: the rows that fit a terminal of 24 lines."""
 
-_MAX_NAME: Final = 30
-"""Heuristic: a longer list of faults is abbreviated in the short table."""
 
-BEFORE: Final = "Each `before` row shows only the cells that changed."
+class FaultLine(NamedTuple):
+    """Some rows that differ only in their targets, with their label and their outcome."""
 
-ABSENT: Final = " (not there)"
-"""The label of a fault whose host, site, link or program the design does not have."""
-
-
-class _Cells(NamedTuple):
-    """The text of a row below each of the `HEADS`."""
-
-    outage: str
-    split_brain: str
-    lost_writes: str
-    recovery: str
+    label: str
+    text: str
+    cases: Sequence[FaultCase]
 
 
-def select_shown(findings: Sequence[Finding], *, everything: bool) -> Sequence[Finding]:
-    """Return the findings to print."""
-    return findings if everything else findings[:SHOWN]
-
-
-def format_findings(
-    findings: Sequence[Finding],
-    design: Sequence[str] = (),
-    *,
-    is_rated: bool = True,
-    everything: bool = False,
-) -> Iterator[str]:
-    """Yield the first findings and the number of the others, or else all findings.
-
-    Without an annual estimate, ``is_rated`` is false, and no finding is marked as lacking a rate.
-    A pair of faults has its command, if ``design`` gives the arguments that select the design.
-    """
-    shown = select_shown(findings, everything=everything)
-    for number, finding in enumerate(shown, 1):
-        heading = finding.heading if is_rated else finding.title
-        yield wrap_item(f"{number}. {heading}")
-
-        for label, text in finding.details:
-            yield wrap_item(f"   {label}: {text}")
-        if design and finding.is_pair and finding.reason:
-            yield Verbatim(f"   Replay: {finding_command(finding, design)}")
-
-    omitted = len(findings) - len(shown)
-    if omitted:
-        yield f"{pluralise(omitted, 'more finding')} (--all)."
-
-
-def count_columns() -> int:
-    """Return the width to which text is wrapped."""
-    available = width() if is_command_line() else WIDTH
-    return max(40, available)
-
-
-def wrap_item(text: str, columns: int = 0) -> str:
-    """Wrap a list item with a hanging indent."""
-    columns = columns or count_columns()
-    wrapped = fill(
-        text, columns, subsequent_indent="   ", break_long_words=False, break_on_hyphens=False
-    )
-    return Verbatim(wrapped)
-
-
-def design_arguments(design: str, settings: Iterable[str] = ()) -> list[str]:
-    """Return the command-line arguments that select a design, its overrides and its scripts."""
-    return [design, *_set_arguments(settings), *format_script_args(available_files())]
-
-
-def _set_arguments(settings: Iterable[str]) -> list[str]:
-    arguments = []
-    for setting in settings:
-        arguments += ["--set", setting]
-    return arguments
-
-
-def command(outcome: FaultOutcome, design: Iterable[str], seed: int | None = None) -> str:
-    """Return the command that replays a trial (by default the worst) of the given design."""
-    if seed is None:
-        seed = outcome.worst_seed
-
-    words = ["sengu", "inject", *design]
-    for order in outcome.orders:
-        words += ["--fault", order]
-    if outcome.mode.operators:
-        words += ["--profile", outcome.mode.operators]
-    words += ["--until", outcome.until]
-    if seed:
-        words += ["--seed", str(seed)]
-    words += ["--timeline", "fault.png"]
-    return local_shell.join(words)
-
-
-def finding_command(finding: Finding, design: Iterable[str]) -> str:
-    """Return the command that reproduces a finding, given the arguments that select its design."""
-    arguments = [*design, *_set_arguments(finding.settings)]
-    return command(finding.outcome, arguments, finding.seed)
-
-
-def row_of(outcome: FaultOutcome) -> dict[str, object]:
-    """Return a fault's outcome as a row of plain values. Times are in seconds."""
+def row_of(case: FaultCase) -> dict[str, object]:
+    """Return a row as plain values. Times are in seconds."""
+    outcome = case.outcome
     harms = harms_of(outcome)
     main_cause = outcome.cause_of(harms[0]) if harms else ""
 
     return {
         "fault": outcome.fault,
+        "placement": case.placement.name,
         "trials": len(outcome.trials),
         "down_median_s": round(outcome.down_median_s, 3),
         "down_worst_s": round(outcome.down_worst_s, 3),
@@ -151,122 +74,139 @@ def row_of(outcome: FaultOutcome) -> dict[str, object]:
     }
 
 
-def group_equal_outcomes(outcomes: Iterable[FaultOutcome]) -> list[list[FaultOutcome]]:
-    """Group the faults of one kind whose table cells are equal."""
-    groups: dict[tuple[str, ...], list[FaultOutcome]] = {}
-    for outcome in outcomes:
-        key = (_kind(outcome), *_format_cells(fault_row(outcome)))
-        groups.setdefault(key, []).append(outcome)
-    return list(groups.values())
+def select_harmful(outcomes: Outcomes) -> list[FaultCase]:
+    """Return the harmful rows as designed, and those after a failover that add a harm."""
+    by_fault = defaultdict[str, dict[Placement, "FaultOutcome"]](dict)
+    for outcome, placement in outcomes.cases:
+        by_fault[outcome.fault][placement] = outcome
+
+    harmful = []
+    for case in outcomes.cases:
+        trials = by_fault[case.outcome.fault]
+        is_stated = INITIAL not in trials or case.placement in Cell.of(trials).stated
+        if is_stated and not case.outcome.harmless:
+            harmful.append(case)
+    return harmful
 
 
-def fault_table(outcomes: Iterable[FaultOutcome], title: str) -> Table:
-    """Return the table for a terminal. Faults with the same outcome share a row."""
-    lines = []
-    has_unprotected = False
-    for group in group_equal_outcomes(outcomes):
-        row = fault_row(group[0])
-        lines.append([group_name(group), *_format_cells(row)])
-        if row.unprotected:
-            has_unprotected = True
+def describe_outcome(outcome: FaultOutcome) -> str:
+    """Describe a row's usual outcome, its worst trial, and what is left for an operator."""
+    trials = TrialSummary(outcome)
+    row = fault_row(outcome)
 
-    notes = [UNPROTECTED] if has_unprotected else []
-    return _build_table(title, lines, notes)
-
-
-def short_table(groups: Iterable[Sequence[FaultOutcome]], title: str) -> Table:
-    """Return a compact table that shows the worst trial of each group of faults."""
-    table = number_table(title, HEADS[:-1])
-    for group in groups:
-        name = group_name(group)
-        if len(name) > _MAX_NAME and len(group) > 1:
-            name = f"{group[0].fault} and {len(group) - 1} more"
-
-        row = fault_row(group[0])
-        worst = row.worst
-        if worst.ends == REPAIR:  # Omit the time from the repair to the recovery.
-            worst = worst._replace(seconds=0.0)
-
-        outage = worst.text + row.share_suffix
-        lost_writes = f"{row.writes_lost:,}" if row.writes_lost else ""
-        table.add_row(name, outage or "-", row.two_masters.text or "-", lost_writes or "-")
-    return table
+    clauses = [describe_trials(trials)]
+    if extremes := list(_list_extremes(trials)):
+        clauses.append(f"at worst {join_words(extremes)}")
+    if row.returns == "by a person":
+        clauses.append("needs an operator")
+    if row.unprotected:
+        clauses.append("unprotected")
+    return "; ".join(clauses)
 
 
-def partial_table(outcomes: Iterable[FaultOutcome]) -> Table | str:
-    """Return the partial table that is shown while faults are still being simulated."""
-    harmful = sort_worst_first(outcome for outcome in outcomes if not outcome.harmless)
+def _list_extremes(trials: TrialSummary) -> Iterator[str]:
+    """Yield each harm that ends by itself, if its worst trial is notably worse than the usual."""
+    row = fault_row(trials.outcome)
+    is_longer = judge_trials(trials.wait_s, row.worst.seconds, NOTABLE_S) == "worse"
+    if row.worst.is_brief and is_longer:
+        yield row.worst.text
+
+    split = row.two_masters
+    if split.is_brief and judge_trials(trials.split_brain_s, split.seconds, NOTABLE_S) == "worse":
+        yield f"two masters for {split.text}"
+
+    stated_writes = trials.writes_lost if trials.loses_writes else 0.0
+    loses_more = judge_trials(stated_writes, row.writes_lost, NOTABLE_WRITES) == "worse"
+    if loses_more and not trials.outcome.erased:
+        yield f"{short_number(row.writes_lost)} writes lost"
+
+
+def list_lines(cases: Iterable[FaultCase], design: DesignSpec) -> list[FaultLine]:
+    """Group the rows that read the same but for their last target, and keep their order."""
+    groups = defaultdict[object, list[FaultCase]](list)
+    for case in cases:
+        *earlier, fault = case.outcome.mode.faults
+        template = build_label(fault, design).template
+        role = identify_role(fault, case.placement)
+        groups[*earlier, template, fault.sort, role, describe_outcome(case.outcome)].append(case)
+
+    return [
+        FaultLine(_label_cases(group, design), describe_outcome(group[0].outcome), group)
+        for group in groups.values()
+    ]
+
+
+def _label_cases(cases: Sequence[FaultCase], design: DesignSpec) -> str:
+    outcome, placement = cases[0]
+    earlier = [build_label(fault, design).text for fault in outcome.mode.faults[:-1]]
+    last = [case.outcome.mode.faults[-1] for case in cases]
+
+    label = ", then ".join([*earlier, label_faults(last, design)])
+    return label + describe_placement(last, placement, design)
+
+
+def format_cases(
+    heading: str, cases: Sequence[FaultCase], design: DesignSpec
+) -> Iterator[Table | str]:
+    """Yield the table of some rows. Faults of hosts that no file mentions have their own part."""
+    from sengu.experiments.results.compact_table import Section
+
+    stated: list[FaultCase] = []
+    assumed: list[FaultCase] = []
+    for case in cases:
+        is_assumed = affects_only(case.outcome, design.assumed_hosts, design)
+        (assumed if is_assumed else stated).append(case)
+
+    rows = [[line.label, line.text] for line in list_lines(stated, design)]
+    if assumed:
+        rows.append([Section("Assumed hosts, not mentioned in any file")])
+        rows += [[line.label, line.text] for line in list_lines(assumed, design)]
+
+    yield compact_table([heading, ""], *rows, text_columns=None)
+    if any(fault_row(case.outcome).unprotected for case in cases):
+        yield UNPROTECTED
+
+
+def format_all(outcomes: Outcomes) -> Iterator[Table | str]:
+    """Yield the table of every harmful row, and the number of faults that it omits."""
+    harmful = select_harmful(outcomes)
+    if harmful:
+        yield ""
+        yield from format_cases("Every harmful fault", harmful, outcomes.design)
+
+    faults = {case.outcome.fault for case in outcomes.cases}
+    count = len(faults - {case.outcome.fault for case in harmful})
+    subject = pluralise(count, "other fault" if harmful else "fault")
+    yield f"{subject} {'does' if count == 1 else 'do'} no harm."
+
+
+def format_partial(outcomes: Iterable[FaultOutcome], design: DesignSpec) -> Table | str:
+    """Return the worst faults so far, while others are still being simulated."""
+    harmful = [FaultCase(outcome) for outcome in outcomes if not outcome.harmless]
     if not harmful:
         return ""
-    return fault_table(harmful[:_MAX_LIVE_ROWS], "\nThe worst so far")
+
+    worst = Outcomes.of(design, harmful).cases[:_MAX_LIVE_ROWS]
+    rows = [[line.label, line.text] for line in list_lines(worst, design)]
+    return compact_table(["The worst so far", ""], *rows, text_columns=None)
 
 
-def group_name(group: Sequence[FaultOutcome]) -> str:
-    """Return the joint name of faults of one kind: ``kill a1@a01, a2@a02``."""
-    targets = ", ".join(outcome.mode.faults[-1].target for outcome in group)
-    return f"{_kind(group[0])} {targets}"
+def format_changed(
+    groups: Mapping[str, Sequence[Change]], *, before: DesignSpec, now: DesignSpec
+) -> Table:
+    """Return the table of the rows that a change affects, with a part for each title."""
+    from sengu.experiments.results.compact_table import Section
 
+    rows: list[list[str]] = []
+    for title, changes in groups.items():
+        if changes:
+            rows.append([Section(title)])
 
-def _kind(outcome: FaultOutcome) -> str:
-    """Return a fault's name without its last target: ``kill``, ``down a01, then kill``."""
-    return outcome.fault.removesuffix(f" {outcome.mode.faults[-1].target}")
-
-
-def change_table(changes: Iterable[Change], title: str) -> Table:
-    """Return a table with two rows for each fault: the new outcome and the previous one."""
-    lines = []
-    has_unprotected = False
-    for change in changes:
-        new = fault_row(change.now)
-        label = change.fault + ABSENT if change.now is None else change.fault
-        lines.append([label, *_format_cells(new)])
-
-        old = fault_row(change.before)
-        old_cells = _blank_unchanged(_format_cells(old), change)
-        lines.append([_label_before(change), *old_cells])
-
-        if new.unprotected or (old.unprotected and old_cells.recovery):
-            has_unprotected = True
-
-    notes = [BEFORE, UNPROTECTED] if has_unprotected else [BEFORE]
-    return _build_table(title, lines, notes)
-
-
-def _label_before(change: Change) -> str:
-    """Return the label of the previous outcome. It names the fault only if that differs."""
-    if change.before is None:
-        return f"  before{ABSENT}"
-    if change.before.fault == change.fault:
-        return "  before"
-    return f"  before ({change.before.fault})"
-
-
-def _blank_unchanged(cells: _Cells, change: Change) -> _Cells:
-    """Return the cells of the columns that have changed; the others are empty."""
-    median_outage, worst_outage, split_brain, lost_writes, recovery, needs_operator = change.columns
-    return _Cells(
-        outage=cells.outage if median_outage or worst_outage else "",
-        split_brain=cells.split_brain if split_brain else "",
-        lost_writes=cells.lost_writes if lost_writes else "",
-        recovery=cells.recovery if recovery or needs_operator else "",
-    )
-
-
-def _build_table(title: str, lines: Sequence[Sequence[str]], notes: Sequence[str]) -> Table:
-    caption = "\n".join(notes) or None
-    table = number_table(title, HEADS, caption)
-    for line in lines:
-        table.add_row(*line)
-    return table
-
-
-def _format_cells(row: FaultRow) -> _Cells:
-    """Return the cells of a fault's row, with a dash for no harm."""
-    outage = row.downtime_cell
-    split_brain = row.two_masters.text
-    return _Cells(
-        outage=outage + row.share_suffix if outage else "-",
-        split_brain=split_brain + row.stores_suffix if split_brain else "-",
-        lost_writes=row.lost_writes_cell or "-",
-        recovery=row.recovery_cell or "-",
-    )
+        for change in changes:
+            outcome, design = (change.now, now) if change.now else (change.before, before)
+            assert outcome is not None
+            label = _label_cases([FaultCase(outcome, change.placement)], design)
+            sides = (change.before, change.now)
+            texts = [describe_outcome(side) if side else NOT_APPLICABLE for side in sides]
+            rows.append([label, *texts])
+    return compact_table(["", "before", "now"], *rows, text_columns=None)

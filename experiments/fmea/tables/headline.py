@@ -1,4 +1,4 @@
-"""The headline of the FMEA table. It counts the rows, so it cannot contradict them."""
+"""The headline of a figure or of pairs. It counts the rows, so it cannot contradict them."""
 
 from __future__ import annotations
 

@@ -170,17 +170,6 @@ class FaultRow(NamedTuple):
         """The suffix of the split-brain cell that names the stores, if there are several."""
         return f" ({', '.join(self.two_masters_of)})" if self.two_masters_of else ""
 
-    @property
-    def recovery_cell(self) -> str:
-        """The recovery cell: how service recovers, and whether redundancy does."""
-        words = _RECOVERY.get(self.returns, self.returns)
-        if not self.unprotected:
-            return words
-        return f"{words} (unprotected)" if words else "(unprotected)"
-
-
-_RECOVERY: Final = {"never gone": "", "by a person": "by an operator"}
-"""The printed names of the kinds of recovery, where they differ from the JSON values."""
 
 ALL_USERS: Final = 0.95
 """Heuristic: the share from which an outage affects all users."""

@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Iterator
+from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.trials.consequences import LONG_S
 from sengu.experiments.fmea.trials.failure_modes import resolve_faults
 from sengu.experiments.fmea.trials.fault import Fault, lose_site, simplify_partition
-from sengu.experiments.phrases import join_words
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
@@ -25,20 +24,12 @@ RARE_PER_YEAR: Final = 0.01
 _ALWAYS_COUNTED: Final = ("down", "kill", "restart", "reboot", "shutdown")
 """Fault kinds that stop a process, however short they are."""
 
-_NEARLY_ALL: Final = 0.95
-"""Heuristic: the share of a rate that passes for all of it."""
-
 
 class _Origin(NamedTuple):
-    """The rate that one fault of the profile gives a row, and which of its incidents count.
-
-    ``per_year`` includes a site's loss of several hosts, and ``exact_per_year`` only that of all.
-    """
+    """The rate that one fault of the profile gives a row."""
 
     name: str
     per_year: float
-    exact_per_year: float
-    omits_short: bool
 
 
 class LossRate(NamedTuple):
@@ -67,42 +58,15 @@ class FaultRates:
                 per_year = probability * long_per_year
                 self._per_year[fault] += per_year
 
-                # A site's other faults add to the rate of its loss, but not to the printed one.
+                # A site's other faults add to the rate of its loss, but are not its sources.
                 is_site = fault.sort == "site"
                 if not per_year or (is_site and fault.kind != spec.fault):
                     continue
 
-                exact_per_year = per_year
                 if is_site:
                     p_hit = spec.options.share or 1.0
-                    exact_per_year = long_per_year * p_hit ** len(fault.list_hosts(design))
                     self._site_losses[fault].append(LossRate(per_year=long_per_year, p_hit=p_hit))
-
-                origin = _Origin(
-                    name=name,
-                    per_year=per_year,
-                    exact_per_year=exact_per_year,
-                    omits_short=p_long < _NEARLY_ALL,
-                )
-                self._origins[fault].append(origin)
-
-    def explain(self, faults: Collection[Fault]) -> tuple[float, str]:
-        """Return the rate to print for some faults together, and what it counts.
-
-        Unlike in `per_year`, only an outage of all its hosts counts as the loss of a site.
-        """
-        origins: list[_Origin] = []
-        for fault in faults:
-            origins += self._origins.get(fault, ())
-        per_year = sum(origin.exact_per_year for origin in origins)
-
-        sources = list(dict.fromkeys(origin.name for origin in origins))
-        notes = [join_words(sources)]
-        if any(origin.omits_short for origin in origins):
-            notes.append("lasting 1 min or more")
-        if any(origin.exact_per_year < _NEARLY_ALL * origin.per_year for origin in origins):
-            notes.append("on all its hosts")
-        return per_year, ", ".join(notes)
+                self._origins[fault].append(_Origin(name=name, per_year=per_year))
 
     def list_losses(self, loss: Fault) -> list[LossRate]:
         """Return the rates of a host's loss, or of the outages that may hit a site's hosts."""

@@ -111,8 +111,3 @@ def choose_failover_seeds(evaluator: FixEvaluator) -> range:
     """Return enough seeds to show the slow case of a failover."""
     trials = min(FAILOVER_TRIALS, _MAX_GROWTH * len(evaluator.seeds))
     return range(evaluator.seeds.start, evaluator.seeds.start + trials)
-
-
-def find_failover(outcome: FaultOutcome, failovers: Iterable[Failover]) -> Failover | None:
-    """Return the failover that has the same fault as some trials, if there is one."""
-    return next((each for each in failovers if each.outcome.mode == outcome.mode), None)

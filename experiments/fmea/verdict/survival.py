@@ -11,6 +11,7 @@ from sengu.experiments.fmea.findings.finding_builder import describe_harm
 from sengu.experiments.fmea.findings.weaknesses import Tables, measure_severity
 from sengu.experiments.fmea.trials.consequences import LASTING_RETURNS
 from sengu.experiments.fmea.trials.fault_row import fault_row
+from sengu.experiments.fmea.trials.outcomes import FaultCase, Outcomes
 from sengu.experiments.fmea.trials.placements import INITIAL, Placement
 from sengu.experiments.fmea.trials.trial_summary import Harm, TrialSummary
 from sengu.experiments.fmea.verdict.failovers import Failover, list_failovers
@@ -22,13 +23,6 @@ if TYPE_CHECKING:
     from sengu.experiments.fmea.trials.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.models.assembly.design.design import DesignSpec
-
-
-class FaultCase(NamedTuple):
-    """The trials of a fault, with the masters in some placement."""
-
-    outcome: FaultOutcome
-    placement: Placement = INITIAL
 
 
 class FatalFault(NamedTuple):
@@ -90,6 +84,11 @@ class Survival(NamedTuple):
     slow_losses: tuple[Failover, ...] = ()
     slowest: Failover | None = None
     cases: tuple[FaultCase, ...] = ()
+
+    @property
+    def outcomes(self) -> Outcomes:
+        """The `cases` as the table of single faults."""
+        return Outcomes.of(self.design, self.cases)
 
     @property
     def has_sites(self) -> bool:

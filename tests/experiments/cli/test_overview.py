@@ -77,14 +77,14 @@ def test_files_are_checked_drafted_and_simulated(capsys: pytest.CaptureFixture[s
     assert read_as.startswith("Read as: Redis on 192.0.2.11, 192.0.2.12 (sentinel.conf)")
     assert "Read as" not in err
     assert findings.startswith("sentinel.conf:2: error: No failover once one host is lost")
-    table, assumed = "One fault of 30 min", "not mentioned in any file: app1 and app2"
+    table, assumed = "One fault of 30 min", "Assumed hosts, not mentioned"
     places = [
         rest.index(text)
         for text in (
             "An average year under",
             "Where it comes from",
             "\n1. ",
-            "single faults",
+            "Every harmful fault",
             assumed,
             table,
         )

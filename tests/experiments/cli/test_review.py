@@ -241,7 +241,7 @@ applications: {web: [a, b]}
     assert "Write rate: 100 a second" in front
     assert re.search(r"Where it comes from .* \(zone-cut\): \d+ % of the split brain", front)
     assert re.search(r"Not counted: .*when redis on a is restarted", front)
-    fault_row = "east and west are partitioned once in 4 years"
+    fault_row = "Every harmful fault"
     assert fault_row in " ".join(read(text).words("details").split()) and fault_row not in front
     assert re.search(
         r"Cause: Sentinel.* promote.* Changes .* min-replicas-to-write .* Cost: \w", front

@@ -34,6 +34,7 @@ from sengu.experiments.figures.size import em, parse_size
 from sengu.experiments.figures.style import figure_style
 from sengu.experiments.figures.tornado import plot_tornado
 from sengu.experiments.fmea.trials.consequences import Consequences
+from sengu.experiments.fmea.trials.outcomes import FaultCase
 from sengu.experiments.fmea.trials.survey import FaultOutcome
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
 from sengu.experiments.results.schema import INCIDENTS, RUNS
@@ -298,7 +299,7 @@ def test_figure_is_labelled_and_nothing_overlaps(name: str, size: str) -> None:
 def test_faults_of_hosts_with_long_names_fit(size: str) -> None:
     """If this fails, cloud host names of 40 characters push the title off the figure."""
     hosts = [f"ip-10-0-{n}-7.eu-central-1.compute.internal" for n in range(12)]
-    worst_first = [host_failure(host, 300.0 - n) for n, host in enumerate(hosts)]
+    worst_first = [FaultCase(host_failure(host, 300.0 - n)) for n, host in enumerate(hosts)]
     design = "postgresql-behind-haproxy-in-three-zones"
     plot = drawn(lambda ax: plot_faults(worst_first, ax, design=design, grow=True), size)
     assert plot.title == "The harm of each fault"

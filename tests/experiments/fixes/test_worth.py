@@ -15,8 +15,7 @@ from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
 from sengu.experiments.fmea.differences.evaluator import BASELINE, FixEvaluator, Scenario
 from sengu.experiments.fmea.differences.remedy import NO_RATE
 from sengu.experiments.fmea.findings.finding_builder import build_finding
-from sengu.experiments.fmea.tables.contrast import contrast_designs
-from sengu.experiments.fmea.tables.fault_table import format_findings
+from sengu.experiments.fmea.tables.findings_text import format_findings
 from sengu.experiments.fmea.verdict.verdict import design_verdict
 from sengu.models.base.stores.cause import Cause
 from sengu.models.base.system import ProposedChange
@@ -159,28 +158,6 @@ def test_a_flaw_is_not_called_inherent(setting, fault, profile):
     outcomes = survey(design, fault)
     findings = rank_weaknesses(design.spec, Profile.of(profile).spec, outcomes)
     assert "sound" not in design_verdict(design.spec, outcomes, findings).text
-
-
-def test_a_comparison_names_the_fault_of_all_designs():
-    """The partition of one of three sites would be called a cut between two of them."""
-    two = Design.of(SENTINEL, ["hosts.c=east", "applications.web.instances=[b]"])
-    three = Design.of(two, ["hosts.c=north", "hosts.d=east"])
-    outcomes = {"two": survey(two, "cut east-west")}
-    outcomes["three"] = survey(three, "cut east-west", "partition east")
-    first, *_ = contrast_designs({"two": two.spec, "three": three.spec}, outcomes)
-    fault = "the site east is partitioned from the rest"
-    assert first.text.startswith(f"When {fault}: with “two”, users are down until")
-    assert "; with “three”, users wait" in first.text
-
-
-def test_a_comparison_does_not_call_the_only_site_a_host():
-    """A design in one site would be said not to survive the loss of its master's host."""
-    one = Design.of(SENTINEL, ["hosts.b=east", "hosts.c=east", "applications.web.instances=[b]"])
-    three = Design.of(one, ["hosts.b=west", "hosts.c=north"])
-    outcomes = {"one": survey(one, "down a", "down east"), "three": survey(three, "down a")}
-    first, *_ = contrast_designs({"one": one.spec, "three": three.spec}, outcomes)
-    assert first.text.startswith("When the site east is lost: with “one”, users are down")
-    assert "; with “three”, users wait" in first.text
 
 
 def test_a_change_to_one_store_replays_only_its_faults():

@@ -14,6 +14,7 @@ from sengu.experiments.commands.inject.report import TrialReport
 from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.experiments.fmea.tables.fault_table import row_of
 from sengu.experiments.fmea.trials.failure_modes import possible_faults
+from sengu.experiments.fmea.trials.outcomes import FaultCase
 from sengu.experiments.fmea.trials.survey import survey_faults
 from sengu.experiments.simulation.timeline.timeline import record_timeline
 from sengu.experiments.simulation.trials.harm import (
@@ -178,6 +179,6 @@ def test_a_partial_outage_reports_the_share_of_users(tmp_path: Path) -> None:
     titles = " ".join(build_finding(outcome, design).title for outcome in outcomes)
     assert "a and b are partitioned, half of the users are down until" in titles
     assert "two masters of orders accept writes until" in titles
-    rows = {str(row["fault"]): row for row in map(row_of, outcomes)}
+    rows = {str(row["fault"]): row for row in map(row_of, map(FaultCase, outcomes))}
     assert rows["cut a-b"]["unserved_share"] == 0.5
     assert rows["hang patroni@db1"]["writes_lost_of"] == "orders"

@@ -143,10 +143,9 @@ def test_compare_prints_tables_and_json(
     assert main([*words, "--json"]) == 0
     document = json.loads(capsys.readouterr().out)
     conclusion = document["conclusion"]
-    assert conclusion["single_faults"][0].startswith(
-        "When a01 hangs: with “deck-redis”, redundancy returns by itself; "
-        "with “deck-redis-never-moved”, redundancy stays lost"
-    )
+    faults = conclusion["single_faults"]
+    (death,) = (line for line in faults if line.startswith("a02 dies as master: "))
+    assert "; with “deck-redis-never-moved”, worse: down" in death
     assert set(conclusion["profiles"]["cloud-2015"]["pareto_front"]) <= {words[1], words[2]}
     assert conclusion["profiles"]["cloud-2015"]["design"] is None
     assert conclusion["hosts"][words[1]] == 5

@@ -17,7 +17,7 @@ from typing import Final
 import sengu
 from sengu.experiments.fixes.steps.step import StepExample
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
-from sengu.experiments.fmea.tables import fault_table
+from sengu.experiments.fmea.tables import replay_commands
 from sengu.experiments.fmea.trials.placements import Placement
 from sengu.models.base.changes import merge_settings
 from tests.support import claim_audit
@@ -106,7 +106,7 @@ def _check_example(
     trials = (example.before.outcome, before), (example.after, after)
     for side, (outcome, settings) in enumerate(trials):
         placed = _place(path, settings, example.before.placement)
-        harms = claim_audit.replay_command(fault_table.command(outcome, [str(path)]), *placed)
+        harms = claim_audit.replay_command(replay_commands.command(outcome, [str(path)]), *placed)
         for label, *texts in changes:
             harm = "outage" if label == "downtime" else label
             if not (harms and _is_amount(texts[side], harms[harm])):

@@ -18,7 +18,7 @@ from sengu.experiments.decisions.materiality import NOTEWORTHY, WEIGHTS_S
 from sengu.experiments.decisions.recommendation_reasons import CAN_LEAVE_DOWN
 from sengu.experiments.fmea.findings.finding import SHOWN
 from sengu.experiments.fmea.incidents.harm_groups import METRIC_OF_HARM, SEVERE, HarmGroup
-from sengu.experiments.fmea.tables.fault_table import finding_command
+from sengu.experiments.fmea.tables.replay_commands import finding_command
 from sengu.experiments.fmea.tables.source_table import OTHERS, list_share_rows, split_by_source
 from sengu.experiments.fmea.trials.fault_row import fault_row
 from sengu.experiments.fmea.trials.trial_summary import FATAL, TrialSummary

@@ -34,7 +34,7 @@ from sengu.experiments.commands.faults.search.story import cause_of
 from sengu.experiments.commands.faults.search.window import find_window
 from sengu.experiments.fixes.separate.attribution import verify_options
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
-from sengu.experiments.fmea.tables.fault_table import design_arguments
+from sengu.experiments.fmea.tables.replay_commands import design_arguments
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.profile import ProfileSpec

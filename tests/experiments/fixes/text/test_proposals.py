@@ -19,7 +19,7 @@ from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.differences.remedy import Remedy
 from sengu.experiments.fmea.differences.violations import count_violations
 from sengu.experiments.fmea.findings.finding_builder import build_finding
-from sengu.experiments.fmea.tables.fault_table import design_arguments
+from sengu.experiments.fmea.tables.replay_commands import design_arguments
 from sengu.models.base.changes import combine
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import survey, year_with

@@ -118,29 +118,6 @@ def test_one_worse_column_makes_a_fault_worse(before, now, direction, mixed, onl
 
 
 @pytest.mark.parametrize(
-    ("before", "now", "harms"),
-    [
-        (outages(10, 10, 10), outages(10, 30, 30), ["outage"]),
-        (outages(10, 10, 10), outages(10, 10, 30), []),
-        # The median decides, not the worst trial.
-        (outages(10, 10, 50), outages(30, 30, 50), ["outage"]),
-        (outages(10, 30, 40), outages(20, 30, 60), []),
-        # The median has grown, but only half of the trials have.
-        (outages(10, 10), outages(10, 50), []),
-        (None, outage(10), ["outage"]),
-        (split(10), split(30, lost=50), ["split brain", "lost writes"]),
-        (split(30, lost=50), split(10), []),
-        (HARMLESS, UNPROTECTED, ["lost redundancy"]),
-        (UNPROTECTED, UNPROTECTED, []),
-        (outage(900, OPERATOR), UNPROTECTED, []),
-    ],
-)
-def test_a_harm_is_worse_only_if_it_has_grown_in_most_trials(before, now, harms):
-    """One unlucky trial would be reported as a longer outage."""
-    assert change_of(before, now).worse_harms == harms
-
-
-@pytest.mark.parametrize(
     ("before", "now", "reason"),
     [
         (outage(10), outage(60), ""),

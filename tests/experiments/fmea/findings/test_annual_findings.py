@@ -22,7 +22,8 @@ from sengu.experiments.fmea.findings.ranking import rank_findings
 from sengu.experiments.fmea.findings.weaknesses import list_weaknesses
 from sengu.experiments.fmea.incidents.annual_share import AnnualShare
 from sengu.experiments.fmea.incidents.harm_groups import HarmGroup
-from sengu.experiments.fmea.tables.fault_table import finding_command, format_findings
+from sengu.experiments.fmea.tables.findings_text import format_findings
+from sengu.experiments.fmea.tables.replay_commands import finding_command
 from sengu.experiments.fmea.trials.clauses import hosts_of_masters
 from sengu.experiments.fmea.trials.fault import Fault
 from sengu.experiments.fmea.trials.rates import FaultRates

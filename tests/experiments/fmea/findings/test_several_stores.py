@@ -16,8 +16,6 @@ from sengu.experiments.fmea.findings.finding import SHOWN, BlamedOption
 from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.experiments.fmea.findings.finding_wording import NO_FIX
 from sengu.experiments.fmea.findings.weaknesses import explain_inherent
-from sengu.experiments.fmea.trials.fault import Fault, lose_site
-from sengu.experiments.fmea.trials.rates import FaultRates
 from sengu.models.base.stores.cause import Cause, Factor
 from tests.support.paths import ROOT
 from tests.support.single_faults import analyse_under, survey
@@ -235,19 +233,6 @@ def test_a_skipped_search_has_not_failed():
     finding = find(SHOP, "cut east-west", "split brain")
     assert finding.advice == "No search for a fix was run."
     assert finding._replace(is_searched=True).advice == NO_FIX
-
-
-def test_a_printed_rate_says_what_it_counts():
-    """One page would have two rates for the loss of a site, and two for a partition."""
-    profile = profile_of(
-        power=("down", "sites", "3y", "1h"),
-        switch=("isolate", "sites", "15y", "1h"),
-        link=("cut", "site-paths", "1y", {"law": "lognormal", "median": "1min", "log-sd": 1}),
-    )
-    rates = FaultRates(SHOP.spec, profile)
-    assert rates.explain([lose_site("east")]) == (pytest.approx(1 / 3), "power")
-    cut = Fault("cut", "pair", ("east", "west"))
-    assert rates.explain([cut]) == (pytest.approx(0.5), "link, lasting 1 min or more")
 
 
 def test_a_blamed_option_stands_with_its_own_store():

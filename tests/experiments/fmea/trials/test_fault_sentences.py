@@ -6,9 +6,11 @@ import random
 import re
 from pathlib import Path
 
+import sengu
 from sengu.experiments.api.designs import Design
-from sengu.experiments.commands.faults.answer import FaultChanges, Faults, analyse_design
-from sengu.experiments.fmea.tables.fault_table import change_table, fault_table
+from sengu.experiments.api.display import render_text
+from sengu.experiments.fmea.differences.changes import find_changes
+from sengu.experiments.fmea.tables.fault_table import describe_outcome, format_all
 from sengu.experiments.fmea.tables.headline import headline
 from sengu.experiments.fmea.trials.consequences import RETURNS, Consequences
 from sengu.experiments.fmea.trials.survey import FaultOutcome
@@ -20,7 +22,6 @@ hosts: {db1: east, db2: east, app: east}
 mysql: {orders: {master: db1, slaves: [db2]}}
 applications: {shop: {instances: [app], stores: [orders]}}
 """
-PERSON, REPAIRED = "until an operator acts", "until repaired"
 
 
 def random_consequences(draw: random.Random) -> Consequences:
@@ -50,12 +51,6 @@ def random_outcomes(draw: random.Random) -> list[FaultOutcome]:
     ]
 
 
-def printed(table: object) -> list[tuple[str, ...]]:
-    """Return the rows of a table as they are printed."""
-    columns = [[str(cell) for cell in column.cells] for column in table.columns]  # type: ignore[attr-defined]
-    return list(zip(*columns, strict=True))
-
-
 def number(text: str, words: str) -> int:
     """Return the number that precedes some words in a sentence; 0 if they are absent."""
     result = re.search(rf"(\d+) (?:single faults? lasts? )?{words}", text)
@@ -66,81 +61,35 @@ def test_the_headline_counts_what_the_table_says() -> None:
     """The headline would claim automatic recovery above rows that need an operator."""
     draw = random.Random(1)
     for _ in range(TABLES):
-        result = [outcome for outcome in random_outcomes(draw) if not outcome.harmless]
-        text, rows = headline(result, "d"), printed(fault_table(result, "")) if result else []
-        returns = [row[-1] for row in rows]
-        manual = returns.count("by an operator")
-        repaired = sum("after repair" in cell for cell in returns)
-        assert (number(text, PERSON), number(text, REPAIRED)) == (manual, repaired), (text, rows)
+        harmful = [outcome for outcome in random_outcomes(draw) if not outcome.harmless]
+        text = headline(harmful, "d")
+        cells = [describe_outcome(outcome) for outcome in harmful]
+
+        manual = sum("needs an operator" in cell for cell in cells)
+        repaired = sum(outcome.service == "after repair" for outcome in harmful)
+        assert number(text, "until an operator acts") == manual, (text, cells)
+        assert number(text, "until repaired") == repaired, (text, cells)
+
         recovers = "by itself" in text or "keeps serving" in text or "no single fault" in text
-        assert recovers == (not manual and not repaired), (text, rows)
-        if "within" in text:
-            longest = max(waits(cell)[1] for row in rows for cell in row[1:3])
-            assert wait(text.partition("within ")[2].partition(";")[0]) == longest
+        assert recovers == (not manual and not repaired), (text, cells)
 
 
 def test_assumed_hosts_count_if_there_are_no_others(tmp_path: Path) -> None:
-    """A my.cnf names no host: "no single fault does harm" would head a table of harm."""
+    """A my.cnf names no host: its faults would be omitted, or pass for those of known hosts."""
     written = tmp_path / "pair.yaml"
     written.write_text(f"{PAIR}provenance: {{assumed-hosts: [db1, db2, app]}}\n")
-    result = analyse_design(Design.of(written), trials=1, workers=1)
-    text = [part.strip() for part in result.table_parts() if isinstance(part, str)]
-    assert len(result.harmful) > 1
-    assert f"{headline(result.harmful, 'pair')}." in text
+    table = sengu.faults(written, trials=1, workers=1)._table
+
+    _, _, assumed = render_text(format_all(table)).partition("Assumed hosts, not mentioned")
+    assert "db1 dies" in assumed
 
 
-Wait = tuple[int, float]
-"""A duration: how it ends (by itself, by repair, by an operator), and its seconds."""
-
-
-def waits(cell: str) -> tuple[Wait, Wait]:
-    """Parse the median and the longest duration of a cell."""
-    words, _, usually = cell.replace(" (+ ", " + ").partition(" (usually ")
-    usual, varies, worst = words.rpartition("up to ")
-    if usually:
-        usual = usually.removesuffix(")")
-    return wait(usual.rstrip(", ") if varies or usually else worst), wait(worst)
-
-
-def wait(text: str) -> Wait:
-    """Parse a printed duration."""
-    if text.startswith((PERSON, REPAIRED)):
-        after = text.partition(" + ")[2].rstrip(")")
-        return (2 if text.startswith(PERSON) else 1), wait(after)[1]
-    value, _, unit = text.partition(" ")
-    return 0, float(value) * {"s": 1, "min": 60, "h": 3600}[unit] if unit else 0.0
-
-
-def recovery_rank(returns: str) -> tuple[int, bool]:
-    """Return the rank of a recovery, and whether an operator must act."""
-    words = ["by itself", "after repair", "by an operator"]
-    rank = max([words.index(word) for word in words if word in returns], default=0)
-    return rank, rank == 2 or "unprotected" in returns
-
-
-def visible_changes(now: tuple[str, ...], before: tuple[str, ...]) -> set[int]:
-    """Return the changes between two rows: 1 for a clearly worse cell, -1 for a better one."""
-    pairs: list[tuple[Wait, Wait]] = []
-    for new, old in zip(now[1:3], before[1:3], strict=True):
-        pairs += zip(waits(new), waits(old or new), strict=True)
-    new_lost, old_lost = (int(cell.replace(",", "").replace("-", "0"))
-                          for cell in (now[3], before[3] or now[3]))  # fmt: skip
-    pairs.append(((0, new_lost), (0, old_lost)))
-    people = zip(recovery_rank(now[4]), recovery_rank(before[4] or now[4]), strict=True)
-    pairs += [((new, 0.0), (old, 0.0)) for new, old in people]
-    return {
-        1 if new > old else -1
-        for new, old in pairs
-        if new[0] != old[0] or abs(new[1] - old[1]) > max(2.0, 0.1 * new[1], 0.1 * old[1])
-    }
-
-
-def test_the_direction_of_a_change_matches_its_rows() -> None:
-    """A pull request would pass that makes a design worse in one of the columns."""
-    draw, design = random.Random(2), Design.of("deck-redis")
+def test_a_change_that_fails_a_gate_shows_in_its_cells() -> None:
+    """A pull request would fail over a row whose two cells read the same."""
+    draw = random.Random(2)
+    design = Design.of("deck-redis").spec
     for _ in range(TABLES):
-        before, now = (Faults(design, random_outcomes(draw), ["d"], tried=12) for _ in range(2))
-        changed = FaultChanges(now, before)
-        for change in (*changed.worse, *changed.better):
-            rows = printed(change_table([change], ""))
-            assert visible_changes(*rows) == ({1, -1} if change.mixed else {change.direction}), rows
+        changes = find_changes((design, random_outcomes(draw)), (design, random_outcomes(draw)))
+        for change in changes:
+            if change.before and change.now and change.exceeds(60):
+                assert describe_outcome(change.before) != describe_outcome(change.now)

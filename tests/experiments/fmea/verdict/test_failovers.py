@@ -5,9 +5,9 @@ import re
 import pytest
 
 from sengu.experiments.api.designs import parse_design
-from sengu.experiments.commands.review.outage_cell import format_outage
 from sengu.experiments.fmea.analysis import analyse
 from sengu.experiments.fmea.differences.evaluator import TRIALS, FixEvaluator
+from sengu.experiments.fmea.tables.fault_table import describe_outcome
 from sengu.experiments.fmea.verdict.outcome_wording import format_trial_share
 from sengu.experiments.simulation.trials.slow_failovers import find_slow_case
 from sengu.experiments.simulation.trials.trial import no_faults
@@ -43,7 +43,9 @@ def test_the_screen_the_page_and_a_sweep_agree():
     (failover,) = verdict.survival.failovers
 
     assert outcome_rows(SLOW_RETRY, verdict)["a dies"] == "11 s, two masters for 10 s"
-    assert format_outage(failover.outcome) == "11 s; up to 10 s after the repair"
+    assert describe_outcome(failover.outcome).startswith(
+        "11 s, two masters for 10 s; at worst 21 s"
+    )
     assert round(measure_wait_s(SLOW_RETRY.spec, no_faults(), 0, 0)) == 11
 
 

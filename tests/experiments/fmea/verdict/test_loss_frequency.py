@@ -9,7 +9,6 @@ from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.trials.fault import lose_host, lose_site
-from sengu.experiments.fmea.trials.rates import FaultRates
 from sengu.experiments.fmea.verdict import loss_frequency
 from sengu.experiments.fmea.verdict.loss_frequency import estimate_loss_rate
 
@@ -67,10 +66,3 @@ def test_an_unfinished_search_gives_no_rate(monkeypatch):
     """The cut sets that were not tried would pass for harmless."""
     monkeypatch.setattr(loss_frequency, "MAX_TRIALS", 3)
     assert estimate(lose_site("west"), year=B_IS_MASTER) == 0
-
-
-def test_the_printed_rate_of_a_site_is_that_of_all_its_hosts():
-    """A table would pair the outcome of a whole site's loss with the rate of smaller outages."""
-    per_year, counted = FaultRates(SHOP.spec, PROFILE).explain([lose_site("east")])
-    assert per_year == pytest.approx(1 / 100 + P_HIT**3 / 10)
-    assert counted == "whole and part, on all its hosts"

@@ -1,0 +1,56 @@
+"""The ``sengu inject`` commands that replay a row of the table, or a finding."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
+
+from sengu.models.base import local_shell
+from sengu.models.script.code import available_files, format_script_args
+
+if TYPE_CHECKING:
+    from sengu.experiments.fmea.findings.finding import Finding
+    from sengu.experiments.fmea.trials.outcomes import FaultCase
+    from sengu.experiments.fmea.trials.survey import FaultOutcome
+    from sengu.models.assembly.design.design import DesignSpec
+
+
+def design_arguments(design: str, settings: Iterable[str] = ()) -> list[str]:
+    """Return the command-line arguments that select a design, its overrides and its scripts."""
+    return [design, *_set_arguments(settings), *format_script_args(available_files())]
+
+
+def _set_arguments(settings: Iterable[str]) -> list[str]:
+    arguments = []
+    for setting in settings:
+        arguments += ["--set", setting]
+    return arguments
+
+
+def command(outcome: FaultOutcome, design: Iterable[str], seed: int | None = None) -> str:
+    """Return the command that replays a trial (by default the worst) of the given design."""
+    if seed is None:
+        seed = outcome.worst_seed
+
+    words = ["sengu", "inject", *design]
+    for order in outcome.orders:
+        words += ["--fault", order]
+    if outcome.mode.operators:
+        words += ["--profile", outcome.mode.operators]
+    words += ["--until", outcome.until]
+    if seed:
+        words += ["--seed", str(seed)]
+    words += ["--timeline", "fault.png"]
+    return local_shell.join(words)
+
+
+def finding_command(finding: Finding, design: Iterable[str]) -> str:
+    """Return the command that reproduces a finding, given the arguments that select its design."""
+    arguments = [*design, *_set_arguments(finding.settings)]
+    return command(finding.outcome, arguments, finding.seed)
+
+
+def case_command(case: FaultCase, design: DesignSpec, arguments: Iterable[str]) -> str:
+    """Return the command that replays a row; it first moves the masters, if the row has that."""
+    moves = _set_arguments(case.placement.settings(design))
+    return command(case.outcome, [*arguments, *moves])
