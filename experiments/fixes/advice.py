@@ -37,7 +37,7 @@ def plan_changes(
     ``with_details`` adds each step's costs and example, the alternative, and separate fixes. A
     design that gets no step gets separate fixes anyway.
     """
-    plan = recall_plan(evaluator, findings, year, on_plan) if year else Plan()
+    plan = recall_plan(evaluator, findings, year, on_plan)
     if with_details and year:
         plan = recall_details(evaluator, findings, year, plan)
 

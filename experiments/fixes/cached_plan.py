@@ -23,9 +23,17 @@ from sengu.experiments.fixes.effects.before_purchase import estimate_before_purc
 from sengu.experiments.fixes.effects.credit import Credit, credit_steps
 from sengu.experiments.fixes.effects.residual import RemainingCost, Residual, find_residual
 from sengu.experiments.fixes.effects.rises import AnnualRise
-from sengu.experiments.fixes.plan import CLOSING, SEARCH_STAGES, TRYING, Plan, search_plan
+from sengu.experiments.fixes.plan import (
+    CLOSING,
+    SEARCH_STAGES,
+    TRYING,
+    Plan,
+    search_plan,
+    search_unconfirmed,
+)
 from sengu.experiments.fixes.search.confirmation import estimate_effect
-from sengu.experiments.fixes.search.incident_sample import IncidentSample
+from sengu.experiments.fixes.search.fault_sample import draw_sample
+from sengu.experiments.fixes.search.sample import Sample
 from sengu.experiments.fixes.steps.alternative import Alternative, find_alternative
 from sengu.experiments.fixes.steps.costs import assign_final_costs
 from sengu.experiments.fixes.steps.details import examine_steps
@@ -69,7 +77,7 @@ _RECORDS: Final = (
 def recall_plan(
     evaluator: FixEvaluator,
     findings: Sequence[Finding],
-    year: YearlyTotal,
+    year: YearlyTotal | None,
     on_plan: Callable[[Plan], object],
 ) -> Plan:
     """Return the plan without its findings. It is searched for only if the cache lacks it."""
@@ -81,7 +89,7 @@ def recall_plan(
     plan = replace(
         plan,
         steps=_restore_lines(evaluator, plan.steps),
-        effect=estimate_effect(evaluator, plan.settings),
+        effect=estimate_effect(evaluator, plan.settings) if year else None,
         residual=_replace_design(plan.residual, evaluator.require(Scenario(plan.settings))),
     )
     on_plan(replace(plan, residual=None))
@@ -100,7 +108,7 @@ def recall_details(
 
 
 def _make_key(
-    evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, ignored: object
+    evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal | None, ignored: object
 ) -> object:
     """Describe the evaluator's public attributes, and what identifies the findings and the year.
 
@@ -112,7 +120,7 @@ def _make_key(
         describe_arguments(options, ignored=("map_over", "rates")),
         [(each.harm, each.outcome, each.placement, each.per_year) for each in findings],
         [(each.reason, each.blamed) for each in findings[:SHOWN]],
-        [float(year.mean_of(harm)) for harm in MEASURED],
+        [float(year.mean_of(harm)) for harm in MEASURED] if year else None,
     )
 
 
@@ -120,7 +128,7 @@ def _make_key(
 def _make_plan(
     evaluator: FixEvaluator,
     findings: Sequence[Finding],
-    year: YearlyTotal,
+    year: YearlyTotal | None,
     on_plan: Callable[[Plan], object],
 ) -> Plan:
     """Search for steps, and examine them.
@@ -128,9 +136,13 @@ def _make_plan(
     The result omits what `recall_plan` restores: the changed design, its annual estimates, and the
     lines for the real programs, which may quote configuration files.
     """
-    with show_stage(TRYING):
-        sample = IncidentSample(evaluator, year)
-    plan = search_plan(evaluator, findings, sample, on_plan)
+    sample = None
+    if year:
+        with show_stage(TRYING):
+            sample = draw_sample(evaluator, year)
+        plan = search_plan(evaluator, findings, sample, on_plan)
+    else:
+        plan = search_unconfirmed(evaluator, findings, on_plan)
     on_plan(plan)
     if not plan.steps:
         return replace(plan, errors=list_remaining_errors(evaluator, ()))
@@ -144,7 +156,7 @@ def _make_plan(
             effect=None,
             credits=credit_findings(evaluator, plan, findings[:SHOWN], sample),
             residual=_replace_design(residual, cast("DesignSpec", None)),
-            before_purchase=estimate_before_purchase(evaluator, steps),
+            before_purchase=estimate_before_purchase(evaluator, steps) if year else None,
         )
 
 
@@ -164,7 +176,7 @@ def credit_findings(
     evaluator: FixEvaluator,
     plan: Plan,
     findings: Sequence[Finding],
-    sample: IncidentSample | None = None,
+    sample: Sample | None = None,
 ) -> dict[int, Credit]:
     """Return what a plan's steps do to each finding that has evidence, by its number from 1."""
     stages = [step.settings for step in plan.steps]

@@ -20,8 +20,8 @@ from sengu.experiments.fixes.effects.residual import Residual
 from sengu.experiments.fixes.search.attempts import run_pass
 from sengu.experiments.fixes.search.confirmation import confirm_first, estimate_effect
 from sengu.experiments.fixes.search.dropping import find_reduced_harm
+from sengu.experiments.fixes.search.fault_sample import FaultSample, draw_sample
 from sengu.experiments.fixes.search.forward_pass import SearchHistory, StepSearch
-from sengu.experiments.fixes.search.incident_sample import IncidentSample
 from sengu.experiments.fixes.search.recipe import (
     build_recipe,
 )
@@ -30,6 +30,8 @@ from sengu.experiments.fixes.search.recipe_pruning import (
     prune_options,
     prune_recipe,
 )
+from sengu.experiments.fixes.search.required_steps import add_required_steps, end_constant_split
+from sengu.experiments.fixes.search.sample import Sample
 from sengu.experiments.fixes.steps.alternative import Alternative, AlternativeParts
 from sengu.experiments.fixes.steps.dependencies import mark_dependencies
 from sengu.experiments.fixes.steps.ordering import sort_steps
@@ -113,7 +115,7 @@ class Plan:
 def search_plan(
     evaluator: FixEvaluator,
     findings: Sequence[Finding],
-    sample: IncidentSample,
+    sample: Sample,
     on_plan: Callable[[Plan], object],
 ) -> Plan:
     """Return the confirmed steps, sorted and marked.
@@ -159,6 +161,19 @@ def search_plan(
         )
 
 
+def search_unconfirmed(
+    evaluator: FixEvaluator, findings: Sequence[Finding], on_plan: Callable[[Plan], object]
+) -> Plan:
+    """Return the steps for a design without an annual estimate; only single faults judge them."""
+    sample = FaultSample(evaluator, year=None)
+    history = SearchHistory(original_s=float(sample.measure(()).sum()), samples=[sample])
+    search = StepSearch(evaluator, sample, findings, history, lambda steps: on_plan(Plan(steps)))
+
+    with show_stage(IMPROVING):
+        steps = add_required_steps(search, search.add_steps(end_constant_split(search)))
+        return Plan(_add_reasons(search, _arrange(evaluator, steps)))
+
+
 def _arrange(evaluator: FixEvaluator, steps: PlanSteps) -> PlanSteps:
     """Sort some steps, and mark those that need a later one."""
     return mark_dependencies(evaluator, sort_steps(evaluator, steps))
@@ -184,6 +199,6 @@ def _add_reasons(search: StepSearch, steps: PlanSteps) -> PlanSteps:
 def _start_pass(first: StepSearch, settings: Settings) -> StepSearch:
     """Take a sample from the year of the design with some overrides, and add it to the history."""
     year = estimate_effect(first.evaluator, settings).after
-    sample = IncidentSample(first.evaluator, year, settings)
+    sample = draw_sample(first.evaluator, year, settings)
     first.history.samples.append(sample)
     return StepSearch(first.evaluator, sample, first.findings, first.history)

@@ -117,13 +117,6 @@ def judge_design(
     )
 
 
-def explain_year(evaluator: FixEvaluator, year: YearlyTotal) -> list[Finding]:
-    """Return the ranked findings of an annual estimate alone, without a table of single faults."""
-    groups = split_by_extent(group_incidents(year), evaluator.design.spec)
-    explanations = _explain_groups(year, groups, None, evaluator, lambda share: None)
-    return rank_findings([], merge_causes(explanations, evaluator), None)
-
-
 def _explain_groups(
     year: YearlyTotal,
     groups: Sequence[HarmGroup],

@@ -26,7 +26,7 @@ from sengu.experiments.fmea.incidents.harm_groups import (
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
-    from sengu.experiments.fixes.search.incident_sample import IncidentSample
+    from sengu.experiments.fixes.search.sample import Sample
     from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
     from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Settings
     from sengu.experiments.fmea.findings.finding import Finding
@@ -60,7 +60,7 @@ def credit_steps(
     evaluator: FixEvaluator,
     stages: Sequence[Settings],
     effect: AnnualEffect | None,
-    sample: IncidentSample | None,
+    sample: Sample | None,
 ) -> Credit:
     """Judge some steps by one finding. ``stages`` are the overrides after each step."""
     if finding.annual is None or effect is None:
@@ -163,11 +163,11 @@ def select_steps(amounts: Sequence[float]) -> tuple[int, ...]:
 
 
 def _measure_sample(
-    groups: Sequence[HarmGroup], sample: IncidentSample, stages: Sequence[Settings]
+    groups: Sequence[HarmGroup], sample: Sample, stages: Sequence[Settings]
 ) -> list[float]:
     """Return the harm of the sample's incidents of some groups, before and after each step."""
     sources = {f"{group.source.cause} {target}" for group in groups for target in group.targets}
-    numbers = [number for number, case in enumerate(sample.cases) if case.first.source in sources]
+    numbers = [number for number, case in enumerate(sample.cases) if case.sources[0] in sources]
     column = list(WEIGHTS_S).index(METRIC_OF_HARM[groups[0].harm])
 
     amounts = []

@@ -4,14 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from sengu.experiments.fixes.candidates.first_failover import (
+    find_first_failovers,
+    list_likely_fatal_losses,
+)
 from sengu.experiments.fixes.search.confirmation import confirm_first
 from sengu.experiments.fixes.search.doubtful_steps import drop_doubtful_step
 from sengu.experiments.fixes.search.dropping import drop_step
 from sengu.experiments.fixes.search.forward_pass import StepSearch
-from sengu.experiments.fixes.search.joined_fixes import lacks_failover, list_joined_fixes
+from sengu.experiments.fixes.search.recipe import Recipe
+from sengu.experiments.fixes.search.recipe_pruning import check_recipe
 from sengu.experiments.fixes.search.required_steps import add_required_steps
-from sengu.experiments.fixes.steps.step import PlanSteps, list_new_steps
-from sengu.experiments.fmea.analysis import explain_year
+from sengu.experiments.fixes.steps.step import PlanSteps, list_new_steps, make_steps
 
 
 def run_pass(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
@@ -42,15 +46,25 @@ def _list_attempts(search: StepSearch, start: PlanSteps) -> Iterator[PlanSteps]:
         steps = _improve(search, start)
         yield from _shorten(search, steps, start=start)
 
-    # The recipe adds no first failover manager, and a race cannot join one with its replica.
-    if not search.sample.cases or not start or lacks_failover(search.evaluator, start):
-        findings = search.findings
-        if start:
-            findings = explain_year(search.apply(start), search.sample.year)
-        for steps in list_joined_fixes(search.evaluator, start, findings):
-            yield from _shorten(search, steps, start=start)
+    if search.sample.cases and not start:
+        yield _cure_fatal_losses(search)
 
     yield add_required_steps(search, start)
+
+
+def _cure_fatal_losses(search: StepSearch) -> PlanSteps:
+    """Return changes that end a fatal loss only together, with the safeguards that they need.
+
+    A race ranks single changes, and the recipe has only the usual ones.
+    """
+    evaluator = search.evaluator
+    cures = find_first_failovers(evaluator, list_likely_fatal_losses(evaluator))
+    if not cures:
+        return ()
+
+    steps = search.add_steps(make_steps(evaluator, cures))
+    recipe = Recipe(spread=tuple(step.remedy.change for step in steps))
+    return add_required_steps(search, check_recipe(search, recipe))
 
 
 def _shorten(search: StepSearch, steps: PlanSteps, *, start: PlanSteps) -> Iterator[PlanSteps]:

@@ -11,9 +11,9 @@ from sengu.experiments.decisions.materiality import ANNUAL_SHARE, WEIGHTS_S
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.candidates.changes import measure_change, proposed_changes
 from sengu.experiments.fixes.search.forward_pass import StepSearch
-from sengu.experiments.fixes.search.incident_sample import IncidentSample
 from sengu.experiments.fixes.search.race import MIN_GAIN_S, select_avoidable
 from sengu.experiments.fixes.search.required_steps import is_needed
+from sengu.experiments.fixes.search.sample import Sample
 from sengu.experiments.fixes.steps.step import (
     PlanStep,
     PlanSteps,
@@ -76,7 +76,7 @@ def find_reduced_harm(search: StepSearch, steps: PlanSteps, index: int) -> str:
 
 
 def _measure_marginal_gains_s(
-    sample: IncidentSample, evaluator: FixEvaluator, steps: PlanSteps, index: int
+    sample: Sample, evaluator: FixEvaluator, steps: PlanSteps, index: int
 ) -> Floats:
     """Return the gain of one step in each harm of `WEIGHTS_S`."""
     remainder = omit_step(evaluator, steps, index)
@@ -123,7 +123,7 @@ def find_shortfall_s(
 
 def _can_drop(search: StepSearch, step: PlanStep, settings: Settings, *, without: Settings) -> bool:
     """Return whether a step gains too little, and the design ``without`` it has no new weakness."""
-    if not all(sample.cases for sample in search.history.samples):
+    if not all(sample.cases and sample.has_overlaps for sample in search.history.samples):
         return False  # It may remove a harm that no sample has.
     if step.remedy.change.fixes_defect or step.cures_losses:
         return False  # Its few slow trials, or its rare faults, are in no sample either.
@@ -145,7 +145,7 @@ def _can_drop(search: StepSearch, step: PlanStep, settings: Settings, *, without
     return True
 
 
-def _measure_gains_s(sample: IncidentSample, settings: Settings, *, without: Settings) -> Floats:
+def _measure_gains_s(sample: Sample, settings: Settings, *, without: Settings) -> Floats:
     """Return the annual gain of a step in each case of a sample, as if that step came last."""
     with_step_s = sample.measure(settings, sample.settings)
     gains_s: Floats = (sample.measure(without, settings) - with_step_s).sum(axis=1)

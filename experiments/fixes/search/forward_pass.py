@@ -13,8 +13,8 @@ from typing import Final
 
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.candidates.changes import add_joint_changes, candidate_fixes
-from sengu.experiments.fixes.search.incident_sample import IncidentSample
 from sengu.experiments.fixes.search.race import MIN_GAIN_S, Finalist, Ineffective, Race
+from sengu.experiments.fixes.search.sample import Sample
 from sengu.experiments.fixes.steps.step import PlanSteps, check_step, get_settings
 from sengu.experiments.fixes.steps.vetoes import Veto, find_veto
 from sengu.experiments.fmea.differences.annual_effect import price_hosts_s
@@ -40,7 +40,7 @@ class SearchHistory:
     """
 
     original_s: float
-    samples: list[IncidentSample]
+    samples: list[Sample]
     dropped: set[Settings] = field(default_factory=set)
     paid: set[Settings] = field(default_factory=set)
     proven: set[Settings] = field(default_factory=set)
@@ -67,7 +67,7 @@ class StepSearch:
     def __init__(
         self,
         evaluator: FixEvaluator,
-        sample: IncidentSample,
+        sample: Sample,
         findings: Sequence[Finding],
         history: SearchHistory,
         on_step: Callable[[PlanSteps], object] = lambda steps: None,

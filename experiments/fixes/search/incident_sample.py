@@ -28,6 +28,7 @@ from sengu.experiments.annual.sampling import Injection, PointSequence
 from sengu.experiments.annual.setup import Setup
 from sengu.experiments.annual.sources import IncidentSource, list_sources
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE, WEIGHTS_S
+from sengu.experiments.fixes.search.sample import Sample
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.trials.placements import Placement, locate_masters
 from sengu.experiments.spec.parts import SHARED, DesignParts
@@ -125,27 +126,18 @@ def draw_systematically(weights: Floats, size: int, shift: float = 0.5) -> Count
     return Counter(np.searchsorted(bounds, positions).tolist())
 
 
-class IncidentSample:
-    """The sample of one annual estimate; ``cases`` is empty if that is from whole years.
+class IncidentSample(Sample):
+    """The sample of an estimate by the annual model."""
 
-    A harm is a vector with the entries of `WEIGHTS_S`, each weighted as seconds of downtime.
-    ``settings`` are the overrides of the design that the estimate describes. ``exposures_s`` has,
-    for each case, the time a year for which its fault is present.
-    """
+    cases: list[Case]
 
     def __init__(self, evaluator: FixEvaluator, year: YearlyTotal, settings: Settings = ()) -> None:
-        self.year = year
-        self.settings = settings
+        super().__init__(year, settings)
         self._design = evaluator.require(Scenario(settings))
         self._evaluator = evaluator
-        self._harms: dict[tuple[Settings, int], Floats] = {}
-        self._spellings: dict[frozenset[str], Settings] = {}
         self._sources: dict[_Layout, dict[str, IncidentSource]] = {}
         self._originals = {fault.name: fault.source for fault in year.faults}
-        self._per_year = np.zeros(0)
         self._uses = Counter[Setup]()
-        self.cases: list[Case] = []
-        self.exposures_s: Floats = np.zeros(0)
 
         if isinstance(year.distribution, DrawnYears) and any(map(year.mean_of, WEIGHTS_S)):
             singles = _list_rows(year.distribution, self._design)
@@ -179,38 +171,12 @@ class IncidentSample:
         self._per_year[excessive] *= limits_s[excessive] / replayed_s[excessive]
         self.exposures_s = self._per_year * [row.exposure_s for row in drawn]
 
-    def measure(
-        self, settings: Settings, base: Settings = (), numbers: Sequence[int] | None = None
-    ) -> Floats:
-        """Return the annual harm with ``settings``: a row for each case, a column for each harm.
-
-        ``numbers`` are indices into ``cases``, by default all. For ``base``, see `replay`.
-        """
-        if numbers is None:
-            numbers = range(len(self.cases))
-        settings = self._spell(settings)
-        self.replay({settings: numbers}, base)
-
-        harms = np.array([self._harms[settings, number] for number in numbers])
-        rates = self._per_year[list(numbers), np.newaxis]
-        annual: Floats = rates * harms.reshape(-1, len(_COLUMNS))
-        return annual
-
-    def replay(self, requests: Mapping[Settings, Iterable[int]], base: Settings) -> None:
-        """Simulate some cases with each of some valid overrides, on all workers.
-
-        A case keeps its harm under ``base`` if a change cannot affect it, or removes its target.
-        """
-        base = self._spell(base)
+    def _simulate(
+        self, requests: Mapping[Settings, list[int]], base: Settings
+    ) -> Iterable[tuple[tuple[Settings, int], Floats]]:
         scenarios = {}
-        for requested, numbers in requests.items():
-            settings = self._spell(requested)
-            missing = [number for number in numbers if (settings, number) not in self._harms]
-            for number in missing:
-                base_harm = self._harms.get((base, number), np.zeros_like(_WEIGHTS))
-                self._harms[settings, number] = base_harm
-
-            for number in self._select_affected(settings, base, missing):
+        for settings, numbers in requests.items():
+            for number in self._select_affected(settings, base, numbers):
                 scenarios[settings, number] = Scenario(settings, self.cases[number].placement)
         self._load(list(scenarios.values()))
 
@@ -222,11 +188,7 @@ class IncidentSample:
         self._uses.update(incident.setup for incident in incidents.values())
         jobs = [self._share_world(incident) for incident in incidents.values()]
         harms = self._evaluator.map_over(_simulate, jobs)
-        self._harms.update(zip(incidents, harms, strict=True))
-
-    def _spell(self, settings: Settings) -> Settings:
-        """Return overrides in the order in which they first came, since sorting changes no harm."""
-        return self._spellings.setdefault(frozenset(settings), settings)
+        return zip(incidents, harms, strict=True)
 
     def _load(self, scenarios: Sequence[Scenario]) -> None:
         """Load some designs, and the sources of each of their layouts."""

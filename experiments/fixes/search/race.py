@@ -20,7 +20,8 @@ from sengu.experiments.fixes.candidates.redundancy import (
     list_redundant_variants,
 )
 from sengu.experiments.fixes.candidates.tiebreakers import lacks_vote
-from sengu.experiments.fixes.search.incident_sample import IncidentSample, draw_systematically
+from sengu.experiments.fixes.search.incident_sample import draw_systematically
+from sengu.experiments.fixes.search.sample import Sample
 from sengu.experiments.fmea.differences.evaluator import Scenario, Settings
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.models.base.system import ProposedChange
@@ -88,7 +89,7 @@ def choose(finalists: Sequence[Finalist]) -> Finalist:
     return min(near, key=lambda finalist: (finalist.price, -finalist.gain_s))
 
 
-def select_avoidable(sample: IncidentSample, design: DesignSpec, harms_s: Floats) -> Floats:
+def select_avoidable(sample: Sample, design: DesignSpec, harms_s: Floats) -> Floats:
     """Return the harms of a sample, without the downtime while the design's only site is down."""
     if len(design.sites) > 1:
         return harms_s
@@ -110,7 +111,7 @@ class Race:
 
     def __init__(
         self,
-        sample: IncidentSample,
+        sample: Sample,
         evaluator: ChangedEvaluator,
         ineffective: Ineffective,
         host_price_s: float,

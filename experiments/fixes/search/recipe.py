@@ -21,6 +21,10 @@ from sengu.experiments.fixes.candidates.changes import (
     proposed_changes,
 )
 from sengu.experiments.fixes.candidates.errors import adds_error
+from sengu.experiments.fixes.candidates.first_failover import (
+    find_first_failovers,
+    list_fatal_deaths,
+)
 from sengu.experiments.fixes.candidates.options import list_option_blocks
 from sengu.experiments.fixes.candidates.redundancy import (
     list_redundant_variants,
@@ -65,8 +69,18 @@ class Recipe(NamedTuple):
 
 
 def build_recipe(evaluator: FixEvaluator) -> Recipe:
-    """Return the whole recipe for the evaluator's design."""
-    return _complete(evaluator, Recipe(), may_spread=lambda change: True)
+    """Return the whole recipe for the evaluator's design.
+
+    If spreading gives a data store no working failover, the recipe begins with one.
+    """
+    recipe = _complete(evaluator, Recipe(), may_spread=lambda change: True)
+    if not list_fatal_deaths(evaluator, recipe.settings):
+        return recipe
+
+    failovers = find_first_failovers(evaluator, list_fatal_deaths(evaluator))
+    if not failovers:
+        return recipe
+    return _complete(evaluator, Recipe(spread=failovers), may_spread=lambda change: True)
 
 
 def omit_parts(evaluator: FixEvaluator, recipe: Recipe, *names: str) -> Recipe:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from sengu.experiments.fixes.search.confirmation import estimate_effect
+from sengu.experiments.fixes.search.fault_sample import draw_sample
 from sengu.experiments.fixes.search.forward_pass import StepSearch
-from sengu.experiments.fixes.search.incident_sample import IncidentSample
 from sengu.experiments.fixes.search.race import MIN_GAIN_S
 from sengu.experiments.fixes.search.recipe import (
     NEW_SITE,
@@ -18,6 +18,7 @@ from sengu.experiments.fixes.search.recipe_pruning import (
     prune_recipe,
 )
 from sengu.experiments.fixes.search.required_steps import add_required_steps
+from sengu.experiments.fixes.search.sample import Sample
 from sengu.experiments.fixes.steps.step import PlanSteps, get_settings
 from sengu.experiments.fmea.differences.annual_effect import weigh_year
 from sengu.experiments.fmea.differences.evaluator import Scenario, Settings
@@ -35,8 +36,8 @@ def sample_recipe(search: StepSearch, recipe: Recipe) -> Recipe:
     gains_s = (first.measure(()) - first.measure(recipe.settings)).clip(min=0)
     design = evaluator.require(Scenario(recipe.settings))
 
-    # Whole years give no first sample. The recipe's year may give one, as with a supervisor.
-    may_gain = gains_s.sum() >= MIN_GAIN_S or not first.cases
+    # Single faults miss some gains, such as a supervisor's. The recipe's own year may show them.
+    may_gain = gains_s.sum() >= MIN_GAIN_S or not first.has_overlaps
     if not may_gain or splits_without_faults(design):
         while recipe.options:
             recipe = omit_parts(evaluator, recipe, *map(name_change, recipe.options))
@@ -51,7 +52,7 @@ def sample_recipe(search: StepSearch, recipe: Recipe) -> Recipe:
         relative_to=first.year,
         map_over=evaluator.map_over,
     )
-    sample = IncidentSample(evaluator, year, recipe.settings)
+    sample = draw_sample(evaluator, year, recipe.settings)
     if sample.cases:
         search.history.samples.append(sample)
     return recipe
@@ -91,7 +92,7 @@ def choose_site(search: StepSearch, recipe: Recipe) -> PlanSteps:
     return with_site if gain_s >= price_s else without_site
 
 
-def _project_harm_s(sample: IncidentSample, settings: Settings) -> float:
+def _project_harm_s(sample: Sample, settings: Settings) -> float:
     """Return the weighted harm of a sample's year, plus what other overrides add in the sample."""
     added_s = sample.measure(settings, sample.settings) - sample.measure(sample.settings)
     return weigh_year(sample.year) + float(added_s.sum())

@@ -3,7 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from typing import Final
 
+from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
+from sengu.experiments.fixes.candidates.changes import candidate_fixes
+from sengu.experiments.fixes.candidates.first_failover import list_fatal_deaths
+from sengu.experiments.fixes.candidates.redundancy import preserve_redundancy
 from sengu.experiments.fixes.search.dropping import find_shortfall_s, measure_marginal_gain_s
 from sengu.experiments.fixes.search.forward_pass import StepSearch
 from sengu.experiments.fixes.search.recipe import (
@@ -13,7 +18,7 @@ from sengu.experiments.fixes.search.recipe import (
     name_change,
     omit_parts,
 )
-from sengu.experiments.fixes.steps.costs import assign_final_costs
+from sengu.experiments.fixes.steps.costs import assign_final_costs, removes_cost
 from sengu.experiments.fixes.steps.ordering import sort_steps
 from sengu.experiments.fixes.steps.step import (
     PlanSteps,
@@ -25,6 +30,9 @@ from sengu.experiments.fixes.steps.step import (
 from sengu.experiments.fixes.steps.vetoes import Veto, find_veto, omit_rated_costs
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.models.base.system import ProposedChange
+
+_MAX_SAFEGUARDS: Final = 2
+"""Heuristic: the further changes that may be needed to make a first failover safe."""
 
 
 def prune_options(search: StepSearch, recipe: Recipe) -> Recipe:
@@ -42,6 +50,7 @@ def prune_recipe(search: StepSearch, recipe: Recipe) -> Recipe:
 def check_recipe(search: StepSearch, recipe: Recipe) -> PlanSteps:
     """Return the steps of a pruned recipe, without the changes that fail the single faults."""
     evaluator = search.evaluator
+    safeguards_left = _MAX_SAFEGUARDS
     while recipe.changes:
         steps = sort_steps(evaluator, make_steps(evaluator, recipe.changes))
         checked = assign_final_costs(evaluator, steps, list_placements(search.findings))
@@ -49,10 +58,41 @@ def check_recipe(search: StepSearch, recipe: Recipe) -> PlanSteps:
         if veto is None:
             return steps
 
-        search.history.vetoes.append(veto)
         vetoed = max(recipe.changes, key=lambda change: _count_shared(change, veto.change))
+
+        # A first failover is worth a safeguard that would not pay by itself.
+        if safeguards_left and list_fatal_deaths(evaluator):
+            safeguard = _find_safeguard(evaluator, recipe, veto)
+            if safeguard:
+                safeguards_left -= 1
+                search.history.paid.add(safeguard.settings)
+                recipe = recipe._replace(options=(*recipe.options, safeguard))
+                continue
+
+        search.history.vetoes.append(veto)
         recipe = prune_recipe(search, omit_parts(evaluator, recipe, name_change(vetoed)))
     return ()
+
+
+def _find_safeguard(evaluator: FixEvaluator, recipe: Recipe, veto: Veto) -> ProposedChange | None:
+    """Return a change on the existing sites that removes the cost of a veto, if there is one."""
+    if veto.cost is None:
+        return None
+
+    cost = veto.cost
+    current = ChangedEvaluator(evaluator, recipe.settings)
+
+    def helps(change: ProposedChange) -> bool:
+        if change.adds_site or current.is_undone_by(change):
+            return False
+        return removes_cost(evaluator, current.add(change.settings), cost)
+
+    for change in candidate_fixes(current.design.spec, ("split brain", "lost writes")):
+        if change.against != "outage" and helps(change):
+            redundant = preserve_redundancy(current, change, helps)
+            if redundant:
+                return redundant
+    return None
 
 
 def count_added(evaluator: FixEvaluator, recipe: Recipe, *, smaller: Recipe) -> int:

@@ -17,6 +17,7 @@ from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.candidates.changes import (
     add_joint_changes,
     candidate_fixes,
+    guessed_fixes,
     proposed_changes,
     select_involved,
 )
@@ -38,7 +39,8 @@ from sengu.experiments.fmea.trials.clauses import hosts_of_masters
 from sengu.experiments.fmea.trials.failure_modes import FailureMode
 from sengu.experiments.fmea.trials.fault import lose_host, lose_site
 from sengu.experiments.fmea.verdict.failovers import Failover, list_failovers
-from sengu.experiments.results.metrics import Metric
+from sengu.experiments.results.metrics import SPLIT_BRAIN, Metric
+from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 from sengu.models.base.system import ProposedChange
 
@@ -64,6 +66,21 @@ def add_required_steps(search: StepSearch, steps: PlanSteps) -> PlanSteps:
     if step := _find_survival_step(search, steps):
         steps = (*steps, step)
     return steps
+
+
+def end_constant_split(search: StepSearch) -> PlanSteps:
+    """Return a first step that ends the split brains that occur without any fault, if one does."""
+    evaluator = search.apply(())
+    design = evaluator.design.spec
+    for change in (*candidate_fixes(design, ("split brain",)), *guessed_fixes(design)):
+        changed = None if change.changes_topology else evaluator.build(Scenario(change.settings))
+        if changed is None or splits_without_faults(changed):
+            continue
+
+        step = check_step(evaluator, change, search.findings)
+        if not find_veto(search.evaluator, step, HOST_GAIN_S):
+            return (step._replace(reduced_harm=SPLIT_BRAIN.name),)
+    return ()
 
 
 def is_needed(evaluator: FixEvaluator, settings: Settings, *, without: Settings) -> bool:

@@ -87,6 +87,12 @@ def replay_cost(
     return outcome
 
 
+def removes_cost(evaluator: FixEvaluator, settings: Settings, cost: Regression) -> bool:
+    """Return whether a design is valid with some overrides, and then does not have a cost."""
+    after = replay_cost(evaluator, settings, cost)
+    return after is not None and not _appears_in(cost, after)
+
+
 def replay_costs(
     evaluator: FixEvaluator, step: PlanStep, settings: Settings, rates: FaultRates
 ) -> Iterator[Regression]:

@@ -46,7 +46,8 @@ def find_veto(evaluator: FixEvaluator, step: PlanStep, gain_s: float) -> Veto | 
     if remedy.objection or worst:
         return Veto(remedy.change, cost=worst, objection=remedy.objection)
 
-    if splits_without_faults(evaluator.require(Scenario(step.settings))):
+    splits_always = splits_without_faults(evaluator.require(Scenario(step.settings)))
+    if splits_always and not splits_without_faults(evaluator.design.spec):
         return Veto(remedy.change)
     return None
 

@@ -6,6 +6,7 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
+from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.simulation.trials.quiet_minute import (
     failure_without_faults,
     splits_without_faults,
@@ -140,5 +141,7 @@ def test_split_brains_without_faults_are_not_simulated_for_years() -> None:
     assert not splits_without_faults(design.set("mysql.shop.read-only", True).spec)
     with pytest.raises(sengu.SenguError, match=r"split brains without any fault.*max-lifetime"):
         sengu.run(design, "cloud-2026", workers=1)
-    remedies = [f.remedy for f in sengu.faults(design, workers=1).findings if f.remedy]
-    assert remedies and not any(remedy.annual for remedy in remedies)
+    faults = sengu.faults(design, workers=1)
+    plan = plan_changes(faults._evaluator, faults._analysis.findings, None, with_details=False)
+    assert plan.steps and plan.effect is None
+    assert not splits_without_faults(sengu.Design.of(design, plan.settings).spec)

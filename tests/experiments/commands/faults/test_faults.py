@@ -236,7 +236,7 @@ def test_another_equivalent_host_is_no_change() -> None:
     # Three instances lose more writes on a replaced master; that change is real.
     for result in (against(more), against(TWO_SITES, more)):
         changed = {change.name for change in (*result.worse, *result.better)}
-        assert changed - {"partition ber with db2 as master"} == {
+        assert changed == {
             "hang patroni@db1",
             "partition fra",
         }

@@ -39,7 +39,9 @@ def make_sample(downtime_s, sources=("crash a",)):
         return np.array([[downtime_s(settings), 0.0, 0.0]] * len(numbers or sources))
 
     cases = [Case(INITIAL, Injection(source, None, (), 0)) for source in sources]
-    return SimpleNamespace(settings=(), cases=cases, measure=measure, replay=lambda *_: None)
+    return SimpleNamespace(
+        settings=(), cases=cases, measure=measure, replay=lambda *_: None, has_overlaps=True
+    )
 
 
 def make_steps(*settings):

@@ -12,11 +12,11 @@ from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.candidates.changes import candidate_fixes, proposed_changes
+from sengu.experiments.fixes.candidates.first_failover import list_fatal_deaths
 from sengu.experiments.fixes.search import recipe_estimates
 from sengu.experiments.fixes.search.dropping import drop_step
 from sengu.experiments.fixes.search.forward_pass import SearchHistory, StepSearch
 from sengu.experiments.fixes.search.incident_sample import Case
-from sengu.experiments.fixes.search.joined_fixes import lacks_failover
 from sengu.experiments.fixes.search.recipe import NEW_SITE, Recipe, build_recipe, omit_parts
 from sengu.experiments.fixes.search.recipe_pruning import check_recipe, prune_recipe
 from sengu.experiments.fixes.search.required_steps import add_required_steps
@@ -49,7 +49,7 @@ def make_search(design, downtime_s=lambda settings: 100, trials=1, profile=None)
         return np.array([[downtime_s(settings), 0.0, 0.0]])
 
     cases = [Case(INITIAL, Injection("crash a", None, (), 0))]
-    sample = SimpleNamespace(settings=(), cases=cases, measure=measure)
+    sample = SimpleNamespace(settings=(), cases=cases, measure=measure, has_overlaps=True)
     evaluator = FixEvaluator(design, map, profile=profile)
     evaluator.seeds = range(trials)
     return StepSearch(evaluator, sample, [], SearchHistory(original_s=1000, samples=[sample]))
@@ -162,11 +162,22 @@ def test_the_recipe_gives_up_no_site():
     assert {"east", "west"} <= set(Design.of(design, recipe.settings).spec.sites)
 
 
-def test_a_store_without_a_failover_gets_the_fixes_of_its_findings():
+@pytest.mark.parametrize(
+    ("store", "manager"),
+    [
+        ("redis: {kv: [a]}", "sentinel"),
+        ("redis: {kv: [a, c]}", "sentinel"),
+        ("mysql: {kv: [a, c]}", "orchestrator"),
+    ],
+)
+def test_a_store_without_a_failover_gets_one(store, manager):
     """A lone Redis would get only `appendonly`, and stay a single point of failure."""
-    alone = parse_design("hosts: [a, b]\nredis: {kv: [a]}\napplications: {web: [b]}")
-    assert lacks_failover(make_search(alone).evaluator, ())
-    assert not lacks_failover(make_search(SHOP).evaluator, ())
+    design = parse_design(f"hosts: [a, b, c]\n{store}\napplications: {{web: [b]}}")
+    evaluator = make_search(design).evaluator
+    settings = build_recipe(evaluator).settings
+
+    assert list_fatal_deaths(evaluator) and not list_fatal_deaths(evaluator, settings)
+    assert getattr(Design.of(design, settings).spec, manager)
 
 
 def test_a_recipe_without_a_gain_gets_no_annual_estimate(monkeypatch):
@@ -183,7 +194,7 @@ def test_a_design_without_a_sample_gets_that_of_its_recipe():
     design = Design.of(YARDSTICK / "galera-proxysql.yaml")
     profile = sengu.profile({"faults": {"crash": {"fault": "kill", "on": "stores", "mtbf": "1y"}}})
     search = make_search(design, profile=profile.spec)
-    search.sample.cases = []
+    search.sample.has_overlaps = False
     search.sample.year = None
 
     recipe = recipe_estimates.sample_recipe(search, build_recipe(search.evaluator))
