@@ -12,7 +12,6 @@ resume                  continue an interrupted study
 sensitivity             rank parameters by their effect; returns Sensitivity
 inject                  inject faults at given times; returns Trials
 faults                  the effect of each single fault on a design; returns Faults
-improve                 propose and rank changes to a design; returns Improvements
 tune                    recommend timeouts; returns Tuning
 learn                   fit a Profile to your outage history: exports, lists, boot records
 board                   an interactive web page for a design, until Ctrl-C; returns Board

@@ -37,7 +37,7 @@ PANELS: Final[Mapping[str, Sequence[str]]] = {
 """The groups of commands that ``sengu --help`` describes, in order."""
 
 OTHER_COMMANDS: Final[Mapping[str, Sequence[str]]] = {
-    "Change a design": ("improve", "tune", "sensitivity", "board", "plan"),
+    "Change a design": ("tune", "sensitivity", "board", "plan"),
     "Estimate your failure rates": ("learn",),
     "Inspect stored results": ("resume", "incidents", "replay", "shrink"),
     "Advanced": ("schema",),

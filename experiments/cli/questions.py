@@ -45,7 +45,6 @@ from sengu.experiments.commands.board.question import board
 from sengu.experiments.commands.check.question import check
 from sengu.experiments.commands.draft.question import design
 from sengu.experiments.commands.faults.question import faults
-from sengu.experiments.commands.improve.question import improve
 from sengu.experiments.commands.incidents.question import incidents, replay, shrink
 from sengu.experiments.commands.inject.question import inject
 from sengu.experiments.commands.learn.question import learn
@@ -67,7 +66,7 @@ if TYPE_CHECKING:
 QUESTIONS: Final[tuple[Question, ...]] = tuple(
     vars(function)["question"]
     for function in (
-        *(look, faults, improve, tune, compare, plan, board, review, learn, check, design),
+        *(look, faults, tune, compare, plan, board, review, learn, check, design),
         *(run, sweep, sensitivity, inject, resume, incidents, replay, shrink, plot),
     )
 )

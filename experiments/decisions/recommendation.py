@@ -1,4 +1,4 @@
-"""The rule that recommends a design, for `compare`, `review`, `improve` and the board.
+"""The rule that recommends a design, for `compare`, `review` and the board.
 
 A design that dominates all others in the headline metrics is recommended (see ``dominance.py``).
 With ``--decide``, only the chosen metric counts, and the recommendation states the design's

@@ -598,31 +598,6 @@ def propose_host_move(design: DesignSpec, system: System) -> Iterator[ProposedCh
                 )
 
 
-def propose_fewer_replicas(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose removing one of several replicas, if its host is needed for nothing else."""
-    for path, name, block in groups_of(design, system):
-        replicas_key = block.short_form[1]
-        replicas = getattr(block, replicas_key)
-        needed = {
-            program.host
-            for program in design.programs()
-            if program.text and (program.group != name or is_voter(program.system))
-        }
-        spare = [host for host in replicas if host not in needed]
-        if len(replicas) > 1 and spare:
-            remaining = [host for host in replicas if host != spare[-1]]
-            text = f"Remove the {_replica_term(block)} of {name} on {spare[-1]}"
-            if design.hosts[spare[-1]].pod:
-                text = f"Set the number of pods of {name} to {len(replicas)}"
-            yield ProposedChange(
-                text,
-                (_format_list_setting(f"{path}.{replicas_key}", remaining),),
-                "hosts",
-                changes_topology=True,
-                kind=ChangeKind.MOVE,
-            )
-
-
 def _choose_replica_host(
     design: DesignSpec, store: str, site: str
 ) -> tuple[str, str, tuple[str, ...]]:

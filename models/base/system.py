@@ -91,8 +91,8 @@ def label_route(event: str, fields: Fields) -> str:
     return f"routes to {' and '.join(hosts)}" if hosts else "routes to no server"
 
 
-Harm = Literal["outage", "split brain", "lost writes", "hosts"]
-"""The harm that a change may reduce, named as in a finding; ``hosts`` for cost savings."""
+Harm = Literal["outage", "split brain", "lost writes"]
+"""The harm that a change may reduce, named as in a finding."""
 
 
 class ChangeKind(IntEnum):

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.changes import (
     describe_location,
     new_host,
-    propose_fewer_replicas,
     propose_replica,
     propose_supervisor,
     round_trip_ns,
@@ -202,7 +201,6 @@ MYSQL: Final = System(
     changes=(
         propose_orchestrator,
         propose_monitored_replica,
-        propose_fewer_replicas,
         propose_semi_sync,
         propose_lossless_semi_sync,
         propose_semi_sync_timeout,

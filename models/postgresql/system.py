@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.changes import propose_fewer_replicas, propose_replica, propose_supervisor
+from sengu.models.base.changes import propose_replica, propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.system import HALTED, ProposedChange, System, label_lost_writes
@@ -72,5 +72,5 @@ POSTGRESQL: Final = System(
     },
     marks={"writes-lost": label_lost_writes},
     facts=("wal-per-write",),
-    changes=(propose_replica, propose_fewer_replicas, propose_restart_without_patroni),
+    changes=(propose_replica, propose_restart_without_patroni),
 )

@@ -11,7 +11,6 @@ from sengu.models.base.changes import (
     list_new_hosts,
     move_host,
     new_host,
-    propose_fewer_replicas,
     propose_replica,
     propose_supervisor,
     reroute_clients,
@@ -245,7 +244,6 @@ REDIS: Final = System(
     changes=(
         propose_sentinels,
         propose_replica,
-        propose_fewer_replicas,
         propose_min_replicas,
         propose_append_only,
         propose_fsync,

@@ -38,7 +38,6 @@ COMMANDS: Final = {
     "1-store": "run 1-store.yaml --profile evidence-2026",
     "10-stores": "run 10-stores.yaml --profile evidence-2026",
     "100-hosts": "run 100-hosts.yaml --profile evidence-2026",
-    "improve": "improve mysql.yaml",
     "review": "review mysql.yaml --out review.html",
     "compare": "compare readme.yaml sentinel-3-hosts --profile two-regions",
     "sweep": "sweep readme.yaml --profile two-regions --vary sentinel.shop.quorum=1,2,3",

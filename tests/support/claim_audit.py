@@ -1,4 +1,4 @@
-"""An audit of the claims of `faults`, `faults --find` and `improve`, on random designs.
+"""An audit of the claims of `faults` and `faults --find`, on random designs.
 
 Each claim is checked by new simulations through the public interface, not by the code that made it.
 """
@@ -18,12 +18,9 @@ from random import Random
 from typing import Any, Final, NamedTuple, get_args
 
 import sengu
-from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.cli import main
-from sengu.experiments.fmea.differences.evaluator import TRIALS as FULL_TRIALS
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
 from sengu.experiments.fmea.tables.replay_commands import finding_command
-from sengu.experiments.fmea.trials.clauses import describe_fault
 from sengu.experiments.fmea.trials.survey import FaultOutcome
 from sengu.models.base.spec.blocks import iter_blocks
 from sengu.models.base.spec.quantities import file_key
@@ -33,7 +30,6 @@ TRIALS: Final = 3
 MAX_HOSTS: Final = 5
 SEARCH_BUDGET: Final = 150
 GOALS: Final = {"split-brain": "split brain", "lost-writes": "lost writes"}
-OTHER_SEED: Final = 1000
 LASTING: Final = ("after repair", "by a person")
 
 OTHER_VALUES: Final = ("0", "1", "2", "5", "yes", "no", "1s", "4s", "20s", "infinite")
@@ -173,37 +169,7 @@ class Audit:
         goal, harm = [*GOALS.items()][self.seed // 5 % len(GOALS)]
         result = sengu.faults(self.path, find=goal, budget=SEARCH_BUDGET, workers=1)
         for chain in result.chains:
-            command, remedy = chain["command"], chain["remedy"]
-            yield from self._check_cause(command, harm, chain["harm"], chain["cause"])
-            if remedy:
-                changed, text = tuple(remedy["settings"]), f"{command}: {remedy}"
-                harms, limit = replay_command(command, *changed), result.json()["threshold"]
-                is_fixed = harms is not None and harms[harm] <= max(limit, 1.01 * remedy["harm"])
-                yield Claim("version", self._has_options(changed), text)
-                yield Claim("effect", is_fixed, text)
-                # With fewer trials, a fault that lasts in some of them could seem new or be missed.
-                before, after = (self._outcomes(each, FULL_TRIALS) for each in ((), changed))
-                stated = self._faults_named_in(remedy["costs"], changed)
-                yield from self._check_costs(before, after, stated, text)
-
-    def check_improvements(self) -> Iterator[Claim]:
-        """Check the changes of `sengu.improve`; their benefit is estimated with another seed."""
-        result = sengu.improve(self.path, workers=1)
-
-        def estimate(settings: tuple[str, ...]) -> YearlyTotal:
-            options = {"profile": result.profile, "seed": OTHER_SEED, "settings": settings}
-            return sengu.faults(self.path, **options).year
-
-        baseline = estimate(())
-        for variant in result.found.helpful[:SHOWN]:
-            year, changed = estimate(variant.settings), variant.settings
-            yield Claim("version", self._has_options(changed), variant.text)
-            for harm in variant.reduced_harms(result.found.baseline):
-                is_less = year.mean_of(harm) < baseline.mean_of(harm)
-                yield Claim("effect", is_less, f"{variant.text}: {harm.name}")
-            stated = {regression.fault for regression in variant.regressions}
-            after = self._outcomes(changed)
-            yield from self._check_costs(self._outcomes(), after, stated, variant.text)
+            yield from self._check_cause(chain["command"], harm, chain["harm"], chain["cause"])
 
     def _check_cause(self, command: str, harm: str, stated: float, cause: str) -> Iterator[Claim]:
         """Check that a replay shows the stated harm, and that each named setting matters."""
@@ -234,16 +200,6 @@ class Audit:
             if any(trial.serving in LASTING for trial in after[fault].trials)
         }
         yield Claim("keeps redundancy", not lost, f"{text} {sorted(lost)}")
-
-    def _faults_named_in(self, costs: Iterable[str], settings: tuple[str, ...]) -> set[str]:
-        """Return the faults of a changed design that are mentioned in ``costs``."""
-        design = self._table(settings).design.spec
-        costs = [cost.replace(" (a rare fault)", "") for cost in costs]
-        return {
-            outcome.fault
-            for outcome in self._outcomes(settings).values()
-            if any(cost.startswith(f"when {describe_fault(outcome, design)}, ") for cost in costs)
-        }
 
     def _has_one_instance(self) -> bool:
         applications = sengu.design(self.path).spec.applications.values()

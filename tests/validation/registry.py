@@ -8,7 +8,6 @@ from typing import Final, NamedTuple
 
 from tests.validation.advice.suite import validate_advice
 from tests.validation.consistency.engines import validate_engines
-from tests.validation.consistency.improvements import validate_improvements
 from tests.validation.consistency.incident_mode import validate_incident_mode
 from tests.validation.consistency.interruptions import TRIALS as INTERRUPTIONS
 from tests.validation.consistency.interruptions import validate_interruptions
@@ -136,10 +135,6 @@ VALIDATIONS: Final[dict[str, Validation]] = {
     "incident-mode": Validation(
         "A large sample of the annual model against whole years",
         lambda settings: validate_incident_mode(workers=settings.workers),
-    ),
-    "improvements": Validation(
-        "The top proposals of sengu improve against an exhaustive search",
-        lambda settings: validate_improvements(workers=settings.workers),
     ),
     "interruptions": Validation(
         "Studies that are killed and resumed",

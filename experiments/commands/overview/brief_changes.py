@@ -94,8 +94,6 @@ def _give_reason(step: Proposal, plan: Plan) -> str:
         return f"for step {served[0]}"
     if change.kind is ChangeKind.WRITE_GUARD:
         return _REASONS[SPLIT_BRAIN.name]
-    if change.against == "hosts":
-        return "for fewer hosts"
     return _REASONS[METRIC_OF_HARM[change.against].name]
 
 

@@ -63,11 +63,11 @@ def find_best_saving(
 
 
 def _propose_changes(design: DesignSpec) -> Iterator[ProposedChange]:
-    """Yield maintenance-specific changes, and the changes of `sengu improve` that add no host."""
+    """Yield maintenance-specific changes, and the systems' proposals that add no host."""
     for system in SYSTEMS:
         kinds = (kind for kind in system.changes if kind is not propose_more_voters)
         changes = (change for kind in kinds for change in kind(design, system))
-        yield from (change for change in changes if not change.struck and change.against != "hosts")
+        yield from (change for change in changes if not change.struck)
     for name, group in design.redis.items():
         if 0 < len(group.replicas) <= group.min_replicas_to_write:
             fewer = len(group.replicas) - 1

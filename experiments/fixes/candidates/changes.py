@@ -45,7 +45,7 @@ def candidate_fixes(design: DesignSpec, harms: Sequence[Harm]) -> list[ProposedC
     First come the proposals for these harms, then options reset to their defaults, safeguards,
     timers, and all other proposals. Options come before changes to the topology.
     """
-    proposed = [change for change in proposed_changes(design) if change.against != "hosts"]
+    proposed = proposed_changes(design)
     proposed.sort(key=lambda change: (measure_change(change), adds_second_site(design, change)))
 
     changes: list[ProposedChange] = []

@@ -295,7 +295,7 @@ def describe_unfixed(plan: Plan, *, with_reasons: bool = False) -> Iterator[str]
     else:
         has_changes = plan.steps or any(finding.remedy for finding in plan.findings)
         change = "further change" if has_changes else "change"
-        yield f"No {change} worth making was found for finding {numbers}; sengu improve tries more."
+        yield f"No {change} worth making was found for finding {numbers}."
 
 
 def _join_numbers(numbers: Iterable[int], conjunction: str = "and") -> str:

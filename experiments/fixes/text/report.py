@@ -1,4 +1,4 @@
-"""Render the recommended changes in full, for ``faults``, ``improve`` and ``--all``."""
+"""Render the recommended changes in full, for ``faults`` and ``--all``."""
 
 from __future__ import annotations
 

@@ -83,9 +83,6 @@ class Budget(NamedTuple):
 QUICK: Final = Budget(findings=3, screened=24, evaluated=3, pairs=2, partners=10)
 """Heuristic: the budget of a first answer."""
 
-THOROUGH: Final = Budget(findings=5, screened=60, evaluated=4, pairs=4, partners=20)
-"""Heuristic: the budget of `sengu improve`."""
-
 
 Settings = tuple[str, ...]
 """The ``--set`` arguments of a change."""

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 NOT_IDENTIFIED: Final = "not identified"
 
-NO_FIX: Final = "A short search found none; sengu improve tries more changes."
+NO_FIX: Final = "A short search found none."
 
 NOT_SEARCHED: Final = "No search for a fix was run."
 

@@ -49,7 +49,6 @@ RUNS = {
     "list": ("list", "deck-redis"),
     "show": ("show lone.yaml", "master: a"),
     "design": ("design --template patroni", "patroni:"),
-    "improve": (f"improve near.yaml {STUDY}", "downtime"),
     "tune": (f"tune pair.yaml {STUDY} --vary down-after-milliseconds=5s,30s", "down-after"),
     "sensitivity": (f"sensitivity near.yaml {STUDY} --years 2 --vary hosts.a.boot=1min,1h", "boot"),
     "plan": ("plan pair.yaml --host b --repeat 1", "reboot"),

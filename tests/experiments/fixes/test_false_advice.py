@@ -7,7 +7,6 @@ import pytest
 import sengu
 from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.commands.faults.search.goals import GOALS
-from sengu.experiments.commands.improve import answer as improve
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.base.instructions import format_steps
 from sengu.experiments.fixes.separate.attribution import find_responsible_options
@@ -239,16 +238,6 @@ def test_a_harmful_change_is_rejected_with_its_figures():
         "“Fail over”, does more harm than good over a year: downtime falls from 10 min to 5 min, "
         "but split brain rises from 0 s to 20 min"
     )
-
-
-def test_improve_does_not_advise_moving_a_weakness(monkeypatch):
-    """`improve` would recommend a replica that `sengu FILE` rejects."""
-    finding = complete(SYNCHRONOUS, "down pg2")
-    change = finding.rejected.change
-    monkeypatch.setattr(improve, "complete_findings", lambda *_: iter([finding]))
-    improvements = sengu.improve(SYNCHRONOUS, "no-faults", workers=1)
-    assert not improvements.rows
-    assert f"Only moves a weakness elsewhere: {change.text}" in " ".join(str(improvements).split())
 
 
 def test_a_fix_that_leaves_no_master_does_not_promise_one():

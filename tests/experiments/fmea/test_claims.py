@@ -22,13 +22,6 @@ def test_no_claim_is_false(seed: int, tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("seed", seeds_by_tier(range(0, DESIGNS, 5), merge=0, nightly=2))
 def test_no_claim_about_a_chain_is_false(seed: int, tmp_path: Path) -> None:
-    """`faults --find` would print a chain that does not replay, or a fix that does not stop it."""
+    """`faults --find` would print a chain that does not replay, or blame a harmless setting."""
     claims = Audit(seed, tmp_path).run(Audit.check_chains)
-    assert [claim for claim in claims if not claim.is_true] == []
-
-
-@pytest.mark.parametrize("seed", seeds_by_tier(range(1, DESIGNS, 13), merge=0, nightly=1))
-def test_no_claim_about_an_improvement_is_false(seed: int, tmp_path: Path) -> None:
-    """`improve` would recommend a change whose benefit was chance, or whose cost it omits."""
-    claims = Audit(seed, tmp_path).run(Audit.check_improvements)
     assert [claim for claim in claims if not claim.is_true] == []

@@ -25,7 +25,6 @@ from sengu.sim.engine import Kernel
         "faults deck-redis --profile cloud-2015",
         "review deck-redis",
         "review deck-redis --years 2",
-        "improve deck-redis",
         "tune deck-redis",
     ],
 )

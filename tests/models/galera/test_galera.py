@@ -231,7 +231,7 @@ def test_no_node_is_drawn_as_a_master() -> None:
 
 
 def test_a_single_proxysql_is_proposed_beside_each_application() -> None:
-    """If this fails, `sengu improve` would miss the one host whose loss stops everything."""
+    """If this fails, sengu would miss the one host whose loss stops everything."""
     design = sengu.design(BEHIND_ONE_PROXYSQL)
     (change,) = propose_local_proxies(design.spec, PROXYSQL)
     better = sengu.Design.of(design, change.settings).spec

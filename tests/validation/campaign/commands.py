@@ -27,7 +27,6 @@ _SLOW: Final = (
     f"compare design.yaml alternative.yaml {_STUDY}",
     f"sweep design.yaml {_STUDY} --vary applications.web.restart=1s,1min",
     f"review design.yaml alternative.yaml {_STUDY}",
-    f"improve design.yaml {_STUDY}",
     f"tune design.yaml {_STUDY}",
     "plan design.yaml --repeat 1 --workers 1",
     "faults design.yaml --find split-brain --budget 100 --workers 1",

@@ -76,7 +76,7 @@ ROUNDS: Final[dict[str, Round]] = {
 
 
 ADVICE: Final = ("sentinel", "watchdog", "semi-sync")
-"""Recommendations of ``sengu improve`` that need a second step (``advice.py``)."""
+"""Recommendations of sengu that need a second step (``advice.py``)."""
 
 COLUMNS: Final = ("round", "foretold_s", "measured_s", "writes_lost", "took_s")
 

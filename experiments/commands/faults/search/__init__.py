@@ -15,7 +15,6 @@ explore.py     the search loop
 shrinking.py   minimises a harmful chain, and names its mechanism
 window.py      the time window of the last fault
 rate.py        the annual rate of a chain under a profile
-remedy.py      the smallest design change that removes or limits a chain
 story.py       a short timeline of a chain
 answer.py      the result, as text and as JSON
 preview.py     a short search for any harm, for `sengu FILE` and the review page

@@ -6,18 +6,15 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.experiments.api.answer import ExitStatus, Rows
-from sengu.experiments.api.display import WIDTH, Verbatim
+from sengu.experiments.api.display import Verbatim
 from sengu.experiments.commands.faults.search.chain import Chain, format_as_seconds
 from sengu.experiments.commands.faults.search.experiment import WORLDS, Run
 from sengu.experiments.commands.faults.search.explore import ChainSearch
 from sengu.experiments.commands.faults.search.goals import Goal
 from sengu.experiments.commands.faults.search.rate import YearlyRate
-from sengu.experiments.commands.faults.search.remedy import ChainRemedy
 from sengu.experiments.commands.faults.search.shrinking import mechanism_of
 from sengu.experiments.commands.faults.search.story import build_story
 from sengu.experiments.commands.faults.search.window import Window
-from sengu.experiments.config_files.base.instructions import format_steps
-from sengu.experiments.fmea.differences.regressions import list_costs, summarise_costs
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.spec.completion import leaves
@@ -40,7 +37,7 @@ _RAREST_PER_YEAR: Final = 1e-6
 """Lower rates are not distinguished in text."""
 
 DETAIL_INDENT: Final = 11
-"""The number of columns before the text of a chain's details, including a label such as "Fix:"."""
+"""The number of columns before the text of a chain's details, including a label such as "Rate:"."""
 
 
 class ChainFinding(NamedTuple):
@@ -54,7 +51,6 @@ class ChainFinding(NamedTuple):
     window: Window | None
     rate: YearlyRate
     cause: Cause
-    remedy: ChainRemedy | None = None
 
 
 class FaultChains(Rows):
@@ -65,8 +61,8 @@ class FaultChains(Rows):
         searched: the number of chains that were tried.
         chains, rows: a dict for each chain, shortest first. ``faults``, ``until`` and ``seed`` are
             arguments for `sengu.inject`, ``command`` replays the chain, and ``harm`` is in seconds
-            or writes. Other keys are ``story``, ``cause``, ``window_s``, ``per_year`` with
-            its 95 % interval ``per_year_low`` and ``per_year_high``, and ``remedy``.
+            or writes. Other keys are ``story``, ``cause``, ``window_s``, and ``per_year`` with
+            its 95 % interval ``per_year_low`` and ``per_year_high``.
         crashes: chains on which the simulator failed; their harm is unknown.
     """
 
@@ -166,7 +162,7 @@ class FaultChains(Rows):
         return self._parts(everything=False)
 
     def everything(self) -> Iterable[str]:
-        """Yield the output of ``--all``: every chain, with its timeline and its fix's lines."""
+        """Yield the output of ``--all``: every chain, with its timeline."""
         return self._parts(everything=True)
 
     def _parts(self, *, everything: bool) -> Iterator[str]:
@@ -271,14 +267,6 @@ class FaultChains(Rows):
         if in_full or finding.rate.per_year:
             yield f"Rate:   {_rate_text(finding.rate, self._profile)}"
 
-        earlier_remedies = [other.remedy for other in earlier]
-        if finding.remedy is None:
-            yield "Fix:    none of the simulated changes removes or limits it"
-        elif finding.remedy in earlier_remedies:
-            yield f"Fix:    as for {earlier_remedies.index(finding.remedy) + 1}"
-        else:
-            yield from _remedy_lines(finding.remedy, self._goal, with_steps=everything)
-
         yield f"Replay: {self._command(finding.run.chain)}"
 
     def _row(self, finding: ChainFinding) -> dict[str, Any]:
@@ -297,7 +285,6 @@ class FaultChains(Rows):
             "window_s": None if finding.window is None else list(finding.window),
             **_export_rate(finding.rate),
             "faults_without_rate": list(finding.rate.assumed),
-            "remedy": None if finding.remedy is None else _export_remedy(finding.remedy),
         }
 
     def _command(self, chain: Chain) -> str:
@@ -334,21 +321,6 @@ def _export_rate(rate: YearlyRate) -> dict[str, float | None]:
     return {key: float(f"{per_year:.2g}") for key, per_year in rates.items()}
 
 
-def _export_remedy(remedy: ChainRemedy) -> dict[str, Any]:
-    """Return a remedy as plain values."""
-    return {
-        "text": remedy.change.text,
-        "settings": list(remedy.change.settings),
-        "apply": [step.to_json() for step in remedy.steps],
-        "searched": remedy.searched,
-        "harm": round(remedy.harm, 3),
-        "remaining": None if remedy.remaining is None else list(remedy.remaining.chain.texts),
-        "crashed": remedy.crashed,
-        "costs": list(list_costs(remedy.change, remedy.regressions)),
-        "alternatives": [list(other.settings) for other in remedy.alternatives],
-    }
-
-
 def _format_title(run: Run, goal: Goal) -> str:
     """Return a chain's name and its harm, such as ``isolate db1: 500 writes lost``."""
     return f"{run.chain.name}: {goal.amount_text(run.harm)}"
@@ -377,39 +349,6 @@ def _format_frequency(rate: YearlyRate) -> str:
     if rate.low < _RAREST_PER_YEAR:
         return f"at most once in {short_number(1 / rate.high)} years"
     return f"once in {short_number(1 / rate.high)} to {short_number(1 / rate.low)} years"
-
-
-def _remedy_lines(remedy: ChainRemedy, goal: Goal, *, with_steps: bool) -> Iterator[str]:
-    """Yield a fix, how to apply and simulate it, the harm that remains, and its cost."""
-    change = remedy.change
-    yield f"Fix:    {change.text}"
-
-    steps = [step for step in remedy.steps if with_steps or step.is_risk]
-    for line in format_steps(steps, WIDTH - DETAIL_INDENT):
-        yield f"        {line}"
-
-    arguments = []
-    for setting in change.settings:
-        arguments += ["--set", setting]
-    yield "        # to simulate it:"
-    yield f"        {local_shell.join(arguments)}"
-
-    if remedy.harm:
-        yield f"        That only limits the harm: {goal.amount_text(remedy.harm)} at worst."
-    elif remedy.remaining is None:
-        yield f"        With it, a new search finds no such harm in {remedy.searched:,} chains."
-    else:
-        faults = "; ".join(remedy.remaining.chain.texts)
-        amount = goal.amount_text(remedy.remaining.harm)
-        yield f"        With it, another chain remains: {faults} ({amount})"
-    if remedy.crashed:
-        yield f"        With it, the simulator failed on {pluralise(remedy.crashed, 'chain')}."
-
-    cost = summarise_costs(change, remedy.regressions)
-    if cost:
-        yield f"Cost:   {cost}"
-    if change.note:
-        yield f"Note:   {change.note}"
 
 
 def describe_interrupted(search: ChainSearch, called: Sequence[str]) -> Iterator[str]:

@@ -27,7 +27,6 @@ from sengu.experiments.commands.faults.search.experiment import Experiment, Run,
 from sengu.experiments.commands.faults.search.explore import ChainSearch
 from sengu.experiments.commands.faults.search.goals import GOALS, Goal
 from sengu.experiments.commands.faults.search.rate import yearly_rate
-from sengu.experiments.commands.faults.search.remedy import find_remedies
 from sengu.experiments.commands.faults.search.shrinking import drop_faults, shorten_faults
 from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.commands.faults.search.story import cause_of
@@ -51,13 +50,6 @@ BEYOND_SINGLES: Final = 1000
 """Heuristic: the default budget leaves at least this many chains after all single faults."""
 
 MAX_BUDGET: Final = 10_000_000
-
-REMEDY_SHARE: Final = 10
-"""Heuristic: the budget is divided by this for the search that verifies a remedy."""
-
-
-MIN_REMEDY_BUDGET: Final = 50
-"""The smallest number of chains for the search that verifies a remedy."""
 
 
 def find_chains(
@@ -88,7 +80,6 @@ def find_chains(
     search = ChainSearch(experiment, FaultSpace(design.spec), depth, singles_first=True)
     if budget is None:
         budget = max(BUDGET, search.untried_single_count + BEYOND_SINGLES)
-    remedy_budget = max(budget // REMEDY_SHARE, MIN_REMEDY_BUDGET)
 
     with (
         _print_chains_on_interrupt(search, called),
@@ -106,11 +97,8 @@ def find_chains(
 
         evaluator = FixEvaluator(design, map_over, seed=seed)
         findings = [_verify_cause(finding, experiment, evaluator) for finding in findings]
-        runs = [finding.run for finding in findings]
-        remedies = find_remedies(evaluator, search, runs, remedy_budget, map_over)
     release_worlds()
 
-    findings = [finding._replace(remedy=remedies.get(finding.run.chain)) for finding in findings]
     return FaultChains(design, search, findings, rates.name, called)
 
 

@@ -299,7 +299,7 @@ def test_the_hook_of_a_chart_makes_a_drain_cheap() -> None:
 
 
 def test_proposed_changes_are_expressible_in_a_manifest() -> None:
-    """If this fails, `improve` would propose a replica on a given host, or a watchdog for a pod."""
+    """If this fails, sengu would propose a replica on a given host, or a watchdog for a pod."""
     for text in (cnpg("instances: 2"), ZALANDO):
         design = draft_design(text)
         changes = [
@@ -316,7 +316,7 @@ def test_proposed_changes_are_expressible_in_a_manifest() -> None:
 
 
 def test_every_command_accepts_a_manifest(tmp_path: Path) -> None:
-    """`faults`, `compare` and `improve` accept a manifest that describes a whole design."""
+    """`faults` and `compare` accept a manifest that describes a whole design."""
     (tmp_path / "two.yaml").write_text(cnpg("instances: 2"))
     design = Design.of(tmp_path / "two.yaml")
     assert (design.name, len(design.spec.postgresql["orders"].hosts)) == ("two", 2)
@@ -351,7 +351,7 @@ def test_a_runbook_switches_over_and_lifts_a_single_instances_budget() -> None:
 
 
 def test_a_shorter_lease_is_proposed_with_the_operators_option() -> None:
-    """`improve` proposes a shorter lease, because each failover waits for the lease."""
+    """The search proposes a shorter lease, because each failover waits for the lease."""
     design = draft_design(RESOURCES["Crunchy Data"])
     (change,) = propose_default_lease(design, PATRONI)
     assert "leaderLeaseDurationSeconds" in change.text

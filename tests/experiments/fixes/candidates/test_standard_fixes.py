@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import pytest
 
+from sengu.experiments.api.designs import Design
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.assembly.reading import parse_configs
 from sengu.experiments.config_files.base.instructions import format_steps
-from sengu.experiments.fixes.candidates.changes import candidate_fixes
+from sengu.experiments.fixes.candidates.changes import candidate_fixes, proposed_changes
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
 from sengu.experiments.spec.configs.drafts.build import draft_yaml
 from sengu.models.base.system import ProposedChange
 from tests.support.short_trials import downtime_s, parse_design, run_faults
@@ -107,3 +109,11 @@ def test_the_printed_track_script_is_read_back() -> None:
     read = parse_design(draft_yaml(Deployment(configs))).keepalived["address"].track_script
     expected = after.keepalived["vip"].track_script["haproxy"]
     assert read["haproxy"].model_dump(exclude={"of"}) == expected.model_dump(exclude={"of"})
+
+
+@pytest.mark.parametrize("name", ["patroni-2-sites", "deck-mysql", "sentinel-2-hosts"])
+def test_each_proposed_change_is_valid(name: str) -> None:
+    """A useful change would be dropped silently because the resulting design is invalid."""
+    evaluator = FixEvaluator(Design.of(name), map)
+    for change in proposed_changes(evaluator.design.spec):
+        assert evaluator.build(Scenario(change.settings)), change.text

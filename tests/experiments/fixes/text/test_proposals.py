@@ -70,7 +70,7 @@ def test_a_fix_of_two_findings_has_one_row_and_one_warning(finding):
         "In the trial of finding 3, all is well. It does not help when host b dies. "
         "Needs: 1 more host; power control that survives a partition. "
         "Warning: it can stop the cluster. "
-        "No further change worth making was found for finding 2; sengu improve tries more."
+        "No further change worth making was found for finding 2."
     )
     assert print_changes(fixed, helped, everything=True).count("watchdog:") == 1
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Apply advice from `sengu improve` on real servers, first without and then with its prerequisites.
+"""Apply advice from sengu on real servers, first without and then with its prerequisites.
 
     advice.py watchdog --work FOLDER     # as root; image.sh creates FOLDER/image
 

@@ -17,12 +17,10 @@ from sengu.experiments.commands.faults.search.experiment import Experiment
 from sengu.experiments.commands.faults.search.explore import ChainSearch
 from sengu.experiments.commands.faults.search.goals import GOALS
 from sengu.experiments.commands.faults.search.preview import preview
-from sengu.experiments.commands.faults.search.remedy import find_remedies
 from sengu.experiments.commands.faults.search.shrinking import drop_faults, mechanism_of
 from sengu.experiments.commands.faults.search.space import VARIANTS, FaultSpace
 from sengu.experiments.commands.faults.search.story import build_story
 from sengu.experiments.commands.faults.search.window import find_window
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.simulation.trials.trial import Trial
 from sengu.models.assembly.faults.kinds import FAULT_KINDS
 from sengu.sim.clock import NS_PER_S
@@ -96,7 +94,6 @@ def test_a_chain_is_replayed_by_its_command(capsys: pytest.CaptureFixture[str]) 
     assert len(chain["faults"]) == 1
     assert any("two masters" in line for line in chain["story"])
     assert "min-replicas-to-write is 0" in chain["cause"]
-    assert isinstance(chain["remedy"]["costs"], list)
     assert main([*shlex.split(chain["command"])[1:], "--json"]) == 0
     (store,) = json.loads(capsys.readouterr().out)["stores"].values()
     assert store["split_brain_s"] == pytest.approx(chain["harm"], abs=0.001)
@@ -109,47 +106,6 @@ def test_an_empty_result_says_what_was_searched(capsys: pytest.CaptureFixture[st
     text = " ".join(capsys.readouterr().out.split())
     assert "none in 12 chains of up to 1 fault" in text
     assert "safe" not in text
-
-
-@pytest.mark.parametrize(
-    ("design", "harm", "fault", "setting"),
-    [
-        (SHOP, "split-brain", step("isolate", "a", 60, 90), "min-replicas-to-write=1"),
-        (GALERA, "split-brain", step("isolate", "a", 60, 90), "galera.db.pc-ignore-sb=no"),
-        (STRICT_PAIR, "outage", step("isolate", "a", 60, 90), "use-pg-rewind=yes"),
-        (CLUSTER, "lost-writes", step("isolate", "a", 60, 90), "min-replicas-max-lag=2s"),
-        (SEMI_SYNC, "lost-writes", step("isolate", "a", 60, 90), "source-timeout=infinite"),
-    ],
-    ids=["proposed", "reset", "no-weakening", "cluster", "safeguard"],
-)
-@pytest.mark.usefixtures("few_trials")
-def test_a_remedy_removes_the_chain(design: str, harm: str, fault: ChainStep, setting: str) -> None:
-    """Users would miss the obvious fix, or be told to change a setting that does not help."""
-    loaded, chain = sengu.design(design), Chain((fault,), 0)
-    experiment = Experiment(loaded.spec, GOALS[harm]._replace(after_ns=120 * NS_PER_S))
-    search, run = ChainSearch(experiment, FaultSpace(loaded.spec), 1), experiment.run(chain)
-    assert experiment.is_harmful(run)
-    settings = find_remedies(FixEvaluator(loaded, map), search, [run], 2, map)[
-        chain
-    ].change.settings
-    assert any(value.endswith(setting) for value in settings), settings
-    assert not experiment._replace(design=sengu.Design.of(loaded, settings).spec).causes_harm(chain)
-
-
-@pytest.mark.usefixtures("few_trials")
-def test_a_remedy_keeps_redundancy_and_states_its_cost() -> None:
-    """With one replica, min-replicas-to-write alone would stop all writes when a host dies."""
-    design = sengu.design(SHOP.replace("replicas: [b, c]", "replicas: [b]"))
-    experiment = Experiment(design.spec, GOALS["split-brain"])
-    search, run = (
-        ChainSearch(experiment, FaultSpace(design.spec), 1),
-        experiment.run(Chain((BLIP,), 0)),
-    )
-    evaluator = FixEvaluator(design, map)
-    remedy = find_remedies(evaluator, search, [run], 1, map)[run.chain]
-    changed = sengu.Design.of(design, remedy.change.settings).spec.redis["shop"]
-    assert (changed.min_replicas_to_write, len(changed.replicas)) == (1, 2)
-    assert not any(regression.is_serious for regression in remedy.regressions)
 
 
 def test_an_interrupted_search_prints_its_chains(
@@ -174,20 +130,6 @@ def test_an_empty_result_names_the_assumed_safety_settings() -> None:
     """A design would pass on the strength of a setting that its author never wrote."""
     result = sengu.faults(SHOP.replace("quorum: 2, ", ""), find="outage", budget=1, workers=1)
     assert "sengu assumed: sentinel.shop.quorum=2" in " ".join(result.parts())
-
-
-@pytest.mark.usefixtures("few_trials")
-def test_a_remedy_does_not_turn_failover_off() -> None:
-    """Users would be told to pause Patroni, after which indeed no replica lacks a write."""
-    design = sengu.design("patroni-3-hosts").set("patroni.pg.synchronous-mode", True)
-    design = design.set("patroni.pg.synchronous-mode-strict", True)
-    hangs = (("a", 60, 120), ("b", 125, 60), ("c", 125, 60))
-    chain = Chain(tuple(step("hang", f"postgresql@{host}", *times) for host, *times in hangs), 0)
-    experiment = Experiment(design.spec, GOALS["lost-writes"]._replace(after_ns=60 * NS_PER_S))
-    search, run = ChainSearch(experiment, FaultSpace(design.spec), 1), experiment.run(chain)
-    assert experiment.is_harmful(run)
-    remedies = find_remedies(FixEvaluator(design, map), search, [run], 1, map)
-    assert not any("pause" in remedy.change.text for remedy in remedies.values())
 
 
 def test_a_blip_does_not_hide_a_long_split_brain() -> None:

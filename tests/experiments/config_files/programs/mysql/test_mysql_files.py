@@ -234,7 +234,7 @@ def test_options_of_the_other_plugin_do_nothing() -> None:
 
 
 def test_manual_failover_is_offered_orchestrator() -> None:
-    """`sengu improve` tries the change that removes the wait for an operator."""
+    """The search tries the change that removes the wait for an operator."""
     made = sengu.parse_design(draft_yaml(Deployment(read({"my.cnf": "[mysqld]\nsync_binlog = 0"}))))
     changed = [sengu.Design.of(made, one.settings).spec for one in proposed_changes(made.spec)]
     assert sum(bool(one.orchestrator) for one in changed) == 1

@@ -1,4 +1,4 @@
-"""Check that every change that ``sengu improve`` recommends was tested on the real programs."""
+"""Check that every change that sengu recommends was tested on the real programs."""
 
 from __future__ import annotations
 
