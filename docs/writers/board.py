@@ -33,7 +33,7 @@ def write() -> None:
             tab.drag("[data-host=witness]", "[data-site=ber]")
             tab.wait("document.body.dataset.phase == 'year'", 300)
             tab.click("[data-fault='cut ber-fra'] th")
-            tab.wait("document.querySelectorAll('#try, #steps :nth-child(2)').length == 2", 120)
+            tab.wait("!!document.querySelector('#steps :nth-child(2)')", 120)
             tab.click("#steps button:nth-child(2)")
             tab.picture(PICTURE)
         server.shutdown()

@@ -9,6 +9,7 @@ view.py        the drawing of a design, its editable parts and its problems
 edits.py       the page's edits (drag, add, rename, remove), applied to the design's text
 simulator.py   the worker processes and the cache of their results
 table.py       the table of faults, before and after a change
+steps.py      the recommended steps
 year.py        yearly downtime, split brain, lost writes and costs
 playback.py    the frames and steps of one fault
 page/          the client, as ES modules; ``main.js`` is the entry point

@@ -11,7 +11,7 @@ from sengu.experiments.figures.drawings.drawing import draw, service_status
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.figures.drawings.scene import ProcessState, Scene, record_scenes
 from sengu.experiments.figures.style import PALETTE
-from sengu.experiments.fmea.trials.survey import AFTER_NS
+from sengu.experiments.fmea.trials.survey import AFTER_NS, load_operators
 from sengu.experiments.phrases import join_first
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.simulation.trials.harm import harm_of
@@ -34,15 +34,17 @@ _FAULT, _ROLE, _REPAIR, _SERVICE, _VOTE, _PROCESS = range(6)
 
 
 def record_playback(
-    design: DesignSpec, commands: tuple[str, ...], seed: int, *, small: bool
+    design: DesignSpec, commands: tuple[str, ...], seed: int, *, small: bool, operators: str = ""
 ) -> dict[str, Any]:
     """Simulate fault commands and return their playback, with times since the first fault.
 
+    ``operators`` names the profile whose operators respond.
     Raises ValueError if a command is invalid.
     """
     faults = parse_script(design, commands)
     until_ns = max(fault.at_ns + (fault.lasts_ns or 0) for fault in faults) + AFTER_NS
-    trial, scenes = record_scenes(TrialConfig(design, faults, until_ns, seed))
+    config = TrialConfig(design, faults, until_ns, seed, people=load_operators(operators))
+    trial, scenes = record_scenes(config)
     end_s = to_seconds(trial.end_ns - trial.fault_ns)
     if scenes[-1].service == scenes[0].service:
         end_s = max(0.0, scenes[-1].at_s) + _MARGIN_S

@@ -5,20 +5,19 @@ from __future__ import annotations
 import warnings
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
-from itertools import chain, islice
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.annual.sources import list_sources
-from sengu.experiments.api.designs import Design, Profile
+from sengu.experiments.api.designs import Design, Profile, apply_change
 from sengu.experiments.api.prices import read_prices
 from sengu.experiments.commands.board.edits import apply_edit
 from sengu.experiments.commands.board.playback import record_playback
+from sengu.experiments.commands.board.steps import serialise_plan
 from sengu.experiments.commands.board.table import (
     FaultTable,
     list_faults_in_order,
-    make_finding_key,
     serialise_finding,
 )
 from sengu.experiments.commands.board.view import describe_design
@@ -30,18 +29,16 @@ from sengu.experiments.commands.board.year import (
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.review.differences import list_differences
 from sengu.experiments.commands.review.question import review
-from sengu.experiments.config_files.base.instructions import format_steps
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
-from sengu.experiments.fixes.separate.remedies import complete_findings
-from sengu.experiments.fixes.text.proposals import Proposal
-from sengu.experiments.fmea.analysis import Analysis, analyse, find_weaknesses
+from sengu.experiments.fixes.advice import plan_changes
+from sengu.experiments.fixes.plan import Plan
+from sengu.experiments.fixes.separate.causes import find_causes
+from sengu.experiments.fmea.analysis import Analysis, find_weaknesses
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
-from sengu.experiments.fmea.differences.remedy import Remedy
 from sengu.experiments.fmea.findings.finding import SHOWN
-from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.experiments.fmea.tables.source_table import list_share_rows
-from sengu.experiments.fmea.trials.survey import FaultOutcome, survey_with
+from sengu.experiments.fmea.trials.survey import survey_with
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.study.analysis.assumed_rates import KINDS
@@ -87,7 +84,7 @@ def _handle_start(board: BoardState, body: Body, send: Send) -> None:
 
 def _handle_remember(board: BoardState, body: Body, send: Send) -> None:
     if body["sent"] >= board.session.get("sent", 0):
-        board.session = {**body["session"], "sent": body["sent"]}
+        board.remember({**body["session"], "sent": body["sent"]})
 
 
 def _handle_view(board: BoardState, body: Body, send: Send) -> None:
@@ -142,9 +139,7 @@ def _handle_faults(board: BoardState, body: Body, send: Send) -> None:
     FaultTable(designs, send).simulate(map_over, simulator.seeds, profile)
 
 
-def _analyse(
-    board: BoardState, body: Body
-) -> tuple[FixEvaluator, list[FaultOutcome], YearlyTotal | None, Analysis]:
+def _analyse(board: BoardState, body: Body) -> tuple[FixEvaluator, YearlyTotal | None, Analysis]:
     """Analyse the active design; its table and its annual estimate are usually in the cache."""
     design, map_over = board.design(body["text"]), board.simulator.make_mapper(body["sent"])
     spec, profile = design.spec, _build_profile(board, body, design)
@@ -154,12 +149,12 @@ def _analyse(
         *_, year = board.simulator.estimate_year(spec, profile)
     evaluator = FixEvaluator(design, map_over, outcomes, profile=profile)
     weaknesses = find_weaknesses(evaluator, outcomes)
-    return evaluator, outcomes, year, analyse(evaluator, outcomes, weaknesses, year)
+    return evaluator, year, find_causes(evaluator, outcomes, weaknesses, year)
 
 
 def _handle_findings(board: BoardState, body: Body, send: Send) -> None:
     """Send the verdict, the sources and the first findings, as `sengu FILE` prints them."""
-    _, _, year, (verdict, findings) = _analyse(board, body)
+    _, year, (verdict, findings) = _analyse(board, body)
     send(
         {
             "verdict": verdict.summary,
@@ -169,31 +164,15 @@ def _handle_findings(board: BoardState, body: Body, send: Send) -> None:
     )
 
 
-def _handle_remedy(board: BoardState, body: Body, send: Send) -> None:
-    """Evaluate fixes for one finding; send its verified cause and the best fix, if any."""
-    evaluator, outcomes, _, (_, ranked) = _analyse(board, body)
-    unranked = filter(None, (build_finding(each, evaluator.design.spec) for each in outcomes))
-    matching = (
-        finding for finding in chain(ranked, unranked) if make_finding_key(finding) == body["key"]
-    )
-    for finding in islice(matching, 1):
-        # As in the other commands, prefer a fix that an earlier finding already uses.
-        earlier = ranked[: ranked.index(finding)] if finding in ranked[:SHOWN] else []
-        *_, completed = complete_findings([*earlier, finding], evaluator)
-        fix = _serialise_remedy(completed.remedy) if completed.remedy else {}
-        send({"details": completed.details, **fix})
+def _handle_steps(board: BoardState, body: Body, send: Send) -> None:
+    """Search for the steps of `sengu FILE`, and send each draft."""
+    evaluator, year, (_, findings) = _analyse(board, body)
 
+    def send_plan(plan: Plan, *, is_final: bool = False) -> None:
+        send(serialise_plan(plan, is_final=is_final))
 
-def _serialise_remedy(remedy: Remedy) -> Body:
-    annual = remedy.annual.text if remedy.annual else ""
-    results = tuple(filter(None, (f"In this trial, {remedy.result}.", annual)))
-    proposal = Proposal("", remedy, results=results)
-    return {
-        "text": proposal.title,
-        "remarks": [*proposal.list_remarks(everything=True)],
-        "settings": remedy.change.settings,
-        "lines": format_steps(remedy.steps),
-    }
+    plan = plan_changes(evaluator, findings, year, send_plan, with_details=False)
+    send_plan(plan, is_final=True)
 
 
 def _handle_year(board: BoardState, body: Body, send: Send) -> None:
@@ -220,12 +199,23 @@ def _handle_year(board: BoardState, body: Body, send: Send) -> None:
 
 
 def _handle_play(board: BoardState, body: Body, send: Send) -> None:
-    trial = board.design(body["text"]).spec, tuple(body["orders"]), int(body["seed"])
-    send(board.simulator.call("faults", partial(record_playback, *trial, small=body["small"])))
+    """Send a playback. Its ``settings`` move the masters, for a row after a failover."""
+    design = apply_change(board.design(body["text"]), tuple(body.get("settings", ()))).spec
+    work = partial(
+        record_playback,
+        design,
+        tuple(body["orders"]),
+        int(body["seed"]),
+        small=body["small"],
+        operators=body.get("operators", ""),
+    )
+    send(board.simulator.call("faults", work))
 
 
 def _handle_review(board: BoardState, body: Body, send: Send) -> None:
-    design, (host, minute) = board.design(body["text"]), body["prices"]
+    # The page's commands name the design, so it gets the name of its file.
+    design = board.design(body["text"]).named(board.file.name)
+    host, minute = body["prices"]
     settings = [PROFILE_PREFIX + setting for setting in _read_rate_settings(body)]
     options = {"settings": settings, "host_costs": host or 0, "minute_costs": minute or 0}
     work = partial(_render_review, design, board.select_profile(design), **options)
@@ -239,7 +229,8 @@ def _render_review(design: Design, profile: Profile, **options: Any) -> str:
 
 
 def _handle_save(board: BoardState, body: Body, send: Send) -> None:
-    send(board.save(str(body["text"]), overwrite=bool(body.get("overwrite"))))
+    overwrite = bool(body.get("overwrite"))
+    send(board.save(str(body["text"]), body.get("history", ()), overwrite=overwrite))
 
 
 ROUTES: Final[Mapping[str, Route]] = {
@@ -251,7 +242,7 @@ ROUTES: Final[Mapping[str, Route]] = {
         _handle_view,
         _handle_faults,
         _handle_findings,
-        _handle_remedy,
+        _handle_steps,
         _handle_year,
         _handle_play,
         _handle_review,

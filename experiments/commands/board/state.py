@@ -53,6 +53,7 @@ class BoardState:
         self._load_profile = lru_cache(lambda kind: Profile.of(kind or self.profile, self.settings))
         self.saved = self._read_file() if self.owns_file else None
         self.original = self.text
+        self._opened = self.saved
 
     def _parse(self, text: str) -> tuple[Design, list[str]]:
         """Return the design and its warnings, which the page shows; raises SpecError."""
@@ -79,22 +80,47 @@ class BoardState:
         kind = self.select_site_kind(design)
         return self._load_profile(kind and KINDS[kind].profile)
 
+    def remember(self, session: Mapping[str, Any]) -> None:
+        """Store a page's session. It keeps the variants that only another tab has seen."""
+        variants = session.get("variants", [])
+        seen = {
+            text
+            for variant in (*variants, *session.get("discarded", ()))
+            for text in (variant["text"], *variant.get("past", ()), *variant.get("future", ()))
+        }
+
+        stored = self.session.get("variants", ())
+        unseen = [variant for variant in stored if variant["text"] not in seen]
+        self.session = {**session, "variants": [*variants, *unseen]}
+
     def save_drafts(self) -> Iterator[Path]:
         """Write each unsaved variant to a new file next to the design file, and yield the paths."""
         variants = (variant["text"] for variant in self.session.get("variants", ()))
         names = (f"{self.file.stem}-unsaved{f'-{n}' * (n > 1)}.yaml" for n in count(1))
         unused = (path for path in map(self.file.with_name, names) if not path.exists())
-        for text in dict.fromkeys([self.text, *variants]):
+        for text in dict.fromkeys([self.text, *variants, self.session.get("invalid") or ""]):
             if text.strip() and text not in (self.saved, self.original):
                 _write_file(path := next(unused), text)
                 yield path
 
-    def save(self, text: str, *, overwrite: bool = False) -> dict[str, str]:
-        """Write the file, or report a conflict if it changed on disk (unless ``overwrite``)."""
+    def save(
+        self, text: str, history: Sequence[str] = (), *, overwrite: bool = False
+    ) -> dict[str, str]:
+        """Write the file, or report a conflict unless ``overwrite`` is set.
+
+        It is a conflict if the file has changed on disk, or has a saved variant that is not in the
+        ``history`` of this one.
+        """
         on_disk = self._read_file()
-        if on_disk != self.saved and not overwrite:
+        conflict = ""
+        if on_disk != self.saved:
             conflict = f"{self.file} has changed on disk, or contains another design."
+        elif on_disk not in (self._opened, self.original, text, *history):
+            conflict = f"{self.file} contains another variant, which you have saved."
+
+        if conflict and not overwrite:
             return {"conflict": conflict, "diff": self.diff(on_disk or "", text)}
+
         try:
             _write_file(self.file, text)
         except OSError as error:

@@ -1,7 +1,7 @@
 """The board's table of single faults, before and after a change, as JSON for the page.
 
 Crashes and partitions are simulated first, once each, which takes about a second. Then all faults
-are simulated with as many trials as in `sengu faults`. The table is sent as results arrive.
+are simulated as in `sengu faults`, at last also after a failover. The table is sent as it grows.
 """
 
 from __future__ import annotations
@@ -9,16 +9,17 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterator, Sequence
 from operator import itemgetter
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
-from sengu.experiments.fmea.analysis import find_weaknesses
+from sengu.experiments.fmea.analysis import find_weaknesses, judge_design
 from sengu.experiments.fmea.differences.changes import Change
 from sengu.experiments.fmea.differences.counterparts import match_faults
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
 from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.experiments.fmea.findings.ranking import rank_findings
 from sengu.experiments.fmea.findings.weaknesses import list_weaknesses
+from sengu.experiments.fmea.tables.fault_table import select_harmful
 from sengu.experiments.fmea.trials.clauses import build_clause, hosts_of_masters
 from sengu.experiments.fmea.trials.failure_modes import (
     REPAIRED_NS,
@@ -27,8 +28,10 @@ from sengu.experiments.fmea.trials.failure_modes import (
 )
 from sengu.experiments.fmea.trials.fault import lose_host
 from sengu.experiments.fmea.trials.fault_row import fault_row
-from sengu.experiments.fmea.trials.survey import FaultOutcome, survey_with
-from sengu.experiments.fmea.verdict.verdict import design_verdict
+from sengu.experiments.fmea.trials.placements import INITIAL, Placement
+from sengu.experiments.fmea.trials.survey import FaultOutcome, sort_worst_first, survey_with
+from sengu.experiments.fmea.verdict.outcome_wording import describe_placement
+from sengu.experiments.fmea.verdict.verdict import DesignVerdict
 from sengu.experiments.results.formatting import short_number
 
 if TYPE_CHECKING:
@@ -71,13 +74,28 @@ def list_faults_in_order(design: DesignSpec, profile: ProfileSpec) -> list[Failu
     return sorted(possible_faults(design, REPAIRED_NS, profile), key=priority)
 
 
+class _JudgedDesign(NamedTuple):
+    """The verdict on a design, and the evaluator that has its trials."""
+
+    evaluator: FixEvaluator
+    verdict: DesignVerdict
+
+    def find_row(self, mode: FailureMode, placement: Placement) -> FaultOutcome | None:
+        """Return a row with all the trials of the verdict, if that has it."""
+        rows = self.verdict.survival.cases
+        matches = (row for row in rows if (row.outcome.mode, row.placement) == (mode, placement))
+        return next((row.outcome for row in matches), None)
+
+
 class FaultTable:
     """The outcomes of single faults so far, for a design and optionally for its baseline."""
 
     def __init__(self, designs: Sequence[Design], send: Callable[[Json], object]) -> None:
-        self._subject, self._send = designs[0], send
+        self._subjects = designs
+        self._send = send
         self._designs = [design.spec for design in designs]
         self._outcomes: list[dict[str, FaultOutcome]] = [{} for _ in designs]
+        self._judged: list[_JudgedDesign] = []
         self._sent_s = 0.0
 
     def simulate(self, map_over: MapInOrder, seeds: range, profile: ProfileSpec) -> None:
@@ -89,11 +107,15 @@ class FaultTable:
         self._send_table(findings=self._rank(profile))
         for side in reversed(faults):  # The baseline's results are usually in the cache.
             self._simulate_faults(side, map_over, seeds, faults[side])
-        outcomes = [*self._outcomes[0].values()]
-        evaluator = FixEvaluator(self._subject, map_over, outcomes, profile=profile)
-        weaknesses, files = find_weaknesses(evaluator, outcomes), self._subject.deployment
-        verdict = design_verdict(self._designs[0], outcomes, weaknesses, files=files)
-        self._send_table(findings=self._rank(profile), verdict=verdict.summary, complete=True)
+
+        for design, by_name in zip(self._subjects, self._outcomes, strict=True):
+            outcomes = sort_worst_first(by_name.values())
+            evaluator = FixEvaluator(design, map_over, outcomes, profile=profile)
+            verdict = judge_design(evaluator, outcomes, find_weaknesses(evaluator, outcomes))
+            self._judged.append(_JudgedDesign(evaluator, verdict))
+
+        summary = self._judged[0].verdict.summary
+        self._send_table(findings=self._rank(profile), verdict=summary, complete=True)
 
     def _simulate_faults(
         self, side: int, map_over: MapInOrder, seeds: range, faults: Sequence[FailureMode]
@@ -111,7 +133,8 @@ class FaultTable:
         return [*map(serialise_finding, rank_findings(weaknesses)[:SHOWN])]
 
     def _send_table(self, *, complete: bool = False, **extra: object) -> None:
-        rows = sorted(self._build_rows(complete=complete), key=itemgetter(0), reverse=True)
+        rows = [*self._build_rows(complete=complete), *self._build_moved_rows()]
+        rows.sort(key=itemgetter(0), reverse=True)
         self._send(
             {
                 "rows": [row for _, row in rows],
@@ -131,7 +154,8 @@ class FaultTable:
         seen = set()
         for (fault,), outcomes in match_faults([*zip(self._designs, results, strict=True)]):
             current, before = (*outcomes, None)[:2]
-            harms = tuple(outcome and tuple(_list_harms(outcome)) for outcome in outcomes)
+            shown = self._select_trials(outcomes, INITIAL)
+            harms = tuple(outcome and tuple(_list_harms(outcome)) for outcome in shown)
             if not any(harms) or not (current or complete):
                 continue
             design, host = self._designs[0 if current else -1], fault.host or fault.target
@@ -140,17 +164,62 @@ class FaultTable:
             seen.add((fault.target, harms))
             finding = build_finding(current, design) if current else None
             is_compared = len(outcomes) > 1 and (complete or None not in outcomes)
-            harm = max(outcome.severity for outcome in outcomes if outcome)
+            harm = max(outcome.severity for outcome in shown if outcome)
             row = {
                 "fault": fault.name,
                 "label": build_clause(fault, design).text,
                 "target": host,
                 "assumed": host in design.assumed_hosts,
-                "cells": [outcome and _serialise_cell(outcome) for outcome in outcomes],
+                "cells": [outcome and _serialise_cell(outcome) for outcome in shown],
                 "verdict": _judge_change(before, current) if is_compared else "",
                 "finding": finding and serialise_finding(finding),
             }
             yield harm, row
+
+    def _build_moved_rows(self) -> Iterator[tuple[tuple[float, ...], Json]]:
+        """Yield (sort key, row) for each fault that a failover makes more harmful."""
+        harmful: dict[tuple[FailureMode, Placement], DesignSpec] = {}
+        for _, verdict in self._judged:
+            table = verdict.survival.outcomes
+            for outcome, placement in select_harmful(table):
+                if placement != INITIAL:
+                    harmful.setdefault((outcome.mode, placement), table.design)
+
+        for (mode, placement), design in harmful.items():
+            scenario = Scenario((), placement)
+            outcomes = [evaluator.replay_one(scenario, mode) for evaluator, _ in self._judged]
+            current, before = (*outcomes, None)[:2]
+            shown = self._select_trials(outcomes, placement)
+            cells = [
+                outcome and _serialise_cell(outcome, placement.settings(spec))
+                for outcome, spec in zip(shown, self._designs, strict=True)
+            ]
+
+            fault = mode.fault
+            target = fault.host or fault.target
+            suffix = describe_placement([fault], placement, design)
+            row = {
+                "fault": placement.qualify(fault.name),
+                "label": build_clause(fault, design).text + suffix,
+                "target": target,
+                "assumed": target in design.assumed_hosts,
+                "cells": cells,
+                "verdict": _judge_change(before, current) if before else "",
+                "finding": None,
+            }
+            yield max(outcome.severity for outcome in shown if outcome), row
+
+    def _select_trials(
+        self, outcomes: Sequence[FaultOutcome | None], placement: Placement
+    ) -> list[FaultOutcome | None]:
+        """Return a fault in each design, with any further trials that its verdict rests on."""
+        selected = list(outcomes)
+        for side, judged in enumerate(self._judged):
+            outcome = outcomes[side]
+            row = judged.find_row(outcome.mode, placement) if outcome else None
+            if outcome and row and len(row.trials) > len(outcome.trials):
+                selected[side] = row
+        return selected
 
 
 def _list_harms(outcome: FaultOutcome) -> Iterator[tuple[str, str]]:
@@ -171,21 +240,36 @@ def _list_harms(outcome: FaultOutcome) -> Iterator[tuple[str, str]]:
         yield "at-risk", "no redundancy"
 
 
-def _serialise_cell(outcome: FaultOutcome) -> Json:
-    return {"harms": [*_list_harms(outcome)], "orders": outcome.orders, "seed": outcome.worst_seed}
+def _serialise_cell(outcome: FaultOutcome, settings: Sequence[str] = ()) -> Json:
+    return {
+        "harms": [*_list_harms(outcome)],
+        "trial": _serialise_trial(outcome, outcome.worst_seed, settings),
+    }
 
 
-def make_finding_key(finding: Finding) -> str:
+def _serialise_trial(outcome: FaultOutcome, seed: int, settings: Sequence[str]) -> Json:
+    """Return what the page needs to play a trial; ``settings`` move the masters."""
+    return {
+        "orders": outcome.orders,
+        "seed": seed,
+        "settings": settings,
+        "operators": outcome.mode.operators,
+    }
+
+
+def _make_finding_key(finding: Finding) -> str:
     """Return the key by which the page identifies a finding."""
     return "/".join((finding.when, finding.harm, finding.frequency))
 
 
 def serialise_finding(finding: Finding, *, is_rated: bool = False) -> Json:
-    """Return a finding for the page, without its fix; ``is_rated`` is as for `format_findings`."""
+    """Return a finding for the page; ``is_rated`` is as for `format_findings`."""
+    trial = _serialise_trial(finding.outcome, finding.seed, finding.settings)
     return {
-        "key": make_finding_key(finding),
+        "key": _make_finding_key(finding),
         "heading": finding.heading if is_rated else finding.title,
         "details": finding.details,
+        "trial": trial | {"label": finding.when} if finding.reason else None,
     }
 
 

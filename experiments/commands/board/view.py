@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.api.configs import check_design
 from sengu.experiments.api.designs import Design, get_display_title
@@ -11,16 +11,12 @@ from sengu.experiments.commands.board.edits import NEW_STORES, is_movable
 from sengu.experiments.commands.tune.timeouts import TunableOption, list_timeouts
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
-from sengu.experiments.fixes.candidates.changes import proposed_changes
 from sengu.experiments.spec.positions import locate
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 Json = dict[str, Any]
-
-_MAX_SUGGESTIONS: Final = 8
-"""Heuristic: the number of suggested changes to show; users would not read a longer list."""
 
 
 def describe_design(design: Design, warnings: Sequence[str] = ()) -> Json:
@@ -57,7 +53,6 @@ def describe_design(design: Design, warnings: Sequence[str] = ()) -> Json:
             for timeout in timeouts
         ],
         "problems": [*_list_problems(design, timeouts, warnings)],
-        "ideas": [*_list_suggestions(spec)][:_MAX_SUGGESTIONS],
         "provenance": provenance and provenance.as_json(),
     }
 
@@ -89,19 +84,6 @@ def _list_problems(
             "detail": f"{text}.",
             "setting": next(matching_settings, None),
         }
-
-
-def _list_suggestions(design: DesignSpec) -> Iterator[Json]:
-    """Yield the changes that the models suggest, except moves of a single application host."""
-    servers = {
-        f"hosts.{program.host}.site"
-        for program in design.programs()
-        if program.text and program.place[0] != "applications"
-    }
-    for change in proposed_changes(design):
-        path = change.settings[0].partition("=")[0]
-        if path in servers or not path.endswith(".site"):
-            yield {"text": change.text, "settings": change.settings}
 
 
 def _list_extensible_groups(design: DesignSpec) -> list[Json]:

@@ -16,11 +16,18 @@ from sengu.experiments.api.annual_table import (
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.decisions.recommendation import recommend
 from sengu.experiments.decisions.recommendation_reasons import describe_difference
+from sengu.experiments.results.estimate_text import write_probability
 from sengu.experiments.results.formatting import (
     format_seconds,
     short_number,
 )
-from sengu.experiments.results.metrics import DOWNTIME, HARM, LONG_SPLIT_BRAIN_S, WRITES_LOST
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    HARM,
+    LONG_SPLIT_BRAIN_S,
+    SPLIT_BRAIN_RISK,
+    WRITES_LOST,
+)
 from sengu.experiments.study.analysis.assumed_rates import (
     describe_mistakes,
     describe_targets,
@@ -52,6 +59,8 @@ def build_yearly_rows(
         rows[harm.name] = mean.estimate, mean.remark
         if harm == DOWNTIME and (rates := format_rate_range(year, harm)):
             rows["… with uncertain rates"] = "", rates
+    risk = write_probability(year.risk())
+    rows[SPLIT_BRAIN_RISK.name] = risk.estimate, risk.remark
     if len(design.stores) > 1:
         lost = ((name, year.mean_of(WRITES_LOST.of_store(name))) for name in design.stores)
         rows["… by store"] = "", ", ".join(f"{name} {short_number(count)}" for name, count in lost)

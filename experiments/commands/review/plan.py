@@ -54,6 +54,7 @@ class PagePlan:
         slo: the availability to check, if any.
         no_fixes: skip the search for changes.
         is_profile_guessed: the caller named no profile.
+        is_profile_changed: an override changes a profile.
     """
 
     study: Study
@@ -67,6 +68,7 @@ class PagePlan:
     long_split_brain_s: float
     no_fixes: bool = False
     is_profile_guessed: bool = False
+    is_profile_changed: bool = False
 
 
 def plan_page(
@@ -91,7 +93,7 @@ def plan_page(
     read_integer("incidents", incidents, 0, 20)
     long_split_brain_s = request.long_split_brain_s
 
-    design_settings, _ = split_overrides(request.settings)
+    design_settings, profile_settings = split_overrides(request.settings)
     loaded = [Design.of(source, design_settings) for source in design_sources]
     for design in loaded:
         refuse_large_design(design.name, design.spec)
@@ -138,6 +140,7 @@ def plan_page(
         long_split_brain_s=long_split_brain_s,
         no_fixes=no_fixes,
         is_profile_guessed=is_profile_guessed,
+        is_profile_changed=bool(profile_settings),
     )
 
 

@@ -5,7 +5,7 @@ import { cancel, request } from "./requests.js";
 import { active, baseline, onView, session, view } from "./session.js";
 import { columnHeads, drawTable, resetTable } from "./table.js";
 
-const YEAR_ROWS = ["downtime", "split brain", "lost writes"];
+const YEAR_ROWS = ["downtime", "split brain", "lost writes", "split-brain risk"];
 
 /** Set the phase that tests and benchmarks wait for: "editing", "first", "faults" or "year". */
 const setPhase = (phase) => document.body.dataset.phase = phase;
@@ -17,7 +17,8 @@ function drawYear(columns) {
   const rows = (columns[0] ? Object.keys(columns[0]) : YEAR_ROWS).map((name) =>
     make("tr", {}, make("th", { scope: "row" }, name), ...sides.map((side) => cellOf(side?.[name])))
   );
-  const title = `Per year, under ${view.profile} (95 % CI)`;
+  const own = Object.values(session.rates).some(Boolean) ? " with your rates" : "";
+  const title = `Per year, under ${view.profile}${own} (95 % CI)`;
   fill($("year"), make("thead", {}, columnHeads(title)), make("tbody", {}, ...rows));
 }
 
@@ -38,7 +39,7 @@ let latest = 0;
 export async function analyse() {
   const { rates, prices } = session, current = ++latest;
   const body = { text: active().text, before: baseline()?.text, rates, prices };
-  ["year", "findings", "remedy"].forEach(cancel);
+  ["year", "findings", "steps"].forEach(cancel);
   setPhase("editing"); // The previous analysis may have ended while the edit was in flight.
   resetFindings();
   resetTable();

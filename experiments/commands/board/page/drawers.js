@@ -1,5 +1,6 @@
 // The panels beside the drawing: settings with their problems, rates and prices, and the YAML.
 import { $, button, fill, heading, hint, make, row, select } from "./dom.js";
+import { drawAdvice } from "./advice.js";
 import { analyse } from "./answer.js";
 import { edit, onView, remember, replaceText, session, view } from "./session.js";
 
@@ -39,8 +40,6 @@ function renderSetting(setting, index) {
 }
 
 function drawSettings() {
-  const renderSuggestion = ({ text, settings }) =>
-    make("div", { className: "idea" }, button("Try", () => edit({ settings })), text);
   const others = view.problems.filter((problem) => problem.setting === null);
   fill(
     $("settings"),
@@ -48,8 +47,6 @@ function drawSettings() {
     ...view.settings.map(renderSetting),
     others.length > 0 && heading("sengu check"),
     ...others.map(renderProblem),
-    view.ideas.length > 0 && heading("Changes to try"),
-    ...view.ideas.map(renderSuggestion),
   );
   const errors = view.problems.filter(({ level }) => level === "error").length;
   $("problem-count").textContent = errors ? `${errors} error${errors > 1 ? "s" : ""}` : "";
@@ -58,6 +55,7 @@ function drawSettings() {
 function setAssumption(values, key, value) {
   values[key] = value;
   remember();
+  drawAdvice();
   analyse();
 }
 
@@ -119,17 +117,41 @@ function showYamlError({ error, line }) {
   if (error) $("save").disabled = true;
 }
 
-let typing = 0, typed = null;
+let typing = null, typed = null;
+
+/** Keep a text that is no valid design, so that a reload does not lose it. */
+function keepInvalid(error) {
+  showYamlError(error);
+  session.invalid = typed;
+  remember();
+}
+
+/** Send the text of the editor, if it is still waiting for a pause in the typing. */
+export function flushTyping() {
+  if (typing === null) return Promise.resolve();
+  clearTimeout(typing);
+  typing = null;
+  return replaceText(typed = $("yaml").value, keepInvalid);
+}
+
+/** Put an invalid text of the stored session back into the editor. */
+export function restoreInvalid(text) {
+  openDrawer("source");
+  $("yaml").value = text;
+  $("yaml").oninput();
+}
+
 $("yaml").oninput = () => {
   clearTimeout(typing);
   $("save").disabled = true; // until the server has accepted the text
-  typing = setTimeout(() => replaceText(typed = $("yaml").value, showYamlError), TYPING_PAUSE_MS);
+  typing = setTimeout(flushTyping, TYPING_PAUSE_MS);
 };
 
 onView(() => {
   redraw(drawSettings);
   drawAssumptions();
   showYamlError({});
+  session.invalid = null;
   if (view.text !== typed) $("yaml").value = view.text;
   typed = null;
 });

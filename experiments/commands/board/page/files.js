@@ -59,7 +59,8 @@ const dialogButton = (text, action) =>
   });
 
 function save(overwrite) {
-  request("save", { text: active().text, overwrite }, ({ conflict, diff }) => {
+  const { text, past, future } = active();
+  request("save", { text, history: [...past, ...future], overwrite }, ({ conflict, diff }) => {
     if (!conflict) {
       $("save").disabled = true;
       return notify(`Saved ${view.file}.`, "notice");

@@ -1,17 +1,17 @@
-// The card above the table: one finding, with its cause and a simulated fix.
+// The card above the table: one finding, with its cause and its example.
+import { openAdvice } from "./advice.js";
 import { $, button, fill, joinUnits, make, openDialog } from "./dom.js";
-import { request } from "./requests.js";
-import { active, edit, session } from "./session.js";
+import { play } from "./player.js";
 
 /** The top findings, and the finding that the user has selected (null shows the first). */
 let ranked = [], selected = null;
-/** Fixes are simulated once the ranking is final, and cached with the cause by finding key. */
-let isComplete = false, remedies = new Map();
+/** Whether the annual estimate has ranked them. */
+let isComplete = false;
 /** The headings and rows of the table of sources; empty without an annual estimate. */
 let sources = [];
 
 export function resetFindings() {
-  [ranked, selected, isComplete, remedies] = [[], null, false, new Map()];
+  [ranked, selected, isComplete] = [[], null, false];
   $("finding").classList.add("stale");
 }
 
@@ -25,27 +25,10 @@ export function selectFinding(finding) {
   drawCard();
 }
 
-async function findRemedy(finding) {
-  const store = remedies, body = { text: active().text, rates: session.rates, key: finding.key };
-  let result = {};
-  if (await request("remedy", body, (remedy) => result = remedy)) {
-    store.set(finding.key, result);
-    drawCard();
-  }
-}
-
-function renderRemedy(finding) {
-  if (!isComplete) return null;
-  const remedy = remedies.get(finding.key);
-  if (remedy?.text) {
-    const apply = button("Try", () => edit({ settings: remedy.settings }), { id: "try" });
-    const lines = make("pre", { className: "steps" }, remedy.lines.join("\n"));
-    const remarks = remedy.remarks.map((text) => make("p", {}, joinUnits(text)));
-    return make("div", {}, make("p", {}, apply, " ", joinUnits(remedy.text)), ...remarks, lines);
-  }
-  if (remedy === undefined) findRemedy(finding);
-  const text = remedy ? "None of the simulated changes fixes this." : "Simulating changes …";
-  return make("p", { className: "hint" }, text);
+function renderActions({ trial }) {
+  const example = trial && button("Play the example", () => play(trial), { id: "example" });
+  const advice = isComplete && button("Find changes", openAdvice, { id: "find-changes" });
+  return make("p", {}, example, " ", advice);
 }
 
 function showSources() {
@@ -68,13 +51,13 @@ function drawCard() {
     })
   );
   if (sources.length) pages.push(button("Sources", showSources));
-  const { details = finding.details } = remedies.get(finding.key) ?? {};
+  const { details } = finding;
   fill(
     $("finding"),
     make("nav", { ariaLabel: "Top findings" }, ...pages),
     make("p", { className: "title" }, make("b", {}, joinUnits(finding.heading))),
     ...details.map(([label, text]) => make("p", {}, make("b", {}, `${label}: `), joinUnits(text))),
-    renderRemedy(finding),
+    renderActions(finding),
   );
   // The card never shrinks, so that the table does not jump whenever a row is selected.
   $("finding").style.setProperty("--height", `${$("finding").scrollHeight}px`);

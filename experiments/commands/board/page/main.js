@@ -1,7 +1,7 @@
 // The board's entry point: restores the session, and binds the keyboard.
 import { $, notify } from "./dom.js";
 import "./dragging.js";
-import { openDrawer } from "./drawers.js";
+import { flushTyping, openDrawer, restoreInvalid } from "./drawers.js";
 import { offerStarters } from "./files.js";
 import { step, stop } from "./player.js";
 import { request } from "./requests.js";
@@ -12,7 +12,7 @@ addEventListener("keydown", (event) => {
   const key = event.key.toLowerCase(), hasModifier = event.ctrlKey || event.metaKey;
   if (hasModifier && key === "s") {
     event.preventDefault();
-    $("save").click();
+    flushTyping().then(() => $("save").click());
   }
   // Text fields, menus and dialogs handle their own keys; drop-downs handle the arrow keys.
   const isTyping = event.target.closest?.("textarea, input:not([type])");
@@ -30,7 +30,7 @@ function open({ starters, text, session: stored }) {
   if (starters) return offerStarters(starters, (name) => request("start", { name }, open));
   begin(text);
   Object.assign(session, stored);
-  refresh();
+  refresh().then(() => stored.invalid && restoreInvalid(stored.invalid));
 }
 
 request("open", {}, open);

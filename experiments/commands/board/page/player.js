@@ -132,7 +132,8 @@ function highlightRow(fault) {
 /** Simulate faults and play them, from the start or from a time in seconds. */
 export function play(requested, from_s = -Infinity, onError = undefined) {
   const { text } = requested.variant ?? active();
-  const body = { text, orders: requested.orders, seed: requested.seed, small: isNarrow() };
+  const { orders, seed, settings, operators } = requested;
+  const body = { text, orders, seed, settings, operators, small: isNarrow() };
   notify("");
   highlightRow(requested.fault);
   const start = (received) => {
@@ -159,7 +160,9 @@ export function inject(kind, targets, durationSuffix, label) {
   const orders = targets.map((target) => `${kind} ${target} ${when}`);
   if (!recording) return play({ orders, label, seed: 0 });
   const both = `${script.label}; at ${formatTime(at)}: ${label}`;
-  return play({ orders: [...script.orders, ...orders], label: both, seed: script.seed }, at);
+  const { seed, settings, operators } = script;
+  const added = { orders: [...script.orders, ...orders], label: both, seed, settings, operators };
+  return play(added, at);
 }
 
 /** End the playback, and show the healthy design. */

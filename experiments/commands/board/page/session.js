@@ -5,7 +5,14 @@ import { request } from "./requests.js";
 const UNDO_STEPS = 50;
 
 /** `variants[0]` is the design as it was opened, and is never edited. */
-export const session = { variants: [], active: 0, baseline: 0, rates: {}, prices: ["", ""] };
+export const session = {
+  variants: [],
+  discarded: [],
+  active: 0,
+  baseline: 0,
+  rates: {},
+  prices: ["", ""],
+};
 
 /** The server's description of the active variant: drawing, editable parts, problems. */
 export let view = null;
@@ -59,9 +66,19 @@ function record(text) {
   Object.assign(active(), { text, past, future: [] });
 }
 
-/** Apply an edit (see `edits.py`). If the server rejects it, the controls are reset. */
-export const edit = (edit) =>
-  load({ edit }, record, ({ error }) => refresh().then(() => notify(error)));
+/**
+ * Apply an edit (see `edits.py`) to a text, and make the result the active variant's.
+ * If the server rejects it, the controls are reset.
+ */
+export function editText(text, edit, onEdited = () => {}) {
+  const accept = (edited) => {
+    record(edited);
+    onEdited(edited);
+  };
+  return load({ text, edit }, accept, ({ error }) => refresh().then(() => notify(error)));
+}
+
+export const edit = (edit) => editText(active().text, edit);
 
 export const replaceText = (text, onError) => load({ text }, record, onError);
 
@@ -72,5 +89,19 @@ function moveInHistory(from, to) {
   refresh();
 }
 
-export const undo = () => moveInHistory(active().past, active().future);
+/** Remove the active variant, and show the original. *Undo* then brings it back. */
+export function discard() {
+  session.discarded.push(...session.variants.splice(session.active, 1));
+  session.active = session.baseline = 0;
+}
+
+const canRestore = () => !session.active && session.discarded.length > 0;
+export const canUndo = () => active().past.length > 0 || canRestore();
+
+export function undo() {
+  if (!canRestore()) return moveInHistory(active().past, active().future);
+  session.active = session.variants.push(session.discarded.pop()) - 1;
+  refresh();
+}
+
 export const redo = () => moveInHistory(active().future, active().past);

@@ -20,10 +20,10 @@ function affectedParts({ target }) {
 
 /** Play a row in the active design (side 0) or in the baseline (side 1). */
 function playRow(data, side) {
-  const { orders, seed } = data.cells[side], variant = side ? baseline() : null;
+  const { trial } = data.cells[side], variant = side ? baseline() : null;
   const { fault, label } = data;
   if (!side && data.finding) selectFinding(data.finding);
-  play({ orders, seed, fault, variant, label: side ? `Before: ${label}` : label });
+  play({ ...trial, fault, variant, label: side ? `Before: ${label}` : label });
 }
 
 function renderCell(data, side, complete) {

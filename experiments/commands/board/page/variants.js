@@ -1,6 +1,17 @@
 // The header: the title, a tab for each variant, Undo and Redo.
 import { $, button, fill, nameField, openMenu, row, select } from "./dom.js";
-import { active, fork, onView, redo, refresh, session, undo, view } from "./session.js";
+import {
+  active,
+  canUndo,
+  discard,
+  fork,
+  onView,
+  redo,
+  refresh,
+  session,
+  undo,
+  view,
+} from "./session.js";
 
 /** Return a variant's name or, if it has none, a summary of its changes. */
 const nameOf = (variant) => variant.name || variant.summary || "Copy";
@@ -14,10 +25,6 @@ function openVariantMenu(tab) {
   const others = session.variants.map((variant, index) => [String(index), nameOf(variant)])
     .filter((_, index) => index !== session.active);
   const compare = (index) => update(() => session.baseline = Number(index));
-  const discard = () => {
-    session.variants.splice(session.active, 1);
-    session.active = session.baseline = 0;
-  };
   openMenu(
     tab,
     nameField("Name", nameOf(active()), "Rename", (name) => update(() => active().name = name)),
@@ -44,7 +51,7 @@ onView(() => {
   document.title = $("title").textContent = $("title").title = view.title;
   const add = button("+", () => update(fork), { ariaLabel: "New variant", title: "New variant" });
   fill($("variants"), ...session.variants.map(renderTab), add);
-  $("undo").disabled = !active().past.length;
+  $("undo").disabled = !canUndo();
   $("redo").disabled = !active().future.length;
 });
 $("undo").onclick = undo;

@@ -176,6 +176,48 @@ def test_a_superseded_request_changes_nothing() -> None:
         assert [*newer(abs, [-1])] == [1]
 
 
+def test_a_second_tab_loses_no_variant() -> None:
+    """If this fails, a click in an older tab would drop the variants that the first has made."""
+    original = {"text": DESIGN, "past": [], "future": []}
+    edited = {"text": "edited", "past": [DESIGN], "future": []}
+    further = {"text": "further", "past": [DESIGN, "edited"], "future": []}
+    board = make_board(DESIGN)
+
+    def remember(*variants: object, discarded: object = ()) -> list[str]:
+        board.remember({"variants": variants, "discarded": discarded})
+        return [variant["text"] for variant in board.session["variants"]]
+
+    remember(original, edited)
+    assert remember(original) == [DESIGN, "edited"]
+    assert remember(original, further) == [DESIGN, "further"]
+    assert remember(original, discarded=[further]) == [DESIGN]
+
+
+def test_a_saved_variant_is_not_overwritten_unasked(tmp_path: Path) -> None:
+    """If this fails, Ctrl-S on the original would silently write the old design back."""
+    file = tmp_path / "shop.yaml"
+    file.write_text(DESIGN)
+    board = make_board(DESIGN, file)
+    first, second = f"{DESIGN}# first\n", f"{DESIGN}# second\n"
+
+    assert "saved" in board.save(first, [DESIGN])
+    assert "another variant" in board.save(DESIGN)["conflict"]
+    assert file.read_text() == first
+    assert "saved" in board.save(second, [DESIGN, first])
+
+
+def test_a_row_after_a_failover_is_shown_and_played() -> None:
+    """If this fails, the board would call a fatal loss harmless, or play it as harmless."""
+    board = make_board(TWO_SITES)
+    rows = {row["fault"]: row for row in ask(board, "/faults")["rows"]}
+    (cell,) = rows["down west with b as master"]["cells"]
+    assert dict(cell["harms"])["down"].startswith("down until repaired")
+
+    frames = ask(board, "/play", **cell["trial"], small=False)["frames"]
+    down_s = sum(frame["to_s"] - frame["from_s"] for frame in frames if frame["service"] == "down")
+    assert down_s > 1800
+
+
 def test_cancelled_work_is_not_an_error() -> None:
     """If this fails, the terminal would show a traceback, because pydantic wraps a worker's
     `WorkStopped`.
@@ -323,7 +365,11 @@ def test_the_downtime_of_assumed_hosts_is_shown_separately() -> None:
 def test_the_review_describes_the_edited_design() -> None:
     """*Export* reviews the edited design, not the file on disk."""
     edited = apply_edit(TWO_SITES, {"rename": "c", "to": "witness"})
-    assert "witness" in ask(make_board(TWO_SITES, profile=PROFILE), "/review", text=edited)["page"]
+    board = make_board(TWO_SITES, Path("shop.yaml"), profile=PROFILE)
+    page = ask(board, "/review", text=edited, rates={"faults.crash.every.mean": "3y"})["page"]
+
+    assert "witness" in page and "with your changes" in page
+    assert "sengu review shop.yaml " in page
 
 
 HELPERS = """
@@ -418,3 +464,70 @@ def test_an_editing_session_in_the_browser(server: Server, tmp_path: Path) -> No
     saved = server.board.file.read_text()
     assert "# typed" in saved
     assert "# one in the office" in saved
+
+
+@pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
+def test_the_steps_are_applied_in_order_in_the_browser(server: Server, tmp_path: Path) -> None:
+    """If this fails, the board would give no advice, or apply a step without the earlier ones."""
+    with Tab(server.address, tmp_path / "profile", height=800) as tab:
+        tab.find(HELPERS)
+        tab.wait("document.body.dataset.phase == 'year'", 60)
+        assert "split-brain risk" in tab.find("text('#year')")
+
+        tab.click("#find-changes")
+        tab.wait("document.querySelector('#advice').dataset.state == 'done'", 120)
+        count = tab.find("document.querySelectorAll('#advice .step').length")
+        assert count > 1
+
+        tab.find("[...document.querySelectorAll('#advice .step button')].at(-1).click()")
+        applied = "[...document.querySelectorAll('#advice .step button')].map((b) => b.textContent)"
+        tab.wait(f"{applied}.every((label) => label == 'Applied')")
+        changed = sengu.design(tab.find("yaml()")).spec
+        assert not tab.complaints
+
+    steps = ask(server.board, "/steps", sent=1e20)["steps"]
+    assert changed == sengu.Design.of(sengu.design(DESIGN), steps[-1]["settings"]).spec
+
+
+@pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
+def test_no_work_is_lost_in_the_browser(server: Server, tmp_path: Path) -> None:
+    """If this fails, a second tab, a wrong click, a reload or a quick Ctrl-S would lose an edit."""
+    tabs = "document.querySelectorAll('#variants [aria-pressed]').length"
+    with (
+        Tab(server.address, tmp_path / "one") as tab,
+        Tab(server.address, tmp_path / "two") as other,
+    ):
+        for each in (tab, other):
+            each.wait(f"{tabs} == 1", 60)
+
+        tab.find(HELPERS)
+        tab.drag("[data-host=w]", "[data-site=fra]")
+        tab.wait(f"{tabs} == 2 && document.body.dataset.phase != 'editing'", 60)
+        other.click("#variants button")
+        other.wait("document.body.dataset.phase == 'year'", 60)
+        tab.open(server.address)
+        tab.find(HELPERS)
+        tab.wait(f"{tabs} == 2")
+
+        tab.click("#variants button:nth-child(2)")
+        tab.wait("yaml().includes('w: fra')")
+        tab.click("#variants button:nth-child(2)")
+        tab.find("press('Discard this variant')")
+        tab.wait(f"{tabs} == 1")
+        tab.click("#undo")
+        tab.wait(f"{tabs} == 2 && yaml().includes('w: fra')")
+
+        tab.click("[data-drawer=source]")
+        tab.find("document.querySelector('#yaml').focus()")
+        tab.type("# quick\n")
+        tab.find("dispatchEvent(new KeyboardEvent('keydown', {key: 's', ctrlKey: true}))")
+        tab.wait("text('#message').startsWith('Saved')")
+        assert "# quick" in server.board.file.read_text()
+
+        tab.type("[unfinished")
+        tab.wait("!document.querySelector('#yaml-error').hidden")
+        while not server.board.session.get("invalid"):
+            tab.find("new Promise((done) => setTimeout(done, 20))")
+        tab.open(server.address)
+        tab.find(HELPERS)
+        tab.wait("yaml().includes('[unfinished') && !document.querySelector('#yaml-error').hidden")

@@ -1,0 +1,92 @@
+// The drawer with the recommended steps. They are searched for on request, and applied in order.
+import { $, button, fill, heading, hint, joinUnits, make, row } from "./dom.js";
+import { cancel, request } from "./requests.js";
+import { active, editText, onView, session } from "./session.js";
+
+/**
+ * The latest search: the `text` and `rates` that it began with, the server's `plan` so far, whether
+ * it `isRunning`, and the number of steps that each resulting text has `applied`.
+ */
+let search = null;
+
+const countApplied = () => search.applied.get(active().text);
+
+/** Whether the search describes the active variant, with or without some of its steps. */
+const isCurrent = () =>
+  search && search.rates === JSON.stringify(session.rates) && countApplied() !== undefined;
+
+async function start() {
+  const { text } = active(), { rates } = session;
+  const started = search = {
+    text,
+    rates: JSON.stringify(rates),
+    plan: null,
+    isRunning: true,
+    applied: new Map([[text, 0]]),
+  };
+  drawAdvice();
+  await request("steps", { text, rates }, (plan) => {
+    started.plan = plan;
+    drawAdvice();
+  });
+  started.isRunning = false;
+  drawAdvice();
+}
+
+/** Apply the first steps to the design that the search began with. */
+function apply(count) {
+  const { text, plan, applied } = search;
+  editText(text, { settings: plan.steps[count - 1].settings }, (changed) => {
+    applied.set(changed, count);
+  });
+}
+
+function renderStep({ text, remarks, lines }, index) {
+  const count = index + 1, isApplied = count <= countApplied();
+  const label = count > countApplied() + 1 ? `Apply 1 to ${count}` : "Apply";
+  const action = button(isApplied ? "Applied" : label, () => apply(count), {
+    disabled: isApplied || !search.plan.is_final,
+  });
+  return make(
+    "div",
+    { className: "step" },
+    make("p", {}, action, " ", make("b", {}, `${count} `), joinUnits(text)),
+    ...remarks.map((remark) => hint(joinUnits(remark))),
+    lines.length > 0 && make("pre", { className: "steps" }, lines.join("\n")),
+  );
+}
+
+function renderYear(year) {
+  const rows = [["Per year", "before", "with all steps"], ...year].map((cells, index) =>
+    make("tr", {}, ...cells.map((text) => make(index ? "td" : "th", {}, joinUnits(text))))
+  );
+  return make("table", {}, ...rows);
+}
+
+export function drawAdvice() {
+  const title = heading("Changes, in this order");
+  if (!isCurrent() || !(search.isRunning || search.plan?.is_final)) {
+    const explanation = hint("The steps that sengu FILE recommends. The search can take minutes.");
+    return fill($("advice"), title, explanation, row(button("Search", start, { id: "search" })));
+  }
+  const { steps = [], year = [], remarks = [], is_final } = search.plan ?? {};
+  const progress = steps.length ? "Still searching; these are the steps so far …" : "Searching …";
+  fill(
+    $("advice"),
+    title,
+    !is_final && row(make("progress", {}), progress, button("Stop", () => cancel("steps"))),
+    ...steps.map(renderStep),
+    is_final && !steps.length && make("p", {}, "No change is recommended."),
+    year.length > 0 && renderYear(year),
+    ...remarks.map((remark) => make("p", {}, joinUnits(remark))),
+  );
+  $("advice").dataset.state = is_final ? "done" : "searching";
+}
+
+/** Open the drawer, and search unless its steps are known or under way. */
+export function openAdvice() {
+  if ($("advice").hidden) document.querySelector("[data-drawer=advice]").click();
+  if (!isCurrent() || !(search.isRunning || search.plan?.is_final)) start();
+}
+
+onView(drawAdvice);

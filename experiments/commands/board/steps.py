@@ -1,0 +1,45 @@
+"""The recommended steps as JSON for the page."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from sengu.experiments.config_files.base.instructions import format_steps
+from sengu.experiments.fixes.text.proposals import (
+    describe_steps,
+    describe_unchanged_errors,
+    describe_unfixed,
+)
+from sengu.experiments.fmea.tables.annual_rows import list_annual_rows
+
+if TYPE_CHECKING:
+    from sengu.experiments.fixes.plan import Plan
+
+
+def serialise_plan(plan: Plan, *, is_final: bool) -> dict[str, Any]:
+    """Return the steps, the year without and with them, and what remains.
+
+    The ``settings`` of a step include those of the earlier steps.
+    """
+    steps = [
+        {
+            "text": step.title,
+            "remarks": list(step.list_remarks(brief=True)),
+            "settings": step.settings,
+            "lines": format_steps(step.remedy.steps),
+        }
+        for step in describe_steps(plan)
+    ]
+
+    remarks = []
+    if plan.before_purchase:
+        remarks.append(plan.before_purchase.text)
+    if plan.effect and plan.effect.cost:
+        remarks.append(f"Cost: per year, {plan.effect.cost}.")
+    if plan.residual:
+        remarks += plan.residual.describe(details="the exported review")
+    if is_final:
+        remarks += [*describe_unfixed(plan), *describe_unchanged_errors(plan)]
+
+    year = list_annual_rows([plan.effect.before, plan.effect.after]) if plan.effect else []
+    return {"steps": steps, "year": year, "remarks": remarks, "is_final": is_final}
