@@ -60,10 +60,9 @@ class Plan:
     Attributes:
         steps: each is made on top of those before it.
         effect: the annual estimates without and with all steps; None until they are confirmed.
-        findings: the first findings. One that no step reduces may have a fix of its own.
+        findings: the first findings.
         credits: what the steps do to each finding, by its number from 1.
         residual: what can still go wrong after all steps; None until they are confirmed.
-        further_flaws: flaws that are not among ``findings``, each with its separate fix.
         errors: the errors of `sengu check` if there is no step; otherwise ``residual`` has them.
         vetoes: the changes that were ranked first, but failed the check against single faults.
         before_purchase: what the steps before the first purchase achieve, if a harm falls.
@@ -76,7 +75,6 @@ class Plan:
     findings: Sequence[Finding] = ()
     credits: Mapping[int, Credit] = field(default_factory=dict)
     residual: Residual | None = None
-    further_flaws: tuple[Finding, ...] = ()
     errors: tuple[RemainingError, ...] = ()
     vetoes: tuple[Veto, ...] = ()
     before_purchase: BeforePurchase | None = None

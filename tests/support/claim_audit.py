@@ -115,12 +115,8 @@ class Audit:
         return [*claims, Claim("no internal error", True, "")]
 
     def findings(self, table: sengu.Faults) -> list[Finding]:
-        """Return the findings that are printed with a fix."""
+        """Return the findings that are printed first."""
         return table.findings[:SHOWN]
-
-    def settings(self, finding: Finding, *changes: str) -> tuple[str, ...]:
-        """Return ``changes``, plus the overrides that place the master as in the finding."""
-        return *changes, *finding.placement.settings(sengu.Design.of(self.path, changes).spec)
 
     def _table(self, settings: tuple[str, ...] = (), trials: int = TRIALS) -> sengu.Faults:
         if (settings, trials) not in self._tables:
@@ -142,7 +138,6 @@ class Audit:
     def check_findings(self) -> Iterator[Claim]:
         """Check the findings of `sengu.faults`."""
         for finding in self.findings(self._table()):
-            placed, fault = self.settings(finding), finding.outcome.fault
             is_model = bool(re.search(r"web on \w+ hangs", finding.cause))
             yield Claim(
                 "no simplification", not is_model or self._has_one_instance(), finding.title
@@ -151,18 +146,26 @@ class Audit:
             command = self.command(finding)
             if finding.reason and finding.harm != "lost redundancy":  # `inject` has no such figure
                 yield from self._check_cause(command, finding.harm, stated, finding.cause)
-            if remedy := finding.remedy:
-                changed, text = remedy.change.settings, f"{finding.title} {remedy.text}"
-                before, after = map(self._outcomes, (placed, self.settings(finding, *changed)))
-                yield Claim("version", self._has_options(changed), text)
-                if fault in before:
-                    yield Claim("effect", _has_effect(finding, before[fault], after[fault]), text)
-                else:  # The example is an incident of the year that has no row in the table.
-                    yield Claim("effect", _reduces(command, finding.harm, changed), text)
-                # The fix states its effect on the finding's own fault, not as a cost.
-                own = after.get(fault)
-                others = {name: other for name, other in after.items() if other is not own}
-                yield from self._check_costs(before, others, stated_costs(finding), text)
+
+    def check_steps(self) -> Iterator[Claim]:
+        """Check the design with all steps: its options exist, and its costs are stated."""
+        plan = self._table()._plan
+        if plan.residual is None:
+            return
+
+        text = "; ".join(step.remedy.change.text for step in plan.steps)
+        yield Claim("version", self._has_options(plan.settings), text)
+
+        before, after = self._outcomes(), self._outcomes(plan.settings)
+        stated = {cost.regression.fault for cost in plan.residual.costs}
+        stated |= {fatal.outcome.fault for fatal in plan.residual.survival.fatal_faults}
+        worse = {
+            after[fault].fault
+            for fault in before.keys() & after.keys()
+            if (after[fault].service in LASTING and before[fault].service not in LASTING)
+            or after[fault].writes_lost > 2 * before[fault].writes_lost + 1000
+        }
+        yield Claim("no unstated cost", worse <= stated, f"{text} {sorted(worse - stated)}")
 
     def check_chains(self) -> Iterator[Claim]:
         """Check the chains of `sengu.faults` with ``find``; the seed selects the harm."""
@@ -177,29 +180,6 @@ class Audit:
         yield Claim("replay", harms is not None and harms[harm] >= 0.9 * stated, command)
         for alternatives in self._list_alternatives(cause):
             yield Claim("setting matters", _matters(command, harm, alternatives), cause)
-
-    def _check_costs(
-        self,
-        before: dict[str, FaultOutcome],
-        after: dict[str, FaultOutcome],
-        stated: set[str],
-        text: str,
-    ) -> Iterator[Claim]:
-        """Check that a fix keeps redundancy, and reports each fault that it makes much worse."""
-        worse = {
-            fault
-            for fault in before.keys() & after.keys()
-            if (after[fault].service in LASTING and before[fault].service not in LASTING)
-            or after[fault].writes_lost > 2 * before[fault].writes_lost + 1000
-        }
-        unstated = {after[fault].fault for fault in worse} - stated
-        yield Claim("no unstated cost", not unstated, f"{text} {sorted(unstated)}")
-        lost = {
-            fault
-            for fault in worse & {f"down {host}" for host in self._table().design.spec.hosts}
-            if any(trial.serving in LASTING for trial in after[fault].trials)
-        }
-        yield Claim("keeps redundancy", not lost, f"{text} {sorted(lost)}")
 
     def _has_one_instance(self) -> bool:
         applications = sengu.design(self.path).spec.applications.values()
@@ -267,43 +247,3 @@ def _matters(command: str, harm: str, alternatives: Iterable[str]) -> bool:
         if after and abs(after[harm] - before[harm]) > before[harm] / 10:
             return True
     return False
-
-
-def _reduces(command: str, harm: str, settings: Iterable[str]) -> bool:
-    """Return whether some overrides reduce the harm of a replay."""
-    before = replay_command(command)
-    after = replay_command(command, *settings)
-    assert before is not None
-    return after is not None and after[harm] < before[harm]
-
-
-def _has_effect(finding: Finding, before: FaultOutcome, after: FaultOutcome) -> bool:
-    """Return whether a fix reduces the worst trial's harm.
-
-    Absolute claims, such as "no write is lost", must also be true.
-    """
-    assert finding.remedy is not None
-    result = finding.remedy.result
-    if "no write is lost" in result and after.writes_lost >= 1:
-        return False
-    if re.search("only one master|no second master", result) and after.split_brain_s >= 0.5:
-        return False
-    if finding.harm == "split brain":
-        is_lossy = before.writes_lost >= 1000 and after.writes_lost > before.writes_lost / 2
-        is_partial = len(before.two_masters_of) > 1
-        return is_partial or (after.split_brain_s < before.split_brain_s and not is_lossy)
-    if finding.harm == "lost redundancy":
-        return sum(trial.amount_of(finding.harm) for trial in after.trials) <= len(after.trials) / 2
-    if finding.harm == "lost writes":
-        return after.writes_lost <= before.writes_lost / 2
-    return _user_downtime_s(after) < _user_downtime_s(before) or after.service != before.service
-
-
-def _user_downtime_s(outcome: FaultOutcome) -> float:
-    return max(trial.unserved_s * trial.unserved.share for trial in outcome.trials)
-
-
-def stated_costs(finding: Finding) -> set[str]:
-    """Return the faults that, according to the report, a fix makes worse."""
-    assert finding.remedy is not None
-    return {regression.fault for regression in finding.remedy.regressions}

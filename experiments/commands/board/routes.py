@@ -32,8 +32,8 @@ from sengu.experiments.commands.review.question import review
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.fixes.advice import plan_changes
+from sengu.experiments.fixes.causes.verified_findings import find_causes
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.separate.causes import find_causes
 from sengu.experiments.fmea.analysis import Analysis, find_weaknesses
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.finding import SHOWN

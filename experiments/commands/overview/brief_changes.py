@@ -13,7 +13,6 @@ from sengu.experiments.config_files.base.instructions import list_precautions
 from sengu.experiments.fixes.text.proposals import (
     Proposal,
     count_purchases,
-    describe_separate_fixes,
     describe_steps,
     find_open_findings,
 )
@@ -38,8 +37,7 @@ _REASONS: Final = {
 
 
 def format_advice(plan: Plan, verdict: DesignVerdict) -> Iterator[str]:
-    """Yield the steps or the separate fixes, and the findings that they leave."""
-    separate_fixes = describe_separate_fixes(plan)
+    """Yield the steps, and the findings that they leave."""
     if plan.steps:
         yield ""
         yield format_heading("Changes, in this order" if len(plan.steps) > 1 else "Change")
@@ -47,18 +45,11 @@ def format_advice(plan: Plan, verdict: DesignVerdict) -> Iterator[str]:
             yield from _format_proposal(step.label, step, _give_reason(step, plan), plan.settings)
         if plan.before_purchase:
             yield plan.before_purchase.text
-    elif (plan.findings or plan.errors) and not separate_fixes:
+    elif plan.findings or plan.errors:
         yield ""
         yield f"No {'further change' if verdict.errors else 'change'} is recommended."
 
-    if separate_fixes:
-        yield ""
-        yield format_heading("Separate fixes, each simulated alone")
-        for fix in separate_fixes:
-            yield from _format_proposal("-", fix, _name_letters(fix.findings))
-            yield from format_fields(_list_fix_fields(fix, plan), indent=3)
-
-    if plan.residual or separate_fixes:
+    if plan.residual:
         yield from _describe_open_findings(plan)
 
 
@@ -138,7 +129,7 @@ def _list_needs(proposal: Proposal) -> Iterator[str]:
 
 
 def _format_proposal(
-    label: str, proposal: Proposal, reason: str, made: Sequence[str] = ()
+    label: str, proposal: Proposal, reason: str, made: Sequence[str]
 ) -> Iterator[str]:
     """Yield the change with its reason and its needs, and then its precautions.
 
@@ -167,23 +158,6 @@ def _format_proposal(
         yield from format_fields([Field(" " * len(label), [" ".join(sentences)])])
 
 
-def _list_fix_fields(fix: Proposal, plan: Plan) -> list[Field]:
-    """Return the result of a separate fix in each finding's example, and what it makes worse."""
-    results = []
-    for number, letter in zip(fix.findings, name_findings(fix.findings), strict=True):
-        own = plan.findings[number - 1].remedy
-        assert own is not None
-        results.append(f"in the example of {letter}, {own.result}")
-        if own.remains:
-            results.append(f"no help when {own.remains}")
-
-    remedy = fix.remedy
-    costs = [cost.text for cost in remedy.main_costs]
-    if remedy.annual and remedy.annual.worse:
-        costs.append(f"per year, {remedy.annual.cost}")
-    return [Field("Gain", results), Field("Cost", costs)]
-
-
 def _describe_open_findings(plan: Plan) -> Iterator[str]:
     """Yield the flaws that no change clearly reduces."""
     left = find_open_findings(plan)
@@ -193,7 +167,4 @@ def _describe_open_findings(plan: Plan) -> Iterator[str]:
         return
 
     letters = join_words(name_findings(left.unfixed), "or")
-    if left.is_searched:
-        yield f"No fix was found for {letters}."
-    else:
-        yield f"No step {'reduces' if left.persists else 'clearly reduces'} {letters}."
+    yield f"No step {'reduces' if left.persists else 'clearly reduces'} {letters}."

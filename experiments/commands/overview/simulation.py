@@ -36,9 +36,9 @@ from sengu.experiments.commands.overview.saving import list_warning_comments
 from sengu.experiments.commands.overview.screen import Screen, record
 from sengu.experiments.commands.overview.violations import format_blocking_errors
 from sengu.experiments.config_files.base.findings import Finding as Violation
-from sengu.experiments.fixes.advice import fix_fatal_faults, plan_changes
+from sengu.experiments.fixes.advice import plan_changes
+from sengu.experiments.fixes.causes.verified_findings import find_causes
 from sengu.experiments.fixes.plan import SEARCH_STAGES, Plan
-from sengu.experiments.fixes.separate.causes import find_causes
 from sengu.experiments.fixes.text.before_after import BeforeAfter
 from sengu.experiments.fixes.text.proposals import choose_file, list_saved_settings
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
@@ -291,8 +291,6 @@ def _advise(
 
             keep_draft(plan)
             keep_draft(plan_changes(evaluator, findings, year, keep_draft, with_details=everything))
-            if everything:
-                plan = fix_fatal_faults(evaluator, plan, findings)
             if plan.residual:
                 report.tabulate(tables, plan)
     finally:

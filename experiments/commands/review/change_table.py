@@ -15,7 +15,6 @@ from sengu.experiments.commands.review.annual_figures import (
 )
 from sengu.experiments.fixes.text.proposals import (
     Proposal,
-    describe_separate_fixes,
     describe_steps,
 )
 from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
@@ -58,7 +57,7 @@ class _Row(NamedTuple):
 def list_change_rows(
     review: Review, profile: str
 ) -> Iterator[tuple[Proposal | None, list[ChangeCell]]]:
-    """Yield the row of the unchanged design, that of each step, and that of each separate fix."""
+    """Yield the row of the unchanged design, and that of each step."""
     rows = list(_list_rows(review, profile))
 
     largest = {}
@@ -73,16 +72,11 @@ def _list_rows(review: Review, profile: str) -> Iterator[_Row]:
     unchanged = review.annual[review.subject, profile]
     yield _Row(None, review.specs[review.subject], AnnualEffect(unchanged, unchanged))
 
-    # Each step builds on the one before it, whereas a separate fix is applied alone.
     previous = unchanged
     for step in describe_steps(review.changes):
         design, years = review.changed[step.settings]
         yield _Row(step, design, AnnualEffect(previous, years[profile]))
         previous = years[profile]
-
-    for fix in describe_separate_fixes(review.changes):
-        design, years = review.changed[fix.settings]
-        yield _Row(fix, design, AnnualEffect(unchanged, years[profile]))
 
 
 def _list_cells(review: Review, row: _Row, largest: dict[Metric, float]) -> Iterator[ChangeCell]:

@@ -31,7 +31,6 @@ from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.fixes.text.proposals import (
     describe_price,
-    describe_separate_fixes,
     describe_steps,
     describe_unchanged_errors,
     describe_unfixed,
@@ -102,7 +101,6 @@ def render_page(review: Review, images: dict[str, list[appendix.Image]]) -> str:
         review=review,
         images=images,
         steps=describe_steps(review.changes),
-        separate_fixes=describe_separate_fixes(review.changes),
         systems=list_systems_used(design.spec for design in review.designs.values()),
         colours=css_variables(),
         date=_format_today(),

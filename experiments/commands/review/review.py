@@ -20,13 +20,12 @@ from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.decisions.lead import loses_failover
 from sengu.experiments.decisions.recommendation import Recommendation, recommend
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
-from sengu.experiments.fixes.advice import fix_worst_flaw, plan_changes
+from sengu.experiments.fixes.advice import plan_changes
+from sengu.experiments.fixes.causes.verified_findings import find_causes
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.search.confirmation import estimate_effect
-from sengu.experiments.fixes.separate.causes import find_causes
 from sengu.experiments.fixes.text.before_after import BeforeAfter
 from sengu.experiments.fixes.text.proposals import (
-    describe_separate_fixes,
     describe_steps,
 )
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
@@ -103,7 +102,7 @@ class Review:
         findings: the subject's top findings.
         scenes: the scenes before, during and after each of these findings.
         changes: the recommended changes, from `add_changes`.
-        changed: the subject after each step and with each separate fix, by their settings.
+        changed: the subject after each step, by its settings.
         variations: the studies of ``--sensitivity``, by ``path=value``.
         evaluator: the cache of the subject's trials.
         table: the outcome table of all designs; of a single one, also with its changes.
@@ -214,13 +213,8 @@ def add_changes(review: Review, execution: Execution) -> Review:
     year = review.annual[review.subject, review.first_profile]
     subject = review.designs[review.subject]
 
-    flaws = list(subject.findings)
-    if subject.verdict.worst_flaw:
-        flaws.insert(0, subject.verdict.worst_flaw)
-
     with evaluator.use_workers(execution.workers, execution.dask):
         changes = plan_changes(evaluator, subject.findings, year)
-        changes = fix_worst_flaw(evaluator, changes, flaws)
         changed = _estimate_fixes(review.plan, evaluator, changes)
 
         table = review.table
@@ -338,7 +332,7 @@ def _estimate_fixes(
 ) -> dict[tuple[str, ...], ChangedDesign]:
     """Return the design after each proposed change, by the settings that make the change."""
     specs = {}
-    for proposal in describe_steps(changes) + describe_separate_fixes(changes):
+    for proposal in describe_steps(changes):
         specs[proposal.settings] = apply_change(evaluator.design, proposal.settings).spec
 
     # The evaluator estimates changes under the first profile only.

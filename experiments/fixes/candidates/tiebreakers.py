@@ -1,6 +1,4 @@
-"""A third site for everything that decides a failover: majorities, and single failover managers.
-
-Users need all their data stores and the naming service, so moving only one may gain nothing.
+"""The places of everything that decides a failover: majorities, and single failover managers.
 
 A *monitor* is a failover manager that runs on a single host. A new site *gets a vote* if a voter
 there ends a majority at one site.
@@ -8,10 +6,8 @@ there ends a majority at one site.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fixes.candidates.changes import join_compatible, proposed_changes
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.differences.violations import count_violations
 from sengu.models.base.changes import (
@@ -51,47 +47,15 @@ def lacks_vote(evaluator: FixEvaluator, change: ProposedChange) -> bool:
     return len(changed.sites) > 2 and count_majorities(changed) > 0
 
 
-def plan_third_site(evaluator: FixEvaluator, site: str) -> ProposedChange | None:
-    """Return one change for all majorities at one site, and for the monitors at the lost ``site``.
-
-    The result is None for a single majority, which has its system's own proposal.
-    """
-    design = evaluator.design.spec
-    is_needed = _list_monitors(design, site) or _count_obstacles(design, site) > 1
-    if len(design.sites) < 2 or not is_needed:
-        return None
-    return _join_moves(evaluator, site)
-
-
 def list_monitor_moves(design: DesignSpec) -> list[ProposedChange]:
     """Return a move for each monitor that shares a site with only some of its servers."""
     monitors = [monitor for site in design.sites for monitor in _list_monitors(design, site)]
     return [_move_monitor(design, monitor) for monitor in monitors]
 
 
-def _join_moves(evaluator: FixEvaluator, site: str) -> ProposedChange | None:
-    """Join the moves that end a majority at one site, or that take a monitor from ``site``."""
-    design = evaluator.design.spec
-    moves: list[ProposedChange] = []
-    current = design
-    for move in _list_moves(design, site):
-        changed = evaluator.build(Scenario(join_compatible([*moves, move]).settings))
-        if changed and _count_obstacles(changed, site) < _count_obstacles(current, site):
-            moves.append(move)
-            current = changed
-    if not moves:
-        return None
-    return join_compatible(moves)._replace(labels=("tiebreakers at a third site",))
-
-
 def count_majorities(design: DesignSpec) -> int:
     """Count the majorities that the loss of one site takes away."""
     return count_violations(design)[_MAJORITY_RULE]
-
-
-def _count_obstacles(design: DesignSpec, site: str) -> int:
-    """Count what can block a failover: majorities at one site, and the monitors at ``site``."""
-    return count_majorities(design) + len(_list_monitors(design, site))
 
 
 def _list_monitors(design: DesignSpec, site: str) -> list[_Monitor]:
@@ -125,13 +89,6 @@ def _list_monitors(design: DesignSpec, site: str) -> list[_Monitor]:
 
 def _list_sites(design: DesignSpec, store: str) -> set[str]:
     return {design.hosts[host].site for host in design.mysql[store].hosts}
-
-
-def _list_moves(design: DesignSpec, site: str) -> Iterator[ProposedChange]:
-    """Yield the moves of the monitors, and then all other changes to the topology."""
-    for monitor in _list_monitors(design, site):
-        yield _move_monitor(design, monitor)
-    yield from (change for change in proposed_changes(design) if change.changes_topology)
 
 
 def _move_monitor(design: DesignSpec, monitor: _Monitor) -> ProposedChange:

@@ -13,9 +13,9 @@ from itertools import pairwise
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.experiments.decisions.materiality import WEIGHTS_S
+from sengu.experiments.fixes.causes.attribution import MIN_EFFECT
+from sengu.experiments.fixes.causes.finding_trials import reduces, replay_worst
 from sengu.experiments.fixes.effects.rises import select_causes
-from sengu.experiments.fixes.separate.attribution import MIN_EFFECT
-from sengu.experiments.fixes.separate.screening import reduces, replay_worst
 from sengu.experiments.fmea.differences.changes import ENOUGH, measure_alike
 from sengu.experiments.fmea.incidents.harm_groups import (
     METRIC_OF_HARM,
@@ -199,11 +199,7 @@ def _measure_worst(
 def _credit_by_trials(
     finding: Finding, evaluator: FixEvaluator, stages: Sequence[Settings]
 ) -> Credit:
-    """Credit the step that reduces a finding's trials most, or that includes its own fix."""
-    for number, settings in enumerate(stages, 1):
-        if _includes_fix(settings, finding) and reduces(finding, evaluator, settings):
-            return Credit(is_reduced=True, steps=(number,))
-
+    """Credit the step that reduces a finding's trials most."""
     amounts = _measure_worst(finding, evaluator, stages)
     if not reduces(finding, evaluator, stages[-1]):
         return Credit(persists=amounts[-1] >= (1 - MIN_EFFECT) * amounts[0])
@@ -212,7 +208,3 @@ def _credit_by_trials(
     by_gain = sorted(gains, key=lambda number: gains[number], reverse=True)
     best = next(number for number in by_gain if reduces(finding, evaluator, stages[number - 1]))
     return Credit(is_reduced=True, steps=(best,))
-
-
-def _includes_fix(settings: Settings, finding: Finding) -> bool:
-    return finding.remedy is not None and {*finding.remedy.change.settings} <= {*settings}

@@ -139,7 +139,7 @@ def _can_drop(search: StepSearch, step: PlanStep, settings: Settings, *, without
     # The drop is checked like a step that leads from one design to the other.
     for placement in list_placements(search.findings):
         costs = evaluator.list_worse_faults(without, settings, placement)
-        remedy = Remedy(step.remedy.change, result="", regressions=tuple(costs))
+        remedy = Remedy(step.remedy.change, regressions=tuple(costs))
         if find_veto(evaluator, PlanStep(remedy, without, example=None), gain_s=-worth_s):
             return False
     return True

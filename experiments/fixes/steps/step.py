@@ -9,7 +9,7 @@ from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.decisions.materiality import WEIGHTS_S
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.candidates.changes import omit_applied
-from sengu.experiments.fixes.separate.screening import list_moves, list_regressions, replay_worst
+from sengu.experiments.fixes.causes.finding_trials import list_moves, list_regressions, replay_worst
 from sengu.experiments.fmea.differences.changes import measure_alike
 from sengu.experiments.fmea.differences.evaluator import BASELINE, FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.differences.remedy import Remedy
@@ -116,7 +116,6 @@ def make_step(evaluator: ChangedEvaluator, change: ProposedChange) -> PlanStep:
     purchases = count_purchases(evaluator, change.settings)
     remedy = Remedy(
         change=change,
-        result="",
         steps=evaluator.list_steps(change),
         added_hosts=purchases.hosts,
         added_sites=purchases.sites,

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from sengu.experiments.fixes.separate.remedies import list_new_losses
 from sengu.experiments.fixes.steps.step import PlanStep
 from sengu.experiments.fmea.differences.annual_effect import HOST_GAIN_S, Objection
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.differences.regressions import Regression
+from sengu.experiments.fmea.differences.remedy import Remedy
 from sengu.experiments.fmea.trials.fault_row import fault_row
 from sengu.experiments.fmea.trials.rates import FaultRates
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
@@ -40,7 +40,7 @@ def find_veto(evaluator: FixEvaluator, step: PlanStep, gain_s: float) -> Veto | 
     """
     remedy = step.remedy
     has_small_gain = gain_s < HOST_GAIN_S
-    costs = remedy.regressions if has_small_gain else list_new_losses(remedy)
+    costs = remedy.regressions if has_small_gain else _list_new_losses(remedy)
     relevant = (cost for cost in costs if not cost.is_rare and not cost.is_planned)
     worst = next((cost for cost in relevant if cost.is_serious), None)
     if remedy.objection or worst:
@@ -50,6 +50,13 @@ def find_veto(evaluator: FixEvaluator, step: PlanStep, gain_s: float) -> Veto | 
     if splits_always and not splits_without_faults(evaluator.design.spec):
         return Veto(remedy.change)
     return None
+
+
+def _list_new_losses(remedy: Remedy) -> list[Regression]:
+    """Return the faults that cause a lasting split brain, or a large loss, only with a remedy."""
+    accidents = [cost for cost in remedy.regressions if not cost.is_planned]
+    serious = [cost for cost in accidents if cost.is_serious]
+    return [cost for cost in serious if cost.harm in ("split brain", "lost writes")]
 
 
 def omit_rated_costs(evaluator: FixEvaluator, step: PlanStep, settings: Settings) -> PlanStep:

@@ -8,27 +8,8 @@ from collections.abc import Sequence
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.search.confirmation import estimate_effect
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
-from sengu.experiments.fmea.findings.finding import Finding
 
 ByFault = defaultdict[str, list[object]]
-
-
-def export_fixes(plan: Plan, findings: Sequence[Finding]) -> ByFault:
-    """Return the fix of each finding under its faults. ``step`` is 0 for a separate fix."""
-    fixes = ByFault(list)
-    for number, finding in enumerate(findings, 1):
-        if finding.remedy is None:
-            continue
-
-        finding_fields = {
-            "finding": number,
-            "title": finding.title,
-            "cause": finding.cause,
-            "step": plan.reduced_by.get(number, 0),
-        }
-        for fault in dict.fromkeys(outcome.fault for outcome in finding.outcomes):
-            fixes[fault].append(finding_fields | finding.remedy.to_json())
-    return fixes
 
 
 def export_steps(evaluator: FixEvaluator, plan: Plan, faults: Sequence[str]) -> ByFault:

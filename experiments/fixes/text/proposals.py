@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from string import ascii_uppercase
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.designs import apply_change
@@ -30,12 +29,12 @@ POWER_CONTROL: Final = "power control that survives a partition"
 
 
 class Proposal(NamedTuple):
-    """A step, or a separate fix of some findings.
+    """A step, as a reader sees it.
 
     Attributes:
-        label: the number of a step, or the letter of a separate fix.
+        label: its number.
         remedy: the change, with its costs.
-        settings: the overrides that simulate it; those of a step include the earlier steps.
+        settings: the overrides that simulate it, with those of the earlier steps.
         results: sentences on what it does in a trial.
         findings: the numbers of the findings that it reduces.
         completed_by: see `PlanStep`.
@@ -99,20 +98,18 @@ class Proposal(NamedTuple):
 
 
 class OpenFindings(NamedTuple):
-    """The numbers of the flaws that no single step and no separate fix is credited with.
+    """The numbers of the flaws that no single step is credited with.
 
     Attributes:
         reduced_jointly: those that the steps reduce together.
         reduced_partly: those of which the steps reduce only a secondary harm.
         unfixed: the others.
-        is_searched: separate fixes were searched for.
         persists: the unfixed ones are shown to remain; otherwise a gain is only unclear.
     """
 
     reduced_jointly: list[int]
     reduced_partly: list[int]
     unfixed: list[int]
-    is_searched: bool
     persists: bool
 
 
@@ -192,44 +189,6 @@ def _describe_step(step: PlanStep, earlier: Sequence[PlanStep]) -> Iterator[str]
             return
 
 
-def describe_separate_fixes(plan: Plan) -> list[Proposal]:
-    """Return the distinct fixes of the findings that no step reduces, labelled from A."""
-    by_settings: dict[frozenset[str], Proposal] = {}
-    for number, finding in enumerate(plan.findings, 1):
-        remedy = finding.remedy
-        if remedy is None:
-            continue
-
-        result = f"In the trial of finding {number}, {remedy.result}."
-        if remedy.remains:
-            result += f" It does not help when {remedy.remains}."
-
-        # Findings with the same fix share a proposal, which states the annual effect once.
-        key = frozenset(remedy.change.settings)
-        proposal = by_settings.get(key)
-        if proposal is None:
-            label = ascii_uppercase[len(by_settings)]
-            proposal = Proposal(label=label, remedy=remedy, settings=remedy.change.settings)
-            if remedy.annual and remedy.annual.worse:
-                result += f" {remedy.annual.text}"
-        by_settings[key] = proposal._replace(
-            results=(*proposal.results, result), findings=(*proposal.findings, number)
-        )
-
-    proposals = list(by_settings.values())
-    for flaw in plan.further_flaws:
-        if flaw.remedy is None:
-            continue
-        proposal = Proposal(
-            label=ascii_uppercase[len(proposals)],
-            remedy=flaw.remedy,
-            settings=flaw.remedy.change.settings,
-            results=(flaw.title, f"With this change, {flaw.remedy.result}."),
-        )
-        proposals.append(proposal)
-    return proposals
-
-
 def describe_vetoes(plan: Plan) -> Iterator[tuple[str, str]]:
     """Yield each vetoed change with its place among the steps, and the reason as a clause."""
     number_of = {step.settings: number for number, step in enumerate(plan.steps, 1)}
@@ -255,12 +214,11 @@ def find_open_findings(plan: Plan) -> OpenFindings:
     reduced_partly = []
     unfixed = []
     for number, finding in enumerate(plan.findings, 1):
-        is_addressed = finding.remedy or number in plan.reduced_by
-        if not finding.reason or finding.inherent or is_addressed:
+        if not finding.reason or finding.inherent or number in plan.reduced_by:
             continue
 
         credit = plan.credits.get(number)
-        if credit and credit.reduces_other_harm and not finding.is_searched:
+        if credit and credit.reduces_other_harm:
             reduced_partly.append(number)
         else:
             unfixed.append(number)
@@ -270,12 +228,11 @@ def find_open_findings(plan: Plan) -> OpenFindings:
         reduced_jointly=reduced_jointly,
         reduced_partly=reduced_partly,
         unfixed=unfixed,
-        is_searched=not plan.steps or any(finding.is_searched for finding in plan.findings),
         persists=all(credit.persists for credit in credits),
     )
 
 
-def describe_unfixed(plan: Plan, *, with_reasons: bool = False) -> Iterator[str]:
+def describe_unfixed(plan: Plan) -> Iterator[str]:
     """Yield sentences on the `OpenFindings`."""
     left = find_open_findings(plan)
     if left.reduced_jointly:
@@ -286,16 +243,10 @@ def describe_unfixed(plan: Plan, *, with_reasons: bool = False) -> Iterator[str]
         return
 
     numbers = _join_numbers(left.unfixed, "or")
-    if with_reasons:
-        for number in left.unfixed:
-            yield f"Fix for finding {number}: {plan.findings[number - 1].advice}"
-    elif not left.is_searched:
-        verb = "reduces" if left.persists else "clearly reduces"
-        yield f"No step {verb} finding {numbers}; --all searches for separate fixes."
+    if plan.steps:
+        yield f"No step {'reduces' if left.persists else 'clearly reduces'} finding {numbers}."
     else:
-        has_changes = plan.steps or any(finding.remedy for finding in plan.findings)
-        change = "further change" if has_changes else "change"
-        yield f"No {change} worth making was found for finding {numbers}."
+        yield f"No change worth making was found for finding {numbers}."
 
 
 def _join_numbers(numbers: Iterable[int], conjunction: str = "and") -> str:

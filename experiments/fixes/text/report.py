@@ -11,7 +11,6 @@ from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.text.proposals import (
     Proposal,
     count_purchases,
-    describe_separate_fixes,
     describe_steps,
     describe_unchanged_errors,
     describe_unfixed,
@@ -33,7 +32,7 @@ if TYPE_CHECKING:
 def format_changes(
     plan: Plan, command: str = "", *, everything: bool = False, with_year: bool = True
 ) -> Iterator[Table | str]:
-    """Yield the steps, the year with all of them, their ``command``, and any separate fixes.
+    """Yield the steps, the year with all of them, their ``command``, and what they leave.
 
     ``everything`` adds the notes, the lines for the real programs, and the vetoed changes.
     ``with_year`` is False if an outcome table with the annual rows follows.
@@ -63,14 +62,7 @@ def format_changes(
     if everything and plan.alternative:
         yield from _format_alternative(plan.alternative)
 
-    separate_fixes = describe_separate_fixes(plan)
-    if separate_fixes:
-        heading = "Other changes" if plan.steps else "Changes"
-        yield ""
-        yield f"{heading}, each simulated alone"
-        yield from _format_proposals(separate_fixes, everything=everything)
-
-    for sentence in describe_unfixed(plan, with_reasons=everything):
+    for sentence in describe_unfixed(plan):
         yield wrap_item(sentence)
     for sentence in describe_unchanged_errors(plan):
         yield wrap_item(sentence)

@@ -26,7 +26,6 @@ from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
 from sengu.experiments.fmea.differences.changes import worsened_harm
 from sengu.experiments.fmea.differences.counterparts import match_faults
 from sengu.experiments.fmea.differences.regressions import Regression, find_regression
-from sengu.experiments.fmea.differences.violations import count_violations
 from sengu.experiments.fmea.trials.failure_modes import (
     OPERATIONS,
     QUICK_RESTART,
@@ -61,27 +60,6 @@ TRIALS = 8
 
 _MAX_APPLIED: Final = 32
 """Heuristic: the changed designs whose documents are kept."""
-
-
-class Budget(NamedTuple):
-    """The limits of the search for fixes, which is the same for every command.
-
-    Attributes:
-        findings: the findings that get a fix.
-        screened: the changes that are tried against the worst trial of each.
-        evaluated: the helpful ones that are then tried against all faults.
-        pairs: the changes that may begin a pair; ``partners``: those that may complete each.
-    """
-
-    findings: int
-    screened: int
-    evaluated: int
-    pairs: int
-    partners: int
-
-
-QUICK: Final = Budget(findings=3, screened=24, evaluated=3, pairs=2, partners=10)
-"""Heuristic: the budget of a first answer."""
 
 
 Settings = tuple[str, ...]
@@ -137,13 +115,11 @@ class FixEvaluator:
         seed: int = 0,
         lasts_ns: int = REPAIRED_NS,
         profile: ProfileSpec | None = None,
-        budget: Budget = QUICK,
         has_fixed_trials: bool = False,
     ) -> None:
         self.design = design
         self.map_over = map_over
         self.lasts_ns = lasts_ns
-        self.budget = budget
         self.has_fixed_trials = has_fixed_trials
         self.seeds = outcomes[0].seeds if outcomes else range(seed, seed + TRIALS)
         self._table_seeds = self.seeds
@@ -257,16 +233,6 @@ class FixEvaluator:
                 map_over=self.map_over,
             )
         return AnnualEffect(before, self._confirmed[settings])
-
-    def annual_effect(self, change: ProposedChange) -> AnnualEffect:
-        """Return the annual effect of a change; it is rough unless that leaves it doubtful."""
-        before, after = self.estimate_years(BASELINE.settings, change.settings, rough=True)
-        rough_effect = AnnualEffect(before, after, is_rough=True)
-        if not rough_effect.is_doubtful:
-            return rough_effect
-
-        before, after = self.estimate_years(BASELINE.settings, change.settings)
-        return AnnualEffect(before, after)
 
     def build(self, scenario: Scenario) -> DesignSpec | None:
         """Return the design of a scenario, or None if the settings or placement are invalid.
@@ -470,19 +436,6 @@ class FixEvaluator:
             self._designs.setdefault(scenario, changed)
             self._adapted[scenario, mode] = mode
             self._prefetched[scenario, (mode,), seeds] = outcome
-
-    def cures_violation(self, change: ProposedChange) -> bool:
-        """Return whether a change removes an error or a warning of `sengu check`."""
-        violations = count_violations(self.design.spec)
-        if not violations:
-            return False
-
-        changed = self.build(Scenario(change.settings))
-        if changed is None:
-            return False
-
-        cured = violations - count_violations(changed)
-        return bool(cured)
 
     def list_steps(self, change: ProposedChange) -> tuple[Step, ...]:
         """Return the lines and commands that apply a valid change to the real programs."""

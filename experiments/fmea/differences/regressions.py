@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.fmea.differences.changes import is_serious, worsened_harm
@@ -119,21 +119,3 @@ def list_costs(change: ProposedChange, regressions: Iterable[Regression]) -> tup
     if change.price:
         costs.append(change.price)
     return tuple(costs)
-
-
-def summarise_regressions(regressions: Sequence[Regression]) -> str:
-    """Describe the first regression, and count the others."""
-    first, *others = regressions
-    if not others:
-        return first.text
-
-    faults_get = "fault gets" if len(others) == 1 else "faults get"
-    return f"{first.text} ({len(others)} more {faults_get} worse)"
-
-
-def summarise_costs(change: ProposedChange, regressions: Sequence[Regression]) -> str:
-    """Return the costs of a change in one clause; empty if there are none."""
-    costs = list(list_costs(change, regressions=()))
-    if regressions:
-        costs.insert(0, summarise_regressions(regressions))
-    return "; ".join(costs)

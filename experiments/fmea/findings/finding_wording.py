@@ -20,13 +20,6 @@ if TYPE_CHECKING:
 
 NOT_IDENTIFIED: Final = "not identified"
 
-NO_FIX: Final = "A short search found none."
-
-NOT_SEARCHED: Final = "No search for a fix was run."
-
-HANG_ADVICE: Final = (
-    "Add a watchdog that restarts the process if it stops answering (not simulated)."
-)
 
 _HARM_NAMES: Final[Mapping[HarmKind, str]] = {
     "split brain": "Two masters",
@@ -213,27 +206,6 @@ def _list_blamed_settings(finding: Finding) -> dict[str, tuple[str, ...]]:
         if option.key not in named_options:
             stores_by_label[option.label] = stores_by_label.get(option.label, ()) + option.stores
     return stores_by_label
-
-
-def describe_advice(finding: Finding) -> str:
-    """Return the fix, or why there is none, as sentences."""
-    if finding.remedy:
-        return finding.remedy.text
-    if finding.is_shared_limit:
-        return f"None is proposed. {_describe_limit(finding)}"
-    if finding.inherent:
-        return f"None is proposed, since {finding.inherent}."
-    if finding.rejected:
-        return f"None is worth making. The best change, {finding.rejected.rejection}."
-    if not finding.reason:
-        return "None was tried, since sengu has no example to try it on."
-    if not finding.is_searched:
-        return NOT_SEARCHED
-
-    process_hangs = finding.fault.kind == "hang" and finding.fault.sort == "process"
-    if process_hangs and finding.harm == "outage" and finding.is_lasting:
-        return f"{NO_FIX} {HANG_ADVICE}"
-    return NO_FIX
 
 
 def _describe_limit(finding: Finding) -> str:

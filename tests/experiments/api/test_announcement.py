@@ -139,7 +139,8 @@ def test_terminal_shows_the_annual_phase(
     monkeypatch.setenv("TERM", "xterm")
     monkeypatch.setattr(sys.stderr, "isatty", lambda: True)
     main([*command, str(design), "--profile", "clean-lab", "--workers", "1"])
-    assert "annual estimate" in capsys.readouterr().err
+    # `sengu FILE` shows its stage in place of a progress bar.
+    assert ("annual estimate" if command else "simulating a year") in capsys.readouterr().err
 
 
 def test_a_very_high_rate_gets_a_note_with_the_time() -> None:

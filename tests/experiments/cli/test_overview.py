@@ -11,7 +11,6 @@ import pytest
 
 from sengu.experiments.cli import main
 from sengu.experiments.fixes import plan
-from sengu.experiments.fixes.separate import remedies
 
 SENTINEL = """\
 port 26379
@@ -131,7 +130,6 @@ def test_no_fixes_skips_the_search(
     command: list[str], capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """If this fails, users would wait for changes that they did not ask for."""
-    monkeypatch.setattr(remedies, "find_remedy", lambda *_: pytest.fail("a fix was tried"))
     monkeypatch.setattr(plan, "StepSearch", lambda *_: pytest.fail("a step was tried"))
     options = ["--no-fixes", "--workers", "1"]
     assert main([*command, "sentinel-2-hosts", *options]) == 0
@@ -191,7 +189,7 @@ def test_json_without_fixes_makes_no_annual_estimate(
     monkeypatch.setattr(target, lambda *_: pytest.fail("an incident was simulated"))
     options = ["--json", "--no-fixes", "--repeat", "1", "--workers", "1"]
     assert main(["faults", "sentinel-2-hosts", *options]) == 0
-    assert '"fixes": []' in capsys.readouterr().out
+    assert '"steps": []' in capsys.readouterr().out
 
 
 def test_sengu_without_arguments_suggests_a_first_command(
@@ -267,7 +265,7 @@ def test_ctrl_c_keeps_the_findings(
     def interrupt(*arguments: object) -> None:
         raise KeyboardInterrupt
 
-    monkeypatch.setattr(remedies, "find_remedy", interrupt)
+    monkeypatch.setattr(plan, "build_recipe", interrupt)
     assert main(["sentinel-2-hosts", "--profile", "no-faults", "--workers", "1"]) == 130
     out, err = capsys.readouterr()
     assert "\nUsual outcome of a fault of 30 min" in out and "with the changes" not in out

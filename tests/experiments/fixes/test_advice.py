@@ -6,16 +6,14 @@ import pytest
 
 import sengu
 from sengu.experiments.api.designs import Design, Profile, parse_design
-from sengu.experiments.commands.faults.answer import Faults
+from sengu.experiments.commands.faults.answer import Faults, TableOptions
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.fixes.candidates.changes import (
     candidate_fixes,
     guessed_fixes,
     select_involved,
 )
-from sengu.experiments.fixes.separate.remedies import complete_findings, verify_cause
-from sengu.experiments.fixes.separate.screening import list_candidates, select_helpful
-from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
+from sengu.experiments.fixes.causes.suspects import list_candidates
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.models.base.changes import combine
@@ -25,8 +23,8 @@ from tests.support.single_faults import (
     analyse_under,
     rank_weaknesses,
     survey,
-    year_with,
 )
+from tests.support.standard_fixes import examine, find_fix
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -85,13 +83,6 @@ applications: {web: {instances: [web], calls: [api]}, api: [api1, api2]}
 MANUAL_MYSQL = parse_design("{hosts: [a, b], mysql: [a, b], applications: {web: b}}")
 
 
-def complete(design, fault, harm):
-    outcomes = survey(design, fault)
-    evaluator = FixEvaluator(design, map, outcomes, profile=HOST_CRASHES)
-    (finding,) = complete_findings([build_finding(outcomes[0], design.spec, harm)], evaluator)
-    return finding
-
-
 @pytest.mark.parametrize(
     ("design", "fault", "cause", "setting"),
     [
@@ -118,9 +109,9 @@ def complete(design, fault, harm):
 )
 def test_an_outage_gets_its_setting_and_the_standard_fix(design, fault, cause, setting):
     """If this fails, a common mistake gets a vague cause, and no fix or an unusual one."""
-    finding = complete(design, fault, "outage")
+    finding, evaluator = examine(design, fault)
     assert cause in finding.cause
-    assert setting in " ".join(finding.remedy.change.settings)
+    assert find_fix(finding, evaluator, setting)
 
 
 @pytest.mark.parametrize(
@@ -144,12 +135,9 @@ def test_an_outage_gets_its_setting_and_the_standard_fix(design, fault, cause, s
 )
 def test_a_missing_part_is_named_and_added(design, fault, harm, cause, setting):
     """A design that cannot fail over would get no fix, or fencing that strands its clients."""
-    outcomes = survey(design, fault, trials=1)
-    evaluator = FixEvaluator(design, map, outcomes)
-    finding = verify_cause(build_finding(outcomes[0], design.spec, harm), evaluator)
+    finding, evaluator = examine(design, fault, harm)
     assert cause in finding.cause
-    change = next(select_helpful(finding, evaluator, list_candidates(finding, evaluator)))
-    assert setting in " ".join(change.settings)
+    assert find_fix(finding, evaluator, setting)
 
 
 @pytest.mark.parametrize(
@@ -219,10 +207,9 @@ def test_a_client_partition_does_not_hide_a_mistake():
 
 def test_a_master_that_returns_is_fenced():
     """If this fails, the fix of a split brain leaves the old master writable."""
-    finding = complete(MYSQL, "kill mysql@db1", "split brain")
-    fixed = Design.of(MYSQL, finding.remedy.change.settings)
+    finding, evaluator = examine(MYSQL, "kill mysql@db1", "split brain")
+    fixed = Design.of(MYSQL, find_fix(finding, evaluator, "mysql.orders.read-only=yes").settings)
     (after,) = survey(fixed, "kill mysql@db1", trials=len(finding.outcome.trials))
-    assert "mysql.orders.read-only=yes" in finding.remedy.change.settings
     assert finding.outcome.split_brain_s > 60 and after.split_brain_s == 0
     assert any(trial.new_masters for trial in after.trials), "the failover still happens"
 
@@ -250,37 +237,6 @@ def test_only_the_programs_of_the_failed_store_are_tried():
     assert select_involved(design.spec, everything, ()) == everything
 
 
-@pytest.mark.parametrize(
-    ("after", "is_harmful"),
-    [
-        ({"down_s": 120, "split_brain_s": 0, "writes_lost": 110e6}, True),
-        ({"down_s": 150, "split_brain_s": 900, "writes_lost": 490}, True),
-        ({"down_s": 300, "split_brain_s": 0, "writes_lost": 490}, False),
-        ({"down_s": 60, "split_brain_s": 900, "writes_lost": 490}, False),
-    ],
-)
-def test_a_loss_needs_a_matching_gain(after, is_harmful):
-    """A fix that is far worse than its fault would be advised, or a fair trade dropped."""
-    before = year_with(down_s=120, split_brain_s=900, writes_lost=490)
-    assert AnnualEffect(before, year_with(**after)).is_harmful == is_harmful
-
-
-def test_a_trade_off_has_both_figures():
-    """Users would see only the metric that improves."""
-    effect = AnnualEffect(year_with(down_s=120, split_brain_s=900), year_with(down_s=300))
-    assert effect.text == (
-        "A trade-off: per year, split brain falls from 15 min to 0 s, "
-        "but downtime rises from 2 min to 5 min."
-    )
-
-
-def test_a_harmful_fix_is_dropped(monkeypatch):
-    """A change that helps against one fault would be advised although the year gets worse."""
-    harmful = AnnualEffect(year_with(down_s=120), year_with(down_s=1200))
-    monkeypatch.setattr(FixEvaluator, "annual_effect", lambda self, change: harmful)
-    assert complete(SLOW_SENTINEL, "down a", "outage").remedy is None
-
-
 def test_a_slow_recovery_has_its_real_duration():
     """A host that boots slowly would seem to need an operator."""
     design = Design.of(SENTINEL, ["sentinel.shop.quorum=3", "hosts.a.boot=12min"])
@@ -301,13 +257,17 @@ def test_a_rare_partition_does_not_lead():
     assert any(each.is_rare and each.outcome.fault == "cut east-west" for each in others)
 
 
-def test_json_has_the_fixes():
+def test_json_has_the_steps():
     """A program could read the faults, but not what to do about them."""
-    faults = Faults(SLOW_SENTINEL, survey(SLOW_SENTINEL, "down a", "down b"), ["design.yaml"], 2)
-    (fix,), others = (row["fixes"] for row in faults.json())
-    assert (fix["set"], others) == (["sentinel.shop.down-after-milliseconds=5s"], [])
-    assert fix["annual"]["before"].keys() == fix["annual"]["after"].keys()
-    assert sengu.Design.of(SLOW_SENTINEL, fix["set"]).spec.sentinel == SENTINEL.spec.sentinel
+    outcomes = survey(SLOW_SENTINEL, "down a", "down b")
+    options = TableOptions(profile=HOST_CRASHES)
+    rows = Faults(SLOW_SENTINEL, outcomes, ["design.yaml"], 2, options=options).json()
+
+    *_, last = sorted(
+        (step for row in rows for step in row["steps"]), key=lambda step: step["step"]
+    )
+    assert last["annual"]["before"].keys() == last["annual"]["after"].keys()
+    assert sengu.Design.of(SLOW_SENTINEL, last["set"]).spec.sentinel == SENTINEL.spec.sentinel
 
 
 def test_a_moved_monitor_gets_its_sysctls_on_the_new_host() -> None:

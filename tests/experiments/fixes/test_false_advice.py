@@ -9,24 +9,19 @@ from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.commands.faults.search.goals import GOALS
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.base.instructions import format_steps
-from sengu.experiments.fixes.separate.attribution import find_responsible_options
-from sengu.experiments.fixes.separate.remedies import complete_findings
-from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
+from sengu.experiments.fixes.causes.attribution import find_responsible_options
+from sengu.experiments.fixes.search.recipe import build_recipe
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
-from sengu.experiments.fmea.differences.remedy import Remedy
-from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.experiments.fmea.findings.harm_rules import harms_of
 from sengu.experiments.fmea.trials.failure_modes import STOP_ALL
 from sengu.experiments.fmea.verdict.verdict import design_verdict
-from sengu.experiments.results.metrics import DOWNTIME
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import (
-    HOST_CRASHES,
     outcome_rows,
     rank_weaknesses,
     survey,
-    year_with,
 )
+from tests.support.standard_fixes import examine, find_fix
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -67,13 +62,6 @@ applications: {web: {instances: [app], stores: [db]}}
 """)
 
 
-def complete(design, fault, harm="outage"):
-    outcomes = survey(design, fault)
-    evaluator = FixEvaluator(design, map, outcomes, profile=HOST_CRASHES)
-    (finding,) = complete_findings([build_finding(outcomes[0], design.spec, harm)], evaluator)
-    return finding
-
-
 @pytest.mark.parametrize(
     ("store", "check", "fault", "line"),
     [
@@ -94,10 +82,11 @@ def complete(design, fault, harm="outage"):
 )
 def test_a_check_that_replicas_pass_is_the_cause_and_the_fix(store, check, fault, line):
     """The failover manager would be blamed for clients that HAProxy sends to replicas."""
-    finding = complete(parse_design(PROXIED % (store, check)), fault)
+    finding, evaluator = examine(parse_design(PROXIED % (store, check)), fault)
     assert finding.cause.startswith("HAProxy's check also passes on servers that reject writes")
     assert f"check: {check}" in finding.cause
-    assert line in "\n".join(format_steps(finding.remedy.steps))
+    fix = find_fix(finding, evaluator, "haproxy.lb.listen.db.check")
+    assert line in "\n".join(format_steps(evaluator.list_steps(fix)))
 
 
 def test_galera_has_no_master():
@@ -155,12 +144,6 @@ def test_a_cause_with_its_hints_extends_the_plain_one():
     assert outcome.trials[0].reasons["outage"].text.startswith(outcome.cause_of("outage"))
 
 
-def test_a_change_that_only_harms_promises_nothing():
-    """A rise of the downtime would be printed as a gain."""
-    effect = AnnualEffect(year_with(down_s=60), year_with(down_s=600))
-    assert (effect.better, effect.worse, effect.expected) == ([], [DOWNTIME], "")
-
-
 def test_a_stopped_cluster_needs_a_bootstrap():
     """An operator would be told to start servers that have already been started."""
     design = Design.of(GALERA, ["hosts.g3=north", "galera.orders=[g1, g2, g3]"])
@@ -193,13 +176,13 @@ def test_a_fatal_site_with_one_host_is_named():
 @pytest.mark.slow
 def test_two_sites_get_an_arbitrator():
     """A third node at one of two sites would be advised, which leaves half of the users down."""
-    assert complete(GALERA, "cut east-west").remedy.change.text.startswith("Add garbd")
+    assert find_fix(*examine(GALERA, "cut east-west"), "Add garbd")
 
 
 def test_a_spare_host_gets_an_arbitrator():
     """A whole Galera node would be advised on a monitoring host."""
     design = Design.of(GALERA, ["hosts.mon=north"])
-    assert complete(design, "down g1").remedy.change.text == "Add garbd, an arbitrator, on mon"
+    assert find_fix(*examine(design, "down g1"), "garbd").text == "Add garbd, an arbitrator, on mon"
 
 
 def test_a_search_claims_no_outage_beyond_its_trial():
@@ -225,27 +208,9 @@ def test_fencing_says_that_mysqlfailover_ignores_its_failure(settings, words):
 
 def test_a_failover_that_needs_fencing_is_advised_with_it():
     """A lesser change would be advised, because the failover alone can cause a split brain."""
-    keys = complete(ORCHESTRATOR, "kill mysql@db1").remedy.change.settings
+    keys = build_recipe(FixEvaluator(ORCHESTRATOR, map)).settings
     assert "orchestrator.db.recover-master-cluster-filters=yes" in keys
     assert "orchestrator.db.pre-failover-processes=power-off-old-master" in keys
-
-
-def test_a_harmful_change_is_rejected_with_its_figures():
-    """A standard fix would be rejected without a reason that the reader can weigh."""
-    annual = AnnualEffect(year_with(down_s=600), year_with(down_s=300, split_brain_s=1200))
-    remedy = Remedy(ProposedChange("Fail over", ()), "", annual=annual, objection="harmful")
-    assert remedy.rejection == (
-        "“Fail over”, does more harm than good over a year: downtime falls from 10 min to 5 min, "
-        "but split brain rises from 0 s to 20 min"
-    )
-
-
-def test_a_fix_that_leaves_no_master_does_not_promise_one():
-    """The result would be "only one master", although nobody can write."""
-    blocks = "group-replication: {db: [a, b, c]}, mysql-router: {db: [a]}, applications: {web: [a]}"
-    design = parse_design(f"{{hosts: [a, b, c], {blocks}}}")
-    result = complete(design, f"{STOP_ALL} db", "split brain").remedy.result
-    assert result.startswith("there is no second master; as before, nobody can write")
 
 
 @pytest.mark.parametrize(("is_valid_alone", "blamed"), [(True, ["quorum"]), (False, [])])

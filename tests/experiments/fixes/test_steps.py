@@ -8,9 +8,6 @@ import sengu
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.fixes.advice import (
-    _confirm_fix,
-    _drop_contradiction,
-    attach_fixes,
     plan_changes,
 )
 from sengu.experiments.fixes.cached_plan import credit_findings
@@ -22,19 +19,16 @@ from sengu.experiments.fixes.search.confirmation import confirm_first
 from sengu.experiments.fixes.search.forward_pass import SearchHistory, StepSearch
 from sengu.experiments.fixes.search.incident_sample import IncidentSample
 from sengu.experiments.fixes.search.race import Finalist, choose
-from sengu.experiments.fixes.separate.remedies import evaluate
 from sengu.experiments.fixes.steps.details import examine_steps
 from sengu.experiments.fixes.steps.step import PlanStep, check_step
 from sengu.experiments.fixes.text.proposals import (
-    describe_separate_fixes,
     describe_steps,
     describe_unfixed,
 )
-from sengu.experiments.fmea.differences.annual_effect import AnnualEffect, weigh_year
+from sengu.experiments.fmea.differences.annual_effect import weigh_year
 from sengu.experiments.fmea.differences.evaluator import BASELINE, FixEvaluator
 from sengu.experiments.fmea.differences.remedy import Remedy
 from sengu.experiments.fmea.findings.finding_builder import describe_harm
-from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.base.stores.cause import Cause
@@ -81,17 +75,6 @@ def make_steps(evaluator, *settings):
     return tuple(steps)
 
 
-def test_the_fix_of_a_finding_has_the_year_of_its_own_steps(faults):
-    """A program would get no `remedy.annual` unless the fix includes the last step."""
-    plan = faults._plan
-    assert plan.reduced_by[2] < len(plan.steps)
-    annual = faults.findings[1].remedy.annual
-    assert annual.before is plan.effect.before
-    assert DOWNTIME in annual.better
-    assert DOWNTIME in annual.better
-    assert weigh_year(annual.after) > weigh_year(plan.effect.after)
-
-
 def test_the_steps_remove_most_harm_with_any_seed(faults):
     """The printed year would hold only for the incidents on which the steps were chosen."""
     plan = faults._plan
@@ -111,21 +94,17 @@ def test_json_includes_the_earlier_steps(faults):
     assert {*steps[1]["set"]} < {*steps[2]["set"]}
     assert steps[1]["annual"]["after"] != steps[2]["annual"]["after"]
     assert [number for number in steps if "remaining" in steps[number]] == [len(steps)]
-    fixes = [fix for row in rows for fix in row["fixes"] if fix["step"]]
-    assert fixes
-    for fix in fixes:
-        assert all(fix[key] == steps[fix["step"]][key] for key in ("set", "apply", "annual"))
 
 
-def test_separate_fixes_can_be_left_out(faults):
-    """The screen would wait for a search that it does not print, or deny that a fix exists."""
+def test_details_change_no_step(faults):
+    """The first screen and --all would advise different steps, or hide an open finding."""
     plan = plan_changes(
         faults._evaluator, faults._analysis.findings, faults._year, with_details=False
     )
     assert plan.settings == faults._plan.settings
-    assert not any(finding.is_searched for finding in plan.findings)
+
     (text,) = describe_unfixed(Plan(plan.steps, findings=plan.findings[:1]))
-    assert text == "No step reduces finding 1; --all searches for separate fixes."
+    assert text == "No step reduces finding 1."
 
 
 @pytest.mark.slow
@@ -164,15 +143,6 @@ def test_a_fatal_loss_is_printed_beside_a_worse_cost(faults):
     assert [cost.mode.fault.is_loss for cost in costs[:2]] == [False, True]
 
 
-def test_a_fix_that_contradicts_a_step_is_not_listed(faults):
-    """Two changes would move the same program to different hosts."""
-    plan = faults._plan
-    change = ProposedChange("Undo it", (f"{plan.settings[-1].partition('=')[0]}=other",))
-    finding = _drop_contradiction(plan.findings[0]._replace(remedy=Remedy(change, "")), plan)
-    assert finding.remedy is None
-    assert "does not work together with the recommended changes" in finding.advice
-
-
 def test_a_step_is_not_credited_with_a_harm_that_remains(faults):
     """A step that only moves a weakness would end the search for a real fix."""
     plan, evaluator = faults._plan, faults._evaluator
@@ -187,8 +157,6 @@ def test_a_finding_without_an_example_gets_its_credit(faults):
     finding = plan.findings[0]._replace(reason=Cause())
     matched = match_findings(evaluator, plan, [finding], IncidentSample(evaluator, faults._year))
     assert matched.credits == {1: plan.credits[1]}
-    (fixed,) = attach_fixes(evaluator, matched)
-    assert fixed.remedy.result == "an average year has less of this harm"
 
 
 def test_a_brief_split_brain_of_another_store_earns_no_credit():
@@ -199,22 +167,9 @@ def test_a_brief_split_brain_of_another_store_earns_no_credit():
     outcome = evaluator.replay_one(BASELINE, mode)
     finding = describe_harm(outcome, "split brain", design.spec, BASELINE.placement)
     redis = "redis.cache.min-replicas-to-write=1", "redis.cache.replicas=[web02, consul02]"
-    plan = Plan((PlanStep(Remedy(SETTING, ""), redis, None),))
+    plan = Plan((PlanStep(Remedy(SETTING), redis, None),))
     assert {*outcome.two_masters_of} == {"cache", "db"}
     assert not match_findings(evaluator, plan, [finding]).reduced_by
-
-
-def test_a_separate_fix_names_the_harm_that_it_raises(faults):
-    """A rough estimate would hide that a lettered fix adds half as much downtime again."""
-    evaluator = faults._evaluator
-    change = ProposedChange("Put c at a third site", ("hosts.c.site=north",))
-    finding = faults._plan.findings[0]
-    (year,) = evaluator.estimate_years(())
-    remedy = evaluate(finding, change, evaluator)
-    remedy = remedy._replace(annual=AnnualEffect(year, year, is_rough=True))
-    confirmed = _confirm_fix(evaluator, finding._replace(remedy=remedy))
-    (fix,) = describe_separate_fixes(Plan(findings=[confirmed]))
-    assert "downtime rises from" in " ".join(fix.list_remarks())
 
 
 def test_the_sample_has_the_harm_of_overlapping_faults():

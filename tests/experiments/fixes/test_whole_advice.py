@@ -34,7 +34,7 @@ GUARD = ProposedChange("Guard", ("redis.shop.min-replicas-to-write=1",))
 
 
 def make_step(change):
-    return PlanStep(Remedy(change, ""), change.settings, None)
+    return PlanStep(Remedy(change), change.settings, None)
 
 
 def make_sample(downtimes_s):

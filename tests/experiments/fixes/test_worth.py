@@ -2,24 +2,21 @@
 
 from __future__ import annotations
 
-from math import inf
-
 import pytest
 
 from sengu.experiments.api.designs import Design, Profile, parse_design
+from sengu.experiments.fixes.candidates.changes import proposed_changes
+from sengu.experiments.fixes.causes.finding_trials import list_moves
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.separate.remedies import complete_findings
-from sengu.experiments.fixes.separate.screening import list_moves
 from sengu.experiments.fixes.text.report import format_changes
-from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
 from sengu.experiments.fmea.differences.evaluator import BASELINE, FixEvaluator, Scenario
-from sengu.experiments.fmea.differences.remedy import NO_RATE
 from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.experiments.fmea.tables.findings_text import format_findings
 from sengu.experiments.fmea.verdict.verdict import design_verdict
 from sengu.models.base.stores.cause import Cause
 from sengu.models.base.system import ProposedChange
-from tests.support.single_faults import HOST_CRASHES, modes_of, rank_weaknesses, survey, year_with
+from tests.support.single_faults import HOST_CRASHES, modes_of, rank_weaknesses, survey
+from tests.support.standard_fixes import examine
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -36,7 +33,6 @@ redis: {shop: {master: a, replicas: [b, c], appendonly: yes, min-replicas-to-wri
 sentinel: {shop: {processes: [a, b, c], down-after-milliseconds: 5s}}
 applications: {web: {instances: [a, b, c], stores: [shop]}}
 """)
-SLOW_SENTINEL = Design.of(SENTINEL, ["sentinel.shop.down-after-milliseconds=90s"])
 MYSQL = parse_design("""
 hosts: [db1, db2, mon]
 mysql: {db: {master: db1, slaves: [db2], read-only: replicas}}
@@ -48,40 +44,11 @@ applications: {web: {instances: [mon], stores: {db: {resolver: address, lookup: 
 EVIDENCE = Profile.of("evidence-2026").spec
 
 
-def complete(design, fault):
-    outcomes = survey(design, fault)
-    evaluator = FixEvaluator(design, map, outcomes, profile=HOST_CRASHES)
-    (finding,) = complete_findings([build_finding(outcomes[0], design.spec, "outage")], evaluator)
-    return finding
-
-
-@pytest.mark.parametrize(
-    ("before_s", "after_s", "hosts", "known_gain_s", "objection"),
-    [
-        (600, 300, 1, 0, ""),
-        (600, 560, 0, 0, ""),
-        (600, 560, 1, 0, "costly"),
-        (600, 510, 2, 0, "costly"),
-        (80, 40, 1, 0, ""),
-        (600, 599, 0, 0, "negligible"),
-        (600, 599, 0, 20, ""),
-        (600, 599, 1, 20, "costly"),
-        (600, 700, 0, 20, "harmful"),
-        (600, 700, 1, inf, ""),
-        (600, 1200, 0, inf, "harmful"),
-    ],
-)
-def test_a_change_needs_a_gain_that_matters(before_s, after_s, hosts, known_gain_s, objection):
-    """Users would be told to buy a host, or to change a setting, for nothing."""
-    effect = AnnualEffect(year_with(down_s=before_s), year_with(down_s=after_s))
-    assert effect.find_objection(hosts, known_gain_s) == objection
-
-
 def test_moving_a_weakness_is_no_fix():
     """A fourth replica would be advised, which only becomes the synchronous standby itself."""
-    finding = complete(PATRONI, "down pg2")
-    assert finding.remedy is None
-    assert "only moves the weakness elsewhere. Cost: when host " in finding.advice
+    finding, evaluator = examine(PATRONI, "down pg2")
+    replicas = [each for each in proposed_changes(PATRONI.spec) if "Add a replica" in each.text]
+    assert any(list_moves(finding, evaluator, change) for change in replicas)
 
 
 def test_a_move_is_recognised_behind_a_worse_harm():
@@ -99,15 +66,6 @@ applications: {web: {instances: [app1, app2], stores: [db]}}
     assert [(cost.fault, cost.harm) for cost in list_moves(finding, evaluator, move)] == [
         ("down b", "split brain")
     ]
-
-
-@pytest.mark.slow
-def test_a_fault_without_a_rate_keeps_its_fix():
-    """A fix would be dropped as useless, because the profile does not know its fault."""
-    remedy = complete(SLOW_SENTINEL, "hang redis@a").remedy
-    assert remedy.change.settings == ("sentinel.shop.down-after-milliseconds=5s",)
-    assert NO_RATE in remedy.text
-    assert NO_RATE not in complete(SLOW_SENTINEL, "down a").remedy.text
 
 
 def test_a_cost_that_depends_on_timing_is_found():

@@ -13,7 +13,7 @@ from tests.support.single_faults import year_with
 
 
 def make_step(hosts=0, fixed_rules=()):
-    remedy = Remedy(ProposedChange("Change it", ()), result="", added_hosts=hosts)
+    remedy = Remedy(ProposedChange("Change it", ()), added_hosts=hosts)
     return PlanStep(remedy, settings=(), example=None, fixed_rules=fixed_rules)
 
 
@@ -59,18 +59,3 @@ ERROR_FIX = make_step(hosts=1, fixed_rules=("a-rule",))
 def test_steps_are_worth_making_if_their_gain_pays_for_them(steps, effect, expected):
     """A plan would buy a host for nothing, or drop a change that clearly helps."""
     assert is_worth_making(steps, effect, weigh_year(effect.before)) is expected
-
-
-@pytest.mark.parametrize(
-    ("effect", "expected"),
-    [
-        (make_effect((600, 610)), False),
-        (make_effect((600, 700)), True),
-        (make_effect((600, 500), split_brain_s=(400, 590)), False),
-        (make_effect((600, 500), split_brain_s=(400, 610)), True),
-        (make_effect((600, 910), split_brain_s=(400, 0)), False),
-    ],
-)
-def test_a_change_is_harmful_if_no_gain_makes_up_for_its_loss(effect, expected):
-    """A fair trade-off would be rejected, or a change that only does harm would be offered."""
-    assert effect.is_harmful is expected

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from itertools import product
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -16,7 +16,7 @@ from typing import Final
 
 import sengu
 from sengu.experiments.fixes.steps.step import StepExample
-from sengu.experiments.fmea.findings.finding import SHOWN, Finding
+from sengu.experiments.fmea.findings.finding import SHOWN
 from sengu.experiments.fmea.tables import replay_commands
 from sengu.experiments.fmea.trials.placements import Placement
 from sengu.models.base.changes import merge_settings
@@ -66,7 +66,8 @@ def check_claims(case: Case) -> Figures:
         claims: list[_Claim] = []
         for finding in faults.findings[:SHOWN]:
             check_causes(finding, faults.design)
-            claims += _list_claims(finding, faults.design)
+            when = finding.when.partition("hen ")[2]
+            claims.append((when, finding.effect, [finding.settings], finding.outcome.seeds))
         earlier: tuple[str, ...] = ()
         for step in faults._plan.steps:
             if step.example:
@@ -121,23 +122,6 @@ def _is_amount(text: str, amount: float) -> bool:
     if re.fullmatch(r"[\d,]+", text):
         return abs(float(text.replace(",", "")) - amount) <= 1 + 0.05 * amount
     return (text == "none") == (amount < 0.5)
-
-
-def _list_claims(finding: Finding, design: sengu.Design) -> Iterator[_Claim]:
-    """Yield the claims of a finding and of its fix."""
-    seeds = finding.outcome.seeds
-    when = finding.when.partition("hen ")[2]
-    yield when, finding.effect, [finding.settings], seeds
-    if remedy := finding.remedy:
-        changed = remedy.change.settings
-        placed = finding.placement.settings(sengu.Design.of(design, changed).spec)
-        moved = merge_settings(*changed, *placed)
-        yield when, remedy.result, [moved], remedy.result_seeds or seeds
-        for cost in remedy.main_costs:
-            yield cost.when, cost.effect, [*dict.fromkeys((changed, moved))], seeds
-            if now := re.search(r"\(now (.*)\)$", cost.text):
-                unchanged = dict.fromkeys(((), finding.settings))
-                yield cost.when, f"users wait {now[1]}", [*unchanged], seeds
 
 
 def _read_fault(clause: str) -> list[str]:

@@ -9,7 +9,6 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
 from itertools import product
 from pathlib import Path
 from string import ascii_uppercase
@@ -45,11 +44,10 @@ _CRASHES: Final = 24
 def check_denials(faults: Faults, path: Path) -> int:
     """Check the advice as the first screen prints it; return the number of denials."""
     plan = faults._plan
-    unsearched = [each._replace(remedy=None, is_searched=False) for each in plan.findings]
     verdict, findings = faults._analysis
     errors = plan.residual.errors if plan.residual else plan.errors
     parts = [
-        *format_advice(replace(plan, findings=unsearched), verdict),
+        *format_advice(plan, verdict),
         *(text for error in errors for text in count_error_needs([error])),
         *(plan.residual.describe(with_verdict=False) if plan.residual else ()),
     ]

@@ -31,7 +31,7 @@ from sengu.experiments.commands.faults.search.shrinking import drop_faults, shor
 from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.commands.faults.search.story import cause_of
 from sengu.experiments.commands.faults.search.window import find_window
-from sengu.experiments.fixes.separate.attribution import verify_options
+from sengu.experiments.fixes.causes.attribution import verify_options
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.tables.replay_commands import design_arguments
 from sengu.experiments.phrases import pluralise

@@ -48,7 +48,7 @@ def _use_long_lines(monkeypatch):
 
 def make_plan(survival):
     """Return a plan of one step, which ends with this verdict."""
-    step = PlanStep(Remedy(ProposedChange("Do it", ()), ""), (), example=None)
+    step = PlanStep(Remedy(ProposedChange("Do it", ())), (), example=None)
     return Plan((step,), residual=Residual((), survival, ()))
 
 
@@ -192,7 +192,7 @@ def test_the_step_that_makes_a_loss_fatal_is_found_by_simulation():
     second = (*first, "redis.db.min-replicas-to-write=1")
     third = (*second, "redis.db.repl-timeout=50s")
     before = SimpleNamespace(survival=find_final_survival(evaluator, ()))
-    remedy = Remedy(ProposedChange("Do it", ()), "")
+    remedy = Remedy(ProposedChange("Do it", ()))
     steps = tuple(PlanStep(remedy, settings, example=None) for settings in (first, second, third))
     steps = assign_final_costs(evaluator, steps, [INITIAL])
     plan = Plan(steps, residual=find_residual(evaluator, steps))

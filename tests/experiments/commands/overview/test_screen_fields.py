@@ -40,7 +40,7 @@ VERDICT = DesignVerdict("", Survival(DESIGN.spec))
 
 def make_plan(risks=()):
     """Return a plan of nine steps, the first of which needs the second."""
-    remedy = Remedy(ProposedChange("Do it", ("a=1",)), "", steps=risks, added_hosts=1)
+    remedy = Remedy(ProposedChange("Do it", ("a=1",)), steps=risks, added_hosts=1)
     step = PlanStep(remedy=remedy, settings=("a=1",), example=None)
     return Plan(steps=(step._replace(completed_by=2), *[step] * 8))
 
@@ -86,7 +86,7 @@ def test_a_decisive_guess_is_stated_and_no_host_is_called_harmless():
 def test_a_precaution_is_omitted_if_a_step_automates_it(last_setting, is_printed):
     """The screen would ask for the same thing twice, or omit what keeps the data safe."""
     change = ProposedChange("Do it", ("a=1",), precaution="take care", automated_by="b=1")
-    step = PlanStep(Remedy(change, ""), settings=("a=1", last_setting), example=None)
+    step = PlanStep(Remedy(change), settings=("a=1", last_setting), example=None)
     assert ("Take care." in " ".join(format_advice(Plan(steps=(step,)), VERDICT))) == is_printed
 
 
@@ -107,7 +107,7 @@ def test_a_precaution_is_omitted_if_a_step_automates_it(last_setting, is_printed
 )
 def test_every_step_has_a_reason(fields, change, text):
     """A step without a finding's letter would have to be taken on trust."""
-    remedy = Remedy(ProposedChange("Do it", ("a=1",), **change), "")
+    remedy = Remedy(ProposedChange("Do it", ("a=1",), **change))
     plan = Plan(steps=(PlanStep(remedy, ("a=1",), example=None, **fields),))
     assert render_text(format_advice(plan, VERDICT)).strip() == f"Change\n{text}"
 

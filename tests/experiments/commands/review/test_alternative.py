@@ -25,7 +25,6 @@ def test_the_page_has_the_price_and_the_changes_of_the_alternative(tmp_path, mon
     cost = SimpleNamespace(text="when <link> is cut, users are down")
     alternative = alternative._replace(costs=(cost,))
     monkeypatch.setattr(review, "plan_changes", lambda *_: Plan(alternative=alternative))
-    monkeypatch.setattr(review, "fix_worst_flaw", lambda evaluator, plan, flaws: plan)
 
     path = sengu.review(DESIGN, sengu.profile(PROFILE), out=tmp_path / "page.html", workers=1)
     html = path.read_text(encoding="utf-8")

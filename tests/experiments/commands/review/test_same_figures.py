@@ -15,7 +15,6 @@ from sengu.experiments.commands.board.simulator import Simulator
 from sengu.experiments.commands.board.state import BoardState
 from sengu.experiments.commands.review import appendix
 from sengu.experiments.fixes.search import forward_pass
-from sengu.experiments.fixes.separate import remedies
 from sengu.experiments.fmea.differences.annual_effect import recommend_by_year
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.results.metrics import DOWNTIME, HARM, WRITES_LOST
@@ -41,7 +40,6 @@ def test_every_output_prints_the_same_annual_figures(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """If this fails, one design has a different annual downtime in each output."""
-    monkeypatch.setattr(remedies, "find_remedy", lambda *arguments: None)
     monkeypatch.setattr(forward_pass, "MAX_CHECKS", 0)
     design, profile = tmp_path / "shop.yaml", tmp_path / "crashes.yaml"
     design.write_text(DESIGN)

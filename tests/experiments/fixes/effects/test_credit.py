@@ -36,7 +36,7 @@ from tests.support.single_faults import make_outcome, year_with
 
 TWO_SITES = parse_design("{hosts: {a: east, b: west}, redis: [a, b], applications: {web: [a]}}")
 NOTHING_LEFT = Residual((), Survival(TWO_SITES.spec), ())
-STEPS = tuple(PlanStep(Remedy(ProposedChange(text, ()), ""), (), None) for text in "ABC")
+STEPS = tuple(PlanStep(Remedy(ProposedChange(text, ())), (), None) for text in "ABC")
 
 
 def year_of(noise=1, **down_s):
@@ -96,7 +96,7 @@ def test_every_step_with_a_lasting_large_gain_is_credited(amounts, expected):
 
 
 def test_a_finding_has_one_step_in_json():
-    """`fixes[].step` would not be the one step that gains most."""
+    """A finding would not name the one step that gains most."""
     credits = {1: Credit(is_reduced=True, steps=(2, 1)), 2: Credit(is_reduced=True)}
     plan = Plan(STEPS, credits=credits)
     assert plan.reduced_by == {1: 2, 2: 3}
@@ -111,7 +111,7 @@ def test_a_denial_needs_evidence(persists, words):
     finding = Finding("outage", "", "", "a cause", make_outcome("down a", wait(90)))
     plan = Plan(STEPS, findings=[finding], credits={1: Credit(persists=persists)})
     (text,) = describe_unfixed(plan)
-    assert text.startswith(f"No step {words} finding 1;")
+    assert text == f"No step {words} finding 1."
 
 
 def test_outages_that_a_trial_cuts_off_are_equal():
@@ -222,8 +222,6 @@ def test_a_split_brain_that_loses_fewer_writes_is_partly_reduced(
         groups=groups,
         reason="two masters",
         inherent="",
-        remedy=None,
-        is_searched=False,
     )
     effect = AnnualEffect(year_of(pause=1), year_of(pause=1))
 

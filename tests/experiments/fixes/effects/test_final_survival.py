@@ -36,7 +36,7 @@ def evaluator_of(design):
 
 
 def residual_after(evaluator, *settings):
-    step = PlanStep(Remedy(ProposedChange("Set it", settings), ""), settings, None)
+    step = PlanStep(Remedy(ProposedChange("Set it", settings)), settings, None)
     return find_residual(evaluator, [step])
 
 

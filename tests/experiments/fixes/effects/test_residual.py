@@ -9,21 +9,17 @@ from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.config_files.base.instructions import describe_risks
-from sengu.experiments.fixes.advice import fix_worst_flaw
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.candidates.changes import proposed_changes
 from sengu.experiments.fixes.effects.residual import find_residual
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.steps.costs import CLEAN_TRIALS, find_completion, replay_cost
 from sengu.experiments.fixes.steps.step import PlanStep, check_step
-from sengu.experiments.fixes.text.proposals import describe_separate_fixes
 from sengu.experiments.fixes.text.report import format_changes
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.differences.remedy import Remedy
-from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.models.base.system import ProposedChange
 from tests.support.paths import ROOT
-from tests.support.single_faults import survey
 
 SHOP = parse_design("""
 hosts: {a: east, b: west, c: west}
@@ -62,7 +58,7 @@ def profile_of(kind, targets):
 
 
 def step_with(*settings):
-    return PlanStep(Remedy(ProposedChange("Set it", settings), ""), settings, None)
+    return PlanStep(Remedy(ProposedChange("Set it", settings)), settings, None)
 
 
 def test_an_error_and_a_fatal_loss_are_printed(evaluator):
@@ -133,13 +129,3 @@ def test_both_client_timeouts_are_one_change():
     """A client would drop the dead primary, and then wait minutes to connect to it."""
     texts = [change.text for change in proposed_changes(LEDGER.spec)]
     assert "Set tcp_user_timeout=30000 and connect_timeout=5 in the clients of billing" in texts
-
-
-@pytest.mark.slow
-def test_a_flaw_without_a_rate_gets_its_fix():
-    """The page would highlight a hung Patroni, and never mention the watchdog."""
-    outcomes = survey(LEDGER, "hang patroni@pg1")
-    flaw = build_finding(outcomes[0], LEDGER.spec, "split brain")
-    evaluator = FixEvaluator(LEDGER, map, outcomes, profile=profile_of("down", "hosts"))
-    (fix,) = describe_separate_fixes(fix_worst_flaw(evaluator, Plan(), [flaw]))
-    assert "watchdog" in fix.title

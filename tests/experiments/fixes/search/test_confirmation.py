@@ -16,7 +16,7 @@ HOST_PRICE_S = 60
 
 
 def make_step(name, **purchases):
-    return PlanStep(Remedy(ProposedChange(name, (name,)), "", **purchases), (name,), None)
+    return PlanStep(Remedy(ProposedChange(name, (name,)), **purchases), (name,), None)
 
 
 def make_year(**downtimes_s):

@@ -52,9 +52,7 @@ class FixedSample:
 
 
 def step_with(*settings, objection=""):
-    return PlanStep(
-        Remedy(ProposedChange("Set it", settings), "", objection=objection), settings, None
-    )
+    return PlanStep(Remedy(ProposedChange("Set it", settings), objection=objection), settings, None)
 
 
 @pytest.fixture

@@ -46,7 +46,7 @@ def make_sample(downtime_s, sources=("crash a",)):
 
 def make_steps(*settings):
     return tuple(
-        PlanStep(Remedy(ProposedChange(setting, (setting,)), ""), settings[:number], None)
+        PlanStep(Remedy(ProposedChange(setting, (setting,))), settings[:number], None)
         for number, setting in enumerate(settings, 1)
     )
 
@@ -74,7 +74,7 @@ def no_costs(monkeypatch):
     """No change makes a single fault worse."""
 
     def check_step(evaluator, change, findings):
-        return PlanStep(Remedy(change, ""), evaluator.add(change.settings), None)
+        return PlanStep(Remedy(change), evaluator.add(change.settings), None)
 
     monkeypatch.setattr("sengu.experiments.fixes.search.forward_pass.check_step", check_step)
     monkeypatch.setattr(FixEvaluator, "list_worse_faults", lambda *_: [])
@@ -175,7 +175,7 @@ def test_a_slow_failover_gets_a_step(timeout, added_s, expected):
 @pytest.mark.parametrize("purchase", ["added_hosts", "added_sites"])
 def test_a_later_pass_buys_at_the_original_price(purchase):
     """The better the design, the more hardware the advice would buy."""
-    step = PlanStep(Remedy(ProposedChange("", ()), "", **{purchase: 1}), (), None)
+    step = PlanStep(Remedy(ProposedChange("", ()), **{purchase: 1}), (), None)
     effect = AnnualEffect(year_with(down_s=80), year_with(down_s=40))
     assert is_worth_making([step], effect, original_s=80)
     assert not is_worth_making([step], effect, original_s=1000)

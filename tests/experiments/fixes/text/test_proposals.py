@@ -10,7 +10,7 @@ from sengu.experiments.cli import main
 from sengu.experiments.config_files.base.instructions import Step, warn
 from sengu.experiments.fixes.effects.credit import Credit
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.separate.remedies import RemedySearch
+from sengu.experiments.fixes.search.recipe import build_recipe
 from sengu.experiments.fixes.steps.step import PlanStep
 from sengu.experiments.fixes.text.proposals import Proposal, describe_steps, format_command
 from sengu.experiments.fixes.text.report import format_changes
@@ -34,10 +34,6 @@ def finding():
     return build_finding(survey(LONE, "down a")[0], LONE.spec, "outage")
 
 
-def print_changes(*findings, **options):
-    return " ".join(render_text(format_changes(Plan(findings=findings), **options)).split())
-
-
 @pytest.mark.parametrize(
     ("setting", "is_reduced", "findings"),
     [
@@ -52,45 +48,37 @@ def test_a_step_that_sets_the_blamed_option_is_for_that_finding(
 ):
     """A finding would name an option, and the step that sets it would seem to be unrelated."""
     blaming = finding._replace(reason=finding.reason.suspecting("appendonly"))
-    step = PlanStep(Remedy(ProposedChange("Do it", (setting,)), ""), (setting,), example=None)
+    step = PlanStep(Remedy(ProposedChange("Do it", (setting,))), (setting,), example=None)
     plan = Plan((step,), findings=[blaming], credits={1: Credit(is_reduced=is_reduced)})
     assert describe_steps(plan)[0].findings == findings
 
 
-def test_a_fix_of_two_findings_has_one_row_and_one_warning(finding):
-    """A fix would be applied twice, or be printed without the way in which it stops a cluster."""
-    steps = warn("it can stop the cluster"), Step("in patroni.yml", ("watchdog:",))
-    fence = FENCE._replace(needs_power_control=True)
-    remedy = Remedy(fence, "all is well", steps=steps, added_hosts=1)
-    fixed = finding._replace(remedy=remedy)
-    helped = finding._replace(remedy=remedy._replace(remains="host b dies"))
-    assert print_changes(fixed, finding, helped).endswith(
-        "A Fence the old master by cutting its power (findings 1 and 3). "
-        "In the trial of finding 1, all is well. "
-        "In the trial of finding 3, all is well. It does not help when host b dies. "
+def test_a_step_for_two_findings_has_one_row_and_one_warning(finding):
+    """A step would be applied twice, or be printed without the way in which it stops a cluster."""
+    lines = warn("it can stop the cluster"), Step("in patroni.yml", ("watchdog:",))
+    remedy = Remedy(FENCE._replace(needs_power_control=True), steps=lines, added_hosts=1)
+    credits = dict.fromkeys((1, 3), Credit(is_reduced=True, steps=(1,)))
+    plan = Plan((PlanStep(remedy, FENCE.settings, None),), findings=[finding] * 3, credits=credits)
+
+    assert " ".join(render_text(format_changes(plan)).split()).endswith(
+        "1 Fence the old master by cutting its power (findings 1 and 3). "
         "Needs: 1 more host; power control that survives a partition. "
         "Warning: it can stop the cluster. "
-        "No further change worth making was found for finding 2."
+        "No annual estimate has confirmed these changes. No step reduces finding 2."
     )
-    assert print_changes(fixed, helped, everything=True).count("watchdog:") == 1
+    assert render_text(format_changes(plan, everything=True)).count("watchdog:") == 1
 
 
-def test_several_edits_have_a_short_name(finding):
+def test_several_edits_have_a_short_name():
     """The table would have a sentence of three lines, or the edits would be printed nowhere."""
     both = combine(FENCE, ProposedChange("Start each server read-only", ("db.read-only=yes",)))
-    fixed = finding._replace(remedy=Remedy(both, "all is well"))
-    assert Proposal("A", fixed.remedy).name == "fencing + read-only"
-    assert both.text in print_changes(fixed)
-
-
-def test_a_rough_estimate_gives_no_figure():
-    """A percentage would be printed that can be wrong by a factor of two."""
-    effect = AnnualEffect(year_with(down_s=1000), year_with(down_s=380), is_rough=True)
-    assert effect.text == "Per year, downtime falls (rough)."
+    step = Proposal("1", Remedy(both))
+    assert step.name == "fencing + read-only"
+    assert both.text in step.title
 
 
 def plan_with(*settings, effect=None):
-    return Plan((PlanStep(Remedy(FENCE, ""), settings, None),), effect)
+    return Plan((PlanStep(Remedy(FENCE), settings, None),), effect)
 
 
 def test_a_harm_that_rises_is_a_cost():
@@ -137,8 +125,8 @@ applications: {web: {instances: [w1, w2], stores: [one, two]}}
 """)
     outcomes = survey(design, "down east")
     evaluator = FixEvaluator(design, map, outcomes)
-    remedy = next(iter(RemedySearch(build_finding(outcomes[0], design.spec, "outage"), evaluator)))
-    changed = evaluator.build(Scenario(remedy.change.settings))
+    settings = build_recipe(evaluator).settings
+    changed = evaluator.build(Scenario(settings))
     assert "majority-at-one-site" not in count_violations(changed)
-    assert (remedy.added_hosts, remedy.added_sites, remedy.remains) == (1, 1, "")
-    assert "until" not in remedy.result
+    assert len(changed.sites) == 3
+    assert evaluator.replay_one(Scenario(settings), outcomes[0].mode).service == "by itself"

@@ -16,7 +16,6 @@ from sengu.experiments.annual.incidents import NotIntegrable
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.overview.brief_findings import format_brief_findings
-from sengu.experiments.fixes.separate.remedies import find_remedy
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.ranking import rank_findings
 from sengu.experiments.fmea.findings.weaknesses import list_weaknesses
@@ -32,6 +31,7 @@ from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.study.annual_study import estimate_year
 from tests.support.claim_audit import replay_command
 from tests.support.single_faults import HOST_CRASHES, analyse_under, outcome_rows, survey
+from tests.support.standard_fixes import find_fix
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -227,8 +227,7 @@ applications: {web: {instances: [w1, w2], stores: [shop]}}
     analysis, _ = analyse_under(design, profile)
     (finding,) = (each for each in analysis.findings if "Sentinels is left" in each.cause)
     assert finding.annual and finding.fault == Fault("down", "site", ("west",))
-    remedy = find_remedy(finding, FixEvaluator(design, map, profile=profile))
-    assert "third site" in remedy.change.text
+    assert find_fix(finding, FixEvaluator(design, map, profile=profile), "third site")
 
 
 def test_a_new_row_fails_a_gate_only_on_request():

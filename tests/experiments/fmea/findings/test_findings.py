@@ -11,7 +11,10 @@ import sengu
 from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.fixes.candidates.changes import candidate_fixes, guessed_fixes
 from sengu.experiments.fixes.candidates.redundancy import preserve_redundancy
-from sengu.experiments.fixes.separate.remedies import complete_findings, verify_cause
+from sengu.experiments.fixes.causes.verification import (
+    verify_cause,
+    verify_causes,
+)
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.finding import SHOWN
 from sengu.experiments.fmea.findings.finding_builder import build_finding
@@ -28,6 +31,7 @@ from tests.support.single_faults import (
     survey,
 )
 from tests.support.site_designs import TWO_ROOMS
+from tests.support.standard_fixes import find_fix
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -94,14 +98,6 @@ redis: {shop: [a, b, c]}
 sentinel: {shop: {processes: [a, b, c], quorum: 3}}
 applications: {web: {instances: [a, b], stores: [shop]}}
 """)
-PROXY_WITH_MAJORITY = parse_design("""
-hosts: {pg1: main, pg2: annex, w: main, lb: main, app1: main, app2: annex}
-postgresql: {db: [pg1, pg2]}
-patroni: {db: {postgresql: {use-pg-rewind: yes}}}
-etcd: [pg1, pg2, w]
-haproxy: {front: {hosts: [lb], listen: {db: {of: db, on-marked-down: shutdown-sessions}}}}
-applications: {web: {instances: [app1, app2], stores: [db]}}
-""")
 TIED_GROUP = parse_design("""
 hosts: {a: north, b: north, c: south, d: south, app1: north, app2: south}
 group-replication: {db: {members: [a, b, c, d], super-read-only: yes}}
@@ -159,8 +155,11 @@ applications: {web: {instances: [web], calls: {api: system}}, api: [api1, api2]}
 """)
 
 
-def add_remedies(findings, design, outcomes, map_over, profile=None):
-    return [*complete_findings(findings, FixEvaluator(design, map_over, outcomes, profile=profile))]
+def verify(findings, design, outcomes):
+    """Return the only one of some findings with its verified cause, and its evaluator."""
+    evaluator = FixEvaluator(design, map, outcomes, profile=HOST_CRASHES)
+    (finding,) = verify_causes(findings, evaluator)
+    return finding, evaluator
 
 
 def ranked(design, outcomes, profile="two-regions"):
@@ -350,18 +349,16 @@ def test_a_partial_fix_is_completed_by_a_second_change():
     outcomes = survey(STALE_SLOTS, "down west", "down east")
     findings = [build_finding(outcome, STALE_SLOTS.spec, "outage") for outcome in outcomes]
     findings.sort(key=lambda finding: "slot map" not in finding.cause)
-    first, second = add_remedies(findings, STALE_SLOTS, outcomes, map, HOST_CRASHES)
-    assert {*first.remedy.change.settings} < {*second.remedy.change.settings}
-    assert "until" not in second.remedy.result
+    for finding in findings:
+        assert find_fix(*verify([finding], STALE_SLOTS, outcomes))
 
 
 def test_callers_of_a_hosts_file_are_advised_to_try_the_next_address():
     """If this fails, the failure from the talk's hosts file would have no cause and no fix."""
     outcomes = survey(HOSTS_FILE, "down api1", "isolate api1")
-    (finding,) = add_remedies(ranked(HOSTS_FILE, outcomes), HOSTS_FILE, outcomes, map, HOST_CRASHES)
+    finding, evaluator = verify(ranked(HOSTS_FILE, outcomes), HOSTS_FILE, outcomes)
     assert finding.cause.endswith("an unavailable instance, and callers try no other.")
-    assert "hosts-file.multi=yes" in finding.remedy.change.settings
-    assert finding.remedy.result == "no request fails"
+    assert find_fix(finding, evaluator, "hosts-file.multi=yes")
 
 
 def test_a_new_member_is_a_backup_if_haproxy_has_one_writer():
@@ -380,19 +377,16 @@ def test_a_weight_that_moves_no_address_is_fixed_with_the_script():
     vip = "{priority: {lb1: 150, lb2: 100}, track-script: {proxy: {of: front, weight: 2}}}"
     design = Design.of(PROXY_PAIR, [f"keepalived.vip={vip}"])
     outcomes = survey(design, "hang haproxy@lb1")
-    (finding,) = add_remedies(ranked(design, outcomes), design, outcomes, map, HOST_CRASHES)
-    assert "keepalived.vip.track-script.proxy.weight=0" in finding.remedy.change.settings
-    assert "until" not in finding.remedy.result
+    finding, evaluator = verify(ranked(design, outcomes), design, outcomes)
+    assert find_fix(finding, evaluator, "keepalived.vip.track-script.proxy.weight=0")
 
 
 def test_a_fix_is_simulated():
     """Users would be told to move a host without knowing the result."""
     outcomes = survey(TWO_ROOMS, "down room-b", "down room-a")
-    (lost_site,) = add_remedies(
-        ranked(TWO_ROOMS, outcomes)[:1], TWO_ROOMS, outcomes, map, HOST_CRASHES
-    )
+    lost_site, evaluator = verify(ranked(TWO_ROOMS, outcomes)[:1], TWO_ROOMS, outcomes)
     assert lost_site.title == "When the site room-b is lost, nobody can write until it is repaired."
-    assert lost_site.advice.startswith("Put witness at a third site. Then half of the users wait")
+    assert find_fix(lost_site, evaluator, "Put witness at a third site")
 
 
 def test_a_change_that_gives_up_redundancy_is_not_offered_alone():
@@ -424,9 +418,9 @@ haproxy: {lb: {hosts: [lb1], listen: {db: {of: db, on-marked-down: shutdown-sess
 applications: {web: {instances: [app1], stores: [db]}}
 """)
     outcomes = survey(design, "down dc", "down lb1")
-    (proxy,) = add_remedies(ranked(design, outcomes), design, outcomes, map, HOST_CRASHES)
+    proxy, evaluator = verify(ranked(design, outcomes), design, outcomes)
     assert proxy.cause == "haproxy on lb1 is down, and has no redundant instance."
-    assert proxy.advice.startswith("Run HAProxy on each host of the application.")
+    assert find_fix(proxy, evaluator, "Run HAProxy on each host of the application")
     verdict = design_verdict(design.spec, outcomes, [proxy])
     assert verdict.text.endswith("not survive the loss of lb1. All hosts are at one site.")
     assert outcome_rows(design, verdict)["lb1 dies"] == "down"
@@ -439,23 +433,21 @@ applications: {web: {instances: [app1], stores: [db]}}
         (Design.of(TWO_SENTINELS, ["sentinel.shop.quorum=1"]), "down a", "on c, set quorum to 2"),
         (PROXY_PAIR, "down app", "Add an instance of shop on a new host at the same site"),
         (SHARD_AT_ONE_SITE, "down north", "Put f at east"),
-        (UNANIMOUS, "down a", "of shop to 2, and set min-replicas-to-write"),
-        (PROXY_WITH_MAJORITY, "down main", "Put w at a third site, and run HAProxy on each host"),
     ],
 )
 def test_the_usual_fix_is_offered(design, fault, fix):
     """If this fails, users get no fix for a common mistake, or only half of one."""
     outcomes = survey(design, fault)
     outages = [finding for finding in ranked(design, outcomes) if finding.harm == "outage"]
-    (finding,) = add_remedies(outages, design, outcomes, map, HOST_CRASHES)
-    assert fix in finding.advice
+    finding, evaluator = verify(outages, design, outcomes)
+    assert find_fix(finding, evaluator, *fix.split(", and "))
 
 
 def test_two_equal_sites_get_a_tiebreaker():
     """Moving a member from one site to the other would only move the weakness."""
     outcomes = survey(TIED_GROUP, "down north", "down south")
-    (finding,) = add_remedies(ranked(TIED_GROUP, outcomes), TIED_GROUP, outcomes, map, HOST_CRASHES)
-    assert finding.advice.startswith("Add a member of db on a new host at a third site.")
+    finding, evaluator = verify(ranked(TIED_GROUP, outcomes), TIED_GROUP, outcomes)
+    assert find_fix(finding, evaluator, "Add a member of db on a new host at a third site")
 
 
 def test_the_loss_of_all_data_is_the_worst_case():

@@ -6,15 +6,17 @@ import pytest
 
 import sengu
 from sengu.experiments.api.designs import Design, parse_design
+from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator, merge_changes
 from sengu.experiments.fixes.candidates.changes import list_stores_of, proposed_changes
-from sengu.experiments.fixes.separate.remedies import RemedySearch, verify_cause
-from sengu.experiments.fixes.separate.screening import propose_tiebreakers
+from sengu.experiments.fixes.candidates.tiebreakers import count_majorities, list_monitor_moves
+from sengu.experiments.fixes.causes.verification import verify_cause
+from sengu.experiments.fixes.search.recipe import build_recipe
+from sengu.experiments.fixes.steps.step import check_step
 from sengu.experiments.fixes.text.proposals import Proposal
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.remedy import Remedy
 from sengu.experiments.fmea.findings.finding import SHOWN, BlamedOption
 from sengu.experiments.fmea.findings.finding_builder import build_finding
-from sengu.experiments.fmea.findings.finding_wording import NO_FIX
 from sengu.experiments.fmea.findings.weaknesses import explain_inherent
 from sengu.models.base.stores.cause import Cause, Factor
 from tests.support.paths import ROOT
@@ -172,18 +174,18 @@ def test_many_stores_with_one_mechanism_share_a_line():
 def test_a_third_site_removes_every_cause(settings):
     """The monitor would stay at the lost site, so that the tiebreakers gain nothing."""
     design = Design.of(TICKETS, settings)
-    finding = find(design, "down east")
-    evaluator = FixEvaluator(design, map, [finding.outcome])
-    scenario = Scenario(propose_tiebreakers(finding, evaluator).settings)
-    assert len(evaluator.build(scenario).sites) == 3
-    assert evaluator.replay_one(scenario, finding.outcome.mode).trials[0].serving == "by itself"
+    spread = merge_changes(build_recipe(FixEvaluator(design, map)).spread)
+    changed = Design.of(design, spread).spec
+    assert len(changed.sites) == 3
+    assert not count_majorities(changed) and not list_monitor_moves(changed)
 
 
 def test_a_slower_failover_is_a_printed_cost():
     """A monitor at another site would turn a wait of 2 minutes into 16, without a word."""
     finding = find(TICKETS, "down east")
-    remedy = next(iter(RemedySearch(finding, FixEvaluator(TICKETS, map, [finding.outcome]))))
-    needs, cost = Proposal("A", remedy).list_remarks()
+    evaluator = ChangedEvaluator(FixEvaluator(TICKETS, map, [finding.outcome]), ())
+    (move,) = list_monitor_moves(TICKETS.spec)
+    needs, cost, *_ = Proposal("1", check_step(evaluator, move, []).remedy).list_remarks()
     assert "1 more site" in needs
     assert re.search(r"\(db1\) dies, users wait 16 min \(now (\d+ s|2 min)\)", cost)
 
@@ -191,7 +193,7 @@ def test_a_slower_failover_is_a_printed_cost():
 def test_a_readiness_check_says_that_it_needs_a_load_balancer():
     """A change would configure a part that the user has never declared."""
     (change,) = (each for each in proposed_changes(SHOP.spec) if "readiness" in each.text)
-    (remark,) = Proposal("A", Remedy(change, "")).list_remarks()
+    (remark,) = Proposal("A", Remedy(change)).list_remarks()
     assert remark == "Needs: a load balancer in front of web, which sengu assumes."
 
 
@@ -226,13 +228,6 @@ def test_the_large_loss_of_a_split_brain_is_no_usual_limit():
     finding = find(SHOP, "cut east-west", "lost writes")
     assert finding.amount > 1000
     assert not explain_inherent(finding, SHOP.spec, is_frequent=True)
-
-
-def test_a_skipped_search_has_not_failed():
-    """With ``no_fixes``, the advice would be that no fix was found."""
-    finding = find(SHOP, "cut east-west", "split brain")
-    assert finding.advice == "No search for a fix was run."
-    assert finding._replace(is_searched=True).advice == NO_FIX
 
 
 def test_a_blamed_option_stands_with_its_own_store():

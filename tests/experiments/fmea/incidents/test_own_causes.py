@@ -86,4 +86,3 @@ def test_only_a_traced_detection_is_excused(kind, is_excused):
 
     assert not finding.is_flaw
     assert (EXCUSE in str(finding.details)) is is_excused
-    assert (EXCUSE in finding.advice) is is_excused

@@ -5,8 +5,8 @@ import pytest
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.fixes.candidates.changes import proposed_changes
 from sengu.experiments.fixes.candidates.errors import list_remaining_errors
+from sengu.experiments.fixes.causes.verification import verify_causes
 from sengu.experiments.fixes.effects.error_line import count_error_needs
-from sengu.experiments.fixes.separate.remedies import verify_causes
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.finding_builder import describe_harm
 from sengu.experiments.fmea.findings.harm_rules import is_lost_by_split_brain

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.progress import show_phase
-from sengu.experiments.fixes.separate.remedies import verify_causes
+from sengu.experiments.fixes.causes.verification import verify_causes
 from sengu.experiments.fmea.analysis import Analysis, analyse
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
 

@@ -1,15 +1,14 @@
-"""The search for fixes tries the advice of `check`, changes all clients, and prefers a setting."""
+"""The search has the advice of `check`, changes all clients, and prefers a setting."""
 
 from __future__ import annotations
 
 import pytest
 
 from sengu.experiments.api.designs import Design, parse_design
-from sengu.experiments.fixes.separate.remedies import complete_findings
-from sengu.experiments.fixes.separate.screening import list_candidates, select_helpful
+from sengu.experiments.fixes.causes.verification import verify_causes
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
-from sengu.experiments.fmea.findings.finding_builder import build_finding
 from tests.support.single_faults import HOST_CRASHES, rank_weaknesses, survey
+from tests.support.standard_fixes import examine, find_fix
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -56,29 +55,19 @@ applications: {front: {instances: [lb1], calls: [web]}, web: [web1, web2]}
     ],
     ids=["advice", "all clients", "http check"],
 )
-def test_the_standard_fix_is_the_first_that_helps(text, fault, settings):
+def test_the_standard_fix_is_among_the_changes(text, fault, settings):
     """No fix would be found, where each part of it gains nothing alone."""
-    design = parse_design(text)
-    outcomes = survey(design, fault)
-    evaluator, finding = (
-        FixEvaluator(design, map, outcomes),
-        build_finding(outcomes[0], design.spec, "outage"),
-    )
-    change = next(select_helpful(finding, evaluator, list_candidates(finding, evaluator)))
-    assert all(setting in " ".join(change.settings) for setting in settings)
+    assert find_fix(*examine(parse_design(text), fault), *settings)
 
 
 def test_two_sentinels_on_one_of_two_hosts_get_a_third_host():
     """The error that `sengu check` reports first would have no fix."""
     design = Design.of("sentinel-2-hosts", ["redis.foo={master: b, replicas: [a], restart: null}"])
-    outcomes = survey(design, "down b")
-    evaluator = FixEvaluator(design, map, outcomes)
-    finding = build_finding(outcomes[0], design.spec, "outage")
-    change = next(select_helpful(finding, evaluator, list_candidates(finding, evaluator)))
-    assert change.text.startswith("Move one Sentinel of foo from b to a new host, and make the cl")
+    words = "one Sentinel of foo from b to", "ask the Sentinels for the master"
+    assert find_fix(*examine(design, "down b"), *words)
 
 
-def test_read_only_is_preferred_to_power_fencing():
+def test_read_only_needs_no_power_fencing():
     """Users would be told to buy a management network, where one option does as much."""
     design = parse_design("""
 hosts: [db1, db2, mon]
@@ -87,13 +76,8 @@ mysqlfailover: {monitor: mon}
 consul: [mon]
 applications: {web: {instances: [mon], stores: [orders]}}
 """)
-    outcomes = survey(design, "down db1")
-    evaluator = FixEvaluator(design, map, outcomes, profile=HOST_CRASHES)
-    (finding,) = complete_findings(
-        [build_finding(outcomes[0], design.spec, "split brain")], evaluator
-    )
-    assert "mysql.orders.read-only=yes" in finding.remedy.change.settings
-    assert "IPMI" not in finding.advice
+    fix = find_fix(*examine(design, "down db1", "split brain"), "mysql.orders.read-only=yes")
+    assert not fix.needs_power_control
 
 
 @pytest.mark.parametrize(
@@ -110,6 +94,7 @@ def test_a_server_that_never_rejoins_is_a_flaw(text, fault, cause, setting):
     outcomes = survey(design, fault)
     weaknesses = rank_weaknesses(design.spec, HOST_CRASHES, outcomes)
     flaws = [each for each in weaknesses if each.harm == "lost redundancy" and each.is_flaw]
-    (finding,) = complete_findings(flaws, FixEvaluator(design, map, outcomes, profile=HOST_CRASHES))
+    evaluator = FixEvaluator(design, map, outcomes, profile=HOST_CRASHES)
+    (finding,) = verify_causes(flaws, evaluator)
     assert cause in finding.cause
-    assert setting in " ".join(finding.remedy.change.settings)
+    assert find_fix(finding, evaluator, setting)

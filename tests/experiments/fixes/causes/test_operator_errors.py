@@ -4,37 +4,25 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.annual.estimator import FULL, ROUGH
 from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.base.instructions import format_steps
 from sengu.experiments.fixes.candidates.changes import candidate_fixes
-from sengu.experiments.fixes.separate.remedies import complete_findings, verify_cause
-from sengu.experiments.fixes.separate.screening import extend
-from sengu.experiments.fmea.differences.annual_effect import AnnualEffect, describe_gain
-from sengu.experiments.fmea.differences.evaluator import TRIALS, FixEvaluator, Scenario
-from sengu.experiments.fmea.differences.remedy import Remedy
+from sengu.experiments.fixes.causes.verification import verify_cause
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.experiments.fmea.verdict.verdict import design_verdict
-from sengu.experiments.results.metrics import DOWNTIME
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import (
     HOST_CRASHES,
-    analyse_under,
     modes_of,
     rank_weaknesses,
     survey,
-    year_with,
 )
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
 EVIDENCE = Profile.of("evidence-2026").spec
-USUAL_EFFORT = {
-    "annual.estimator.FULL": FULL,
-    "annual.estimator.ROUGH": ROUGH,
-    "fmea.differences.evaluator.TRIALS": TRIALS,
-}
 TIMEOUTS = "connect-timeout: 3s, read-timeout: 10s"
 
 
@@ -137,25 +125,14 @@ def test_orchestrator_never_fences_its_own_host() -> None:
 
 def test_fencing_is_the_companion_of_automatic_failover() -> None:
     """If this fails, failover is advised against, since a master that resumes misleads ProxySQL."""
-    (recovery,) = find_fixes(NO_RECOVERY, "Enable automatic failover")
     evaluator = FixEvaluator(NO_RECOVERY, map, survey(NO_RECOVERY, "down a"))
+    (recovery,) = find_fixes(NO_RECOVERY, "Enable automatic failover")
+    (fence,) = find_fixes(Design.of(NO_RECOVERY, recovery.settings), "Fence")
     (hang,) = modes_of(NO_RECOVERY, "hang a")
-    outcome = evaluator.replay_one(Scenario(recovery.settings), hang)
-    both = next(extend(recovery, build_finding(outcome, NO_RECOVERY.spec, "outage"), evaluator))
-    assert "fence the old master" in both.text
-    assert evaluator.replay_one(Scenario(both.settings), hang).down_worst_s < 60
 
-
-@pytest.mark.slow
-def test_automatic_failover_is_offered_with_its_companions(monkeypatch: pytest.MonkeyPatch) -> None:
-    """If this fails, the standard fix is rejected because it is harmful alone."""
-    for name, value in USUAL_EFFORT.items():  # The smallest samples miss that harm.
-        monkeypatch.setattr(f"sengu.experiments.{name}", value)
-    analysis, _ = analyse_under(NO_RECOVERY, EVIDENCE)
-    evaluator = FixEvaluator(NO_RECOVERY, map, profile=EVIDENCE)
-    (finding,) = complete_findings(analysis.findings[:1], evaluator)
-    assert finding.remedy.change.text.startswith("Enable automatic failover of db in Orchestrator,")
-    assert "It saves up to" in finding.advice or "downtime falls" in finding.advice
+    assert evaluator.replay_one(Scenario(recovery.settings), hang).down_worst_s > 60
+    both = Scenario((*recovery.settings, *fence.settings))
+    assert evaluator.replay_one(both, hang).down_worst_s < 60
 
 
 @pytest.mark.parametrize(
@@ -228,14 +205,6 @@ def test_a_short_wait_after_a_rare_partition_is_no_flaw() -> None:
     assert {each.is_rare for each in findings} == {True, False}
 
 
-def test_a_new_host_shows_its_gain() -> None:
-    """If this fails, a host is advised without a gain, where the annual estimates are imprecise."""
-    same = AnnualEffect(year_with(down_s=6000), year_with(down_s=6000))
-    remedy = Remedy(ProposedChange("Add a host", ()), "all is well", annual=same)
-    text = remedy._replace(gain=describe_gain(DOWNTIME, 70)).text
-    assert text.endswith("It saves up to 70 s of downtime a year on these faults.")
-
-
 @pytest.mark.parametrize("fault", ["down b", "isolate b"])
 def test_the_shard_that_has_failed_is_blamed(fault: str) -> None:
     """If this fails, a cause names a healthy shard that only waits for full coverage."""
@@ -266,12 +235,10 @@ def test_semi_sync_warns_that_the_replicas_need_it_first(enabled: str) -> None:
     assert "mysql -e" not in text
 
 
-def test_a_hang_that_ends_by_itself_needs_no_watchdog() -> None:
-    """If this fails, the advice is to add a watchdog to a design that has one."""
+def test_a_hang_that_ends_by_itself_is_no_flaw() -> None:
+    """If this fails, a design with a watchdog is blamed for the time that it takes."""
     settings = "patroni.db.ttl=40s", "patroni.db.watchdog={mode: required, device: yes}"
     design = design_with(PATRONI, f"resolver: hosts, {TIMEOUTS}", *settings)
     (outcome,) = survey(design, "hang postgresql@a")
-    finding = build_finding(outcome, design.spec, "outage")
     assert 60 < outcome.down_worst_s < 120
-    assert "watchdog" not in finding.advice
     assert rank_weaknesses(design.spec, EVIDENCE, [outcome])[0].inherent

@@ -1,1 +1,0 @@
-"""Separate fixes: the search for the cause and the fix of one finding, on its own fault."""
