@@ -23,6 +23,7 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN_RISK,
     SPLIT_UNSERVED,
     TROUBLE,
+    WEIGHTED_HARM,
     WRITES_LOST,
     Metric,
 )
@@ -89,15 +90,23 @@ DOWN, SPLIT, LOST, LONG = range(4)
 FAILOVERS: Final = [MEASURED.index(FAILOVERS_TRUE.harm), MEASURED.index(FAILOVERS_FALSE.harm)]
 EPISODE: Final = MEASURED.index("episode_s")
 
+WEIGHTS_S: Final = {DOWNTIME: 1.0, SPLIT_BRAIN: 1.0, WRITES_LOST: 60 / 1000}
+"""Heuristic: the seconds of downtime that one unit of each harm is worth."""
+
 _DERIVED: Final = {
     CLASS_DOWN.harm: {DOWNTIME.harm: 1.0, SPLIT_UNSERVED.harm: -1.0},
     TROUBLE.harm: {DOWNTIME.harm: 1.0, SPLIT_UNSERVED.harm: -1.0, SPLIT_BRAIN.harm: 1.0},
+    WEIGHTED_HARM.harm: {metric.harm: weight_s for metric, weight_s in WEIGHTS_S.items()},
 }
-"""Downtime outside split brain, and time in which the service is down or split."""
+"""Downtime outside split brain, time in which the service is down or split, and all harm."""
 
 _TIMES: Final = (DOWNTIME, SPLIT_BRAIN, SPLIT_UNSERVED, BOTH_WRITTEN, ESCALATED)
 
-DURATIONS: Final = (*(time.harm for time in _TIMES), *_DERIVED, "episode_s", "subtracted_episode_s")
+DURATIONS: Final = (
+    *(time.harm for time in (*_TIMES, CLASS_DOWN, TROUBLE)),
+    "episode_s",
+    "subtracted_episode_s",
+)
 """The harms that are times, except the stages."""
 
 NEGLIGIBLE: Final = {DOWNTIME: 6.0, SPLIT_BRAIN: 1.0, WRITES_LOST: 1.0}

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from sengu.experiments.annual.harm import NEGLIGIBLE
+from sengu.experiments.annual.harm import NEGLIGIBLE, WEIGHTS_S
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     HARM,
@@ -29,8 +29,6 @@ Judgement = Literal["better", "worse", "small", "unknown"]
 MANY_WRITES: Final = 1000
 """Heuristic: the number of lost writes that is as serious as an outage of a minute."""
 
-WEIGHTS_S: Final = {DOWNTIME: 1.0, SPLIT_BRAIN: 1.0, WRITES_LOST: 60 / MANY_WRITES}
-"""The seconds of downtime that one unit of each harm is worth."""
 
 NOTEWORTHY: Final = NEGLIGIBLE | {WRITES_LOST: 100.0}
 """Heuristic: the smallest annual amount of each harm that the brief output mentions."""

@@ -161,6 +161,11 @@ ESCALATED: Final = Metric(
 TROUBLE: Final = Metric(column="", label="down or split, s/year", unit=" s", harm="trouble_s")
 """The time in which the service is down or has a split brain; only the annual model has it."""
 
+WEIGHTED_HARM: Final = Metric(
+    column="", label="weighted harm, s/year", unit=" s", harm="weighted_harm_s"
+)
+"""Downtime, split brain and lost writes as seconds of downtime; all advice minimises it."""
+
 STUCK: Final = Metric(column="", label="stuck, s/year", unit=" s", harm="stage:stuck")
 """The downtime in the stage "stuck"; only the annual model has it."""
 

@@ -32,7 +32,7 @@ def look(
     clients: Sequence[str] = (),
     places: Mapping[str, Sequence[str]] | None = None,
     out: Path | None = None,
-    profile: ProfileLike | None = "evidence-2026",
+    profile: ProfileLike | None = None,
     workers: int = 0,
     everything: bool = False,
     no_fixes: bool = False,

@@ -36,7 +36,7 @@ from sengu.experiments.fmea.tables.outcome_table import OutcomeTable, tabulate_o
 from sengu.experiments.fmea.trials.survey import load_operators
 from sengu.experiments.fmea.verdict.verdict import DesignVerdict
 from sengu.experiments.phrases import QUOTED
-from sengu.experiments.results.metrics import TROUBLE
+from sengu.experiments.results.metrics import WEIGHTED_HARM
 from sengu.experiments.simulation.maps import map_nested
 from sengu.experiments.simulation.trials.trial import TrialConfig
 from sengu.experiments.study.analysis.model_estimates import ModelEstimates
@@ -382,16 +382,16 @@ def _recommend(
 def _choose_subject(
     annual: Mapping[tuple[str, str], YearlyTotal], recommendations: Mapping[str, Recommendation]
 ) -> str:
-    """Return the recommended design, or else the one with the least downtime plus split brain."""
-    trouble_s = defaultdict[str, float](float)
+    """Return the recommended design, or else the one with the least weighted harm."""
+    harm_s = defaultdict[str, float](float)
     for (name, _), year in annual.items():
-        trouble_s[name] += year.mean_of(TROUBLE)
+        harm_s[name] += year.mean_of(WEIGHTED_HARM)
 
     recommended = {advice.design for advice in recommendations.values()}
-    for name in trouble_s:
+    for name in harm_s:
         if recommended == {QUOTED.format(name)}:  # under every profile
             return name
-    return min(trouble_s, key=lambda name: trouble_s[name])
+    return min(harm_s, key=lambda name: harm_s[name])
 
 
 def _record_key_scenes(finding: Finding, subject: Design) -> tuple[Scene, Scene, Scene]:

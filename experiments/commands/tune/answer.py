@@ -93,6 +93,10 @@ BOUNDS: Final = {"needless-failovers": FAILOVERS_NEEDLESS, "writes-lost": WRITES
 
 _BOUND: Final = re.compile(r"([0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:/(year|y|month))?")
 
+AS_IT_IS: Final = (
+    "These values suit the design as it is. After the steps of `sengu FILE`, others may be better."
+)
+
 
 def tune_timeouts(
     design_input: DesignInput,
@@ -402,6 +406,7 @@ class Tuning(Rows):
             yield "None of the tried values meets the bound. These come closest:"
         yield from self._summary
         yield from self.rates
+        yield AS_IT_IS
         yield build_choice_table(self.time_outs, self.choices)
         if self.patch is not None and self._changes:
             if self.patch.changes:

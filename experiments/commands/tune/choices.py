@@ -10,7 +10,7 @@ from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measured
 from sengu.experiments.commands.tune.search import TuningGoal
 from sengu.experiments.commands.tune.timeouts import STEPS
-from sengu.experiments.results.metrics import DOWNTIME, FAILOVERS_NEEDLESS, TROUBLE
+from sengu.experiments.results.metrics import DOWNTIME, FAILOVERS_NEEDLESS, WEIGHTED_HARM
 from sengu.experiments.simulation.recording.failovers import SHORT_NS
 from sengu.experiments.simulation.trials.waits import find_master_hosts
 from sengu.models.assembly.design.design import DesignSpec
@@ -55,7 +55,7 @@ def select_choices(
         changes = sum(
             a != b for a, b in zip(candidate.values, evaluator.current_values, strict=True)
         )
-        return round(candidate.wait_s), changes, candidate.mean_of(TROUBLE)
+        return round(candidate.wait_s), changes, candidate.mean_of(WEIGHTED_HARM)
 
     fastest = min(candidates, key=sort_key)
     calm = [
@@ -122,7 +122,7 @@ def _sum_transient_rates(
 def _compute_break_even_factor(best: Measured, other: Measured) -> float:
     """Return the multiple of the transient fault rate at which ``other`` wins, or 0 if none."""
     gap_at_zero_s, gap_at_base_s = (
-        other.trouble_s(times) - best.trouble_s(times) for times in (0.0, 1.0)
+        other.weigh_s(times) - best.weigh_s(times) for times in (0.0, 1.0)
     )
     return (
         (gap_at_zero_s + NEGLIGIBLE[DOWNTIME]) / (gap_at_zero_s - gap_at_base_s)

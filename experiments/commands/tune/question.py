@@ -41,7 +41,7 @@ Bounds = Mapping[str, float] | Sequence[str]
 )
 def tune(
     *files: DesignLike,
-    profile: ProfileLike | None = "evidence-2026",
+    profile: ProfileLike | None = None,
     vary: str | Sequence[str] | Mapping[str, Sequence[object]] = (),
     keep: str | Sequence[str] = (),
     at_most: Bounds | None = None,
@@ -63,8 +63,7 @@ def tune(
 
     Args:
         files: configuration files, or a design.
-        profile: the faults and their rates. None selects the profile that matches the design's
-            sites and links.
+        profile: the faults and their rates; by default the one that matches the design's sites.
         vary: tune only this value: a timeout such as ``ttl``, or any design value with its
             candidates, such as ``sentinel.shop.quorum=2,3``.
         keep: leave this timeout unchanged.

@@ -18,7 +18,7 @@ from typing import Final
 from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measured
 from sengu.experiments.commands.tune.timeouts import TunableOption, Values, compute_distance
 from sengu.experiments.decisions.materiality import NOTABLE_S, judge_harm, judge_trials
-from sengu.experiments.results.metrics import TROUBLE, WRITES_LOST, Metric
+from sengu.experiments.results.metrics import WEIGHTED_HARM, WRITES_LOST, Metric
 
 MAX_ROUNDS: Final = 4
 
@@ -35,9 +35,8 @@ _SIGNIFICANCE_Z: Final = 2.5
 
 @dataclass(frozen=True)
 class TuningGoal:
-    """The objective: the least annual impact, or the shortest outage within some bounds.
+    """The objective: the least weighted harm, or the shortest outage within some bounds.
 
-    A candidate that loses more acknowledged writes than the current values is never accepted.
     ``at_most`` holds the maximum yearly mean of each bounded metric.
     """
 
@@ -49,16 +48,19 @@ class TuningGoal:
         excess = sum(
             max(0.0, candidate.mean_of(metric) - limit) for metric, limit in self.at_most.items()
         )
-        is_lossier = judge_harm(WRITES_LOST, self.baseline, candidate) == "worse"
-        if is_lossier and WRITES_LOST not in self.at_most:
-            excess -= candidate.reduction(WRITES_LOST, self.baseline).estimate
+
+        # The shortest outage must not be bought with lost writes, which it does not weigh.
+        if self.at_most and WRITES_LOST not in self.at_most:
+            is_lossier = judge_harm(WRITES_LOST, self.baseline, candidate) == "worse"
+            if is_lossier:
+                excess -= candidate.reduction(WRITES_LOST, self.baseline).estimate
         return excess
 
     def sort_key(self, candidate: Measured) -> tuple[float, float]:
         """Return a sort key that is smaller for the better candidate."""
         return self.excess(candidate), fmean(
             candidate.waits_s
-        ) if self.at_most else candidate.trouble_s()
+        ) if self.at_most else candidate.weigh_s()
 
     def is_promising(self, candidate: Measured, other: Measured, min_gain_s: float) -> bool:
         """Return whether two screenings justify a full measurement of the candidate."""
@@ -70,7 +72,7 @@ class TuningGoal:
         if self.excess(candidate) != self.excess(other):
             return self.excess(candidate) < self.excess(other)
         if not self.at_most:
-            return judge_harm(TROUBLE, other, candidate) == "better"
+            return judge_harm(WEIGHTED_HARM, other, candidate) == "better"
         savings = [b - a for a, b in zip(candidate.waits_s, other.waits_s, strict=True)]
         is_significant = fmean(savings) > _SIGNIFICANCE_Z * stdev(savings) / sqrt(len(savings))
         waits_s = fmean(other.waits_s), fmean(candidate.waits_s)

@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from sengu.experiments.decisions.materiality import WEIGHTS_S
+from sengu.experiments.annual.harm import WEIGHTS_S
 from sengu.experiments.fixes.causes.attribution import MIN_EFFECT
 from sengu.experiments.fixes.causes.finding_trials import reduces, replay_worst
 from sengu.experiments.fixes.effects.rises import select_causes

@@ -6,8 +6,8 @@ from functools import reduce
 from itertools import pairwise
 from typing import NamedTuple
 
-from sengu.experiments.annual.harm import Floats
-from sengu.experiments.decisions.materiality import ANNUAL_SHARE, WEIGHTS_S
+from sengu.experiments.annual.harm import WEIGHTS_S, Floats
+from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.candidates.changes import measure_change, proposed_changes
 from sengu.experiments.fixes.search.forward_pass import StepSearch

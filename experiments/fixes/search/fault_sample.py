@@ -12,8 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from sengu.experiments.annual.distribution import DrawnYears
-from sengu.experiments.annual.harm import Floats
-from sengu.experiments.decisions.materiality import WEIGHTS_S
+from sengu.experiments.annual.harm import WEIGHTS_S, Floats
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.search.incident_sample import IncidentSample
 from sengu.experiments.fixes.search.sample import Sample

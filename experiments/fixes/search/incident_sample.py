@@ -15,7 +15,7 @@ import numpy as np
 
 from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.estimate import YearlyTotal
-from sengu.experiments.annual.harm import MEASURED, Floats
+from sengu.experiments.annual.harm import MEASURED, WEIGHTS_S, Floats
 from sengu.experiments.annual.incident_rows import find_masters
 from sengu.experiments.annual.incidents import (
     History,
@@ -27,7 +27,7 @@ from sengu.experiments.annual.incidents import (
 from sengu.experiments.annual.sampling import Injection, PointSequence
 from sengu.experiments.annual.setup import Setup
 from sengu.experiments.annual.sources import IncidentSource, list_sources
-from sengu.experiments.decisions.materiality import ANNUAL_SHARE, WEIGHTS_S
+from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fixes.search.sample import Sample
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
 from sengu.experiments.fmea.trials.placements import Placement, locate_masters

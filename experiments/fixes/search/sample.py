@@ -8,8 +8,7 @@ from typing import TYPE_CHECKING, ClassVar, Protocol
 
 import numpy as np
 
-from sengu.experiments.annual.harm import Floats
-from sengu.experiments.decisions.materiality import WEIGHTS_S
+from sengu.experiments.annual.harm import WEIGHTS_S, Floats
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal

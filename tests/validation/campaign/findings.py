@@ -12,9 +12,9 @@ import numpy as np
 
 import sengu
 from sengu.experiments.annual.distribution import DrawnYears
-from sengu.experiments.annual.harm import MEASURED, NEGLIGIBLE
+from sengu.experiments.annual.harm import MEASURED, NEGLIGIBLE, WEIGHTS_S
 from sengu.experiments.commands.board.year import describe_yearly_change
-from sengu.experiments.decisions.materiality import NOTEWORTHY, WEIGHTS_S
+from sengu.experiments.decisions.materiality import NOTEWORTHY
 from sengu.experiments.decisions.recommendation_reasons import CAN_LEAVE_DOWN
 from sengu.experiments.fmea.findings.finding import SHOWN
 from sengu.experiments.fmea.incidents.harm_groups import METRIC_OF_HARM, SEVERE, HarmGroup

@@ -10,6 +10,7 @@ import sengu
 from sengu.experiments.api.design_input import DesignInput
 from sengu.experiments.commands.tune.answer import _DesignBuilder, _select_timeouts
 from sengu.experiments.commands.tune.measuring import Measured
+from sengu.experiments.commands.tune.search import TuningGoal
 from sengu.experiments.commands.tune.timeouts import (
     format_settings,
     list_round_values,
@@ -18,6 +19,7 @@ from sengu.experiments.commands.tune.timeouts import (
 from sengu.experiments.commands.tune.wording import describe_baseline
 from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.results.metrics import DOWNTIME
+from tests.support.single_faults import year_with
 
 TOY = {
     "hosts": {"a": "lan", "b": "lan", "c": "lan"},
@@ -222,3 +224,15 @@ def test_uncertain_rates_get_a_second_range() -> None:
     assert "with uncertain rates" in str(tuning)
     rate_range = today.rate_range(DOWNTIME)
     assert (rate_range.low, rate_range.high) == pytest.approx((bounds[0], bounds[3]), abs=1e-4)
+
+
+def test_lost_writes_are_weighed_as_in_the_steps() -> None:
+    """If this fails, `tune` would refuse a trade that the steps make, or make one they refuse."""
+
+    def measure(**means: float) -> Measured:
+        return Measured(values=(), waits_s=(1.0,), **vars(year_with(**means)))
+
+    today = measure(down_s=600, writes_lost=1000)
+    goal = TuningGoal(today)
+    assert goal.is_better(measure(down_s=100, writes_lost=2000), today)
+    assert not goal.is_better(measure(down_s=100, writes_lost=20_000), today)
