@@ -5,6 +5,7 @@ This is the whole public interface; `docs/python.md` explains it. Everything els
 design, profile         load a built-in one by name, or a YAML file
 parse_design, parse_profile   the same from text
 designs, profiles       list the built-in names
+assess                  the errors, figures, findings and steps of a design; returns Assessment
 run, compare, sweep     estimate annual downtime and risk; return Results, Comparison, Sweep
 review                  write a page for a design review
 open_study              the Results of a study saved on disk

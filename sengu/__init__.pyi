@@ -30,6 +30,8 @@ from sengu.experiments.commands.incidents.stored_run import NotReproduced as Not
 from sengu.experiments.commands.inject.answer import Trials as Trials
 from sengu.experiments.commands.inject.question import inject as inject
 from sengu.experiments.commands.learn.question import learn as learn
+from sengu.experiments.commands.overview.assessment import Assessment as Assessment
+from sengu.experiments.commands.overview.question import assess as assess
 from sengu.experiments.commands.plan.answer import Plan as Plan
 from sengu.experiments.commands.plan.question import plan as plan
 from sengu.experiments.commands.resume.answer import open_study as open_study

@@ -233,7 +233,7 @@ def _print_findings(design: Design, year: YearlyTotal | None, workers: int) -> N
     """Print the worst findings of a design. Without a year, single faults alone rank them."""
     from sengu.experiments.commands.faults.answer import analyse_design
     from sengu.experiments.commands.overview.brief_findings import format_brief_findings
-    from sengu.experiments.fmea.analysis import analyse, find_weaknesses
+    from sengu.experiments.fixes.assessment import assess_design
     from sengu.experiments.fmea.differences.evaluator import FixEvaluator
     from sengu.experiments.spec.catalogue import load_profile
     from sengu.experiments.study.worker_map import worker_map
@@ -242,8 +242,7 @@ def _print_findings(design: Design, year: YearlyTotal | None, workers: int) -> N
     outcomes = analyse_design(design, workers=workers, profile=profile).outcomes
     with worker_map(workers) as map_over:
         evaluator = FixEvaluator(design, map_over, outcomes, profile=profile)
-        weaknesses = find_weaknesses(evaluator, outcomes)
-        findings = analyse(evaluator, outcomes, weaknesses, year).findings
+        findings = assess_design(evaluator, lambda _: year, verified=0).findings
 
     emit("", *format_brief_findings(findings[:_FINDINGS_SHOWN], design.spec))
 

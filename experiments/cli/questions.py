@@ -159,7 +159,7 @@ def _build_command(question: Question) -> Callable[..., None]:
         ),
         *map(_build_file_parameter, question.writes),
         *map(_build_view_parameter, question.prints),
-        *(() if question.without_name else [_make_keyword_parameter("as_json", AsJson, False)]),
+        _make_keyword_parameter("as_json", AsJson, False),
     ]
     command.__signature__ = inspect.Signature(parameters)  # type: ignore[attr-defined]
     return command

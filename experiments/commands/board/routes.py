@@ -32,9 +32,8 @@ from sengu.experiments.commands.review.question import review
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.fixes.advice import plan_changes
-from sengu.experiments.fixes.causes.verified_findings import find_causes
+from sengu.experiments.fixes.assessment import DesignAssessment, assess_design
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fmea.analysis import Analysis, find_weaknesses
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.finding import SHOWN
 from sengu.experiments.fmea.tables.source_table import list_share_rows
@@ -139,22 +138,27 @@ def _handle_faults(board: BoardState, body: Body, send: Send) -> None:
     FaultTable(designs, send).simulate(map_over, simulator.seeds, profile)
 
 
-def _analyse(board: BoardState, body: Body) -> tuple[FixEvaluator, YearlyTotal | None, Analysis]:
-    """Analyse the active design; its table and its annual estimate are usually in the cache."""
-    design, map_over = board.design(body["text"]), board.simulator.make_mapper(body["sent"])
-    spec, profile = design.spec, _build_profile(board, body, design)
-    faults, year = list_faults_in_order(spec, profile), None
-    outcomes = survey_with(map_over, spec, faults, board.simulator.seeds)
-    if not splits_without_faults(spec):
-        *_, year = board.simulator.estimate_year(spec, profile)
+def _assess(board: BoardState, body: Body) -> tuple[FixEvaluator, DesignAssessment]:
+    """Assess the active design; its table and its annual estimate are usually in the cache."""
+    design = board.design(body["text"])
+    profile = _build_profile(board, body, design)
+    map_over = board.simulator.make_mapper(body["sent"])
+
+    def estimate(evaluator: FixEvaluator) -> YearlyTotal | None:
+        if splits_without_faults(design.spec):
+            return None
+        *_, year = board.simulator.estimate_year(design.spec, profile)
+        return year
+
+    faults = list_faults_in_order(design.spec, profile)
+    outcomes = survey_with(map_over, design.spec, faults, board.simulator.seeds)
     evaluator = FixEvaluator(design, map_over, outcomes, profile=profile)
-    weaknesses = find_weaknesses(evaluator, outcomes)
-    return evaluator, year, find_causes(evaluator, outcomes, weaknesses, year)
+    return evaluator, assess_design(evaluator, estimate)
 
 
 def _handle_findings(board: BoardState, body: Body, send: Send) -> None:
     """Send the verdict, the sources and the first findings, as `sengu FILE` prints them."""
-    _, year, (verdict, findings) = _analyse(board, body)
+    _, (verdict, findings, year) = _assess(board, body)
     send(
         {
             "verdict": verdict.summary,
@@ -166,7 +170,7 @@ def _handle_findings(board: BoardState, body: Body, send: Send) -> None:
 
 def _handle_steps(board: BoardState, body: Body, send: Send) -> None:
     """Search for the steps of `sengu FILE`, and send each draft."""
-    evaluator, year, (_, findings) = _analyse(board, body)
+    evaluator, (_, findings, year) = _assess(board, body)
 
     def send_plan(plan: Plan, *, is_final: bool = False) -> None:
         send(serialise_plan(plan, is_final=is_final))

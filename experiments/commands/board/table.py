@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator, Sequence
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
-from sengu.experiments.fmea.analysis import find_weaknesses, judge_design
+from sengu.experiments.fixes.assessment import assess_faults
 from sengu.experiments.fmea.differences.changes import Change
 from sengu.experiments.fmea.differences.counterparts import match_faults
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
@@ -111,7 +111,7 @@ class FaultTable:
         for design, by_name in zip(self._subjects, self._outcomes, strict=True):
             outcomes = sort_worst_first(by_name.values())
             evaluator = FixEvaluator(design, map_over, outcomes, profile=profile)
-            verdict = judge_design(evaluator, outcomes, find_weaknesses(evaluator, outcomes))
+            verdict = assess_faults(evaluator).verdict
             self._judged.append(_JudgedDesign(evaluator, verdict))
 
         summary = self._judged[0].verdict.summary

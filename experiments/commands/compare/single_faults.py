@@ -10,7 +10,7 @@ from sengu.experiments.api.progress import emit, show_phase
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.compare.survival import Resilience
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
-from sengu.experiments.fmea.analysis import find_weaknesses, judge_design
+from sengu.experiments.fixes.assessment import assess_faults
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.tables.comparison import list_differing_lines, warn_of_threshold
 from sengu.experiments.fmea.tables.outcome_rows import DesignTrials
@@ -45,8 +45,7 @@ class FaultContrast:
             columns = {}
             for name, design in zip(specs, loaded, strict=True):
                 evaluator = FixEvaluator(design, map_over, outcomes[name], profile=profile)
-                weaknesses = find_weaknesses(evaluator, outcomes[name])
-                survival = judge_design(evaluator, outcomes[name], weaknesses).survival
+                survival = assess_faults(evaluator).verdict.survival
                 columns[name] = DesignTrials(evaluator, survival)
                 self.resilience[name] = Resilience.of(survival)
             table = tabulate_outcomes(columns)

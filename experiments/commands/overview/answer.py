@@ -17,7 +17,7 @@ from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.api.configs import check_configs, check_design, reject_unused_options
 from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.api.display import Verbatim, width
-from sengu.experiments.api.progress import emit, print_status
+from sengu.experiments.api.progress import emit, is_command_line, is_printing, print_status
 from sengu.experiments.commands.check.answer import describe_deployment, describe_findings
 from sengu.experiments.commands.check.documents import (
     describe_design,
@@ -42,6 +42,7 @@ from sengu.models.base.local_shell import quote
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import ProfileLike
+    from sengu.experiments.commands.overview.assessment import Assessment
     from sengu.experiments.config_files.base.findings import Finding as Violation
 
 MAX_LINES: Final = 5
@@ -52,13 +53,17 @@ _NO_BREAK: Final = "\N{NO-BREAK SPACE}"
 
 
 class Printed(Answer):
-    """The result of `sengu FILE`. It is empty, because all output is printed during the run."""
+    """The result of `sengu FILE`. Its text is printed during the run, so it has only the JSON."""
+
+    def __init__(self) -> None:
+        self.assessment: Assessment | None = None
 
     def parts(self) -> Iterable[str]:
         return ()
 
     def json(self) -> object:
-        return []
+        assert self.assessment is not None
+        return self.assessment.json()
 
 
 def report_on(
@@ -74,6 +79,8 @@ def report_on(
     everything: bool,
     no_fixes: bool,
     save: Path | None,
+    slo: float | None,
+    at_most: float,
 ) -> Printed:
     """Check the files, draft a design from them if necessary, and simulate each design.
 
@@ -93,6 +100,7 @@ def report_on(
     simulated_profiles: list[ProfileLike | None] = [profile]
     if profiles and profile is None:
         simulated_profiles = list(profiles.values())
+    _check_outputs(design_count * len(simulated_profiles), slo, at_most)
     if save is not None:
         require_one_result(
             designs=design_count, profiles=len(simulated_profiles), no_fixes=no_fixes
@@ -101,14 +109,9 @@ def report_on(
     unprinted_violations = {
         path: _check_design(design, everything=everything) for path, design in designs.items()
     }
-    for path, given_profile in profiles.items():
-        has_caveat = given_profile.assumptions or given_profile.spec.people is None
-        if everything or has_caveat or not design_count:
-            emit(_wrap(describe_profile(given_profile)))
-        if not design_count:
-            print_status(f"to simulate it: sengu run DESIGN --profile {quote(path)}")
-        elif profile is not None:
-            print_status(f"{path} is not used, because --profile is given")
+    _describe_profiles(
+        profiles, design_count, is_replaced=profile is not None, everything=everything
+    )
 
     sources = {path: [path] for path in designs}
     if configs:
@@ -122,14 +125,53 @@ def report_on(
         designs[draft_path] = draft
         sources[draft_path] = [path for path in paths if path not in documents]
 
+    answer = Printed()
     for (path, design), simulated_profile in product(designs.items(), simulated_profiles):
         from sengu.experiments.commands.overview.simulation import FirstLook
 
         look = FirstLook(design, path, sources[path], simulated_profile, workers)
-        violations = unprinted_violations.get(path, ())
-        can_save = design_count == len(simulated_profiles) == 1
-        look.run(violations, everything=everything, no_fixes=no_fixes, save=save, can_save=can_save)
-    return Printed()
+        if _is_json():
+            answer.assessment = look.assess(no_fixes=no_fixes, save=save)
+        else:
+            violations = unprinted_violations.get(path, ())
+            can_save = design_count == len(simulated_profiles) == 1
+            look.run(
+                violations, everything=everything, no_fixes=no_fixes, save=save, can_save=can_save
+            )
+
+        if slo is not None:
+            answer.ending = look.check_slo(slo, at_most, answer.assessment)
+    return answer
+
+
+def _describe_profiles(
+    profiles: Mapping[str, Profile], design_count: int, *, is_replaced: bool, everything: bool
+) -> None:
+    """Describe the profiles among the files, and say if one is not simulated."""
+    for path, given_profile in profiles.items():
+        has_caveat = given_profile.assumptions or given_profile.spec.people is None
+        if everything or has_caveat or not design_count:
+            emit(_wrap(describe_profile(given_profile)))
+        if not design_count:
+            print_status(f"to simulate it: sengu run DESIGN --profile {quote(path)}")
+        elif is_replaced:
+            print_status(f"{path} is not used, because --profile is given")
+
+
+def _is_json() -> bool:
+    return is_command_line() and not is_printing()
+
+
+def _check_outputs(results: int, slo: float | None, at_most: float) -> None:
+    """Raise ArgumentError unless ``--slo`` and ``--json`` have one design and one profile."""
+    if slo is not None:
+        from sengu.experiments.commands.run.promises import require_shares
+
+        require_shares(slo, at_most)
+
+    if results != 1 and (slo is not None or _is_json()):
+        flag = "--json" if slo is None else "--slo"
+        raise ArgumentError("files", f"{flag} needs one design and one profile")
 
 
 def _describe_unsimulated(deployment: Deployment, *, everything: bool) -> Iterator[str]:

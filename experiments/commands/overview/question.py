@@ -6,12 +6,13 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.argument_types import Output
+from sengu.experiments.api.argument_types import Output, Share
 from sengu.experiments.api.question import question
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import ProfileLike
+    from sengu.experiments.api.argument_types import DesignLike, ProfileLike
     from sengu.experiments.commands.overview.answer import Printed
+    from sengu.experiments.commands.overview.assessment import Assessment
 
 
 @question(
@@ -19,6 +20,7 @@ if TYPE_CHECKING:
         "sengu my-design.yaml",
         "sengu my-design.yaml my-profile.yaml",
         "sengu my-design.yaml --save improved.yaml",
+        "sengu my-design.yaml --slo 99.99% --json",
         "sengu patroni.yml haproxy.cfg",
     ),
     outputs={"out": Output.FILE, "save": Output.FILE},
@@ -37,6 +39,8 @@ def look(
     everything: bool = False,
     no_fixes: bool = False,
     save: Path | None = None,
+    slo: Share | None = None,
+    at_most: Share = 0.01,
 ) -> Printed:
     """Check and simulate a design or configuration files, on one screen.
 
@@ -69,4 +73,37 @@ def look(
         everything=everything,
         no_fixes=no_fixes,
         save=save,
+        slo=slo,
+        at_most=at_most,
     )
+
+
+@question(examples=())
+def assess(
+    design: DesignLike | Sequence[str | Path],
+    profile: ProfileLike | None = None,
+    *,
+    sites: Mapping[str, str] | None = None,
+    versions: Mapping[str, str] | None = None,
+    clients: Sequence[str] = (),
+    places: Mapping[str, Sequence[str]] | None = None,
+    workers: int = 0,
+    no_fixes: bool = False,
+) -> Assessment:
+    """Return what ``sengu FILE`` prints: errors, annual figures, findings, faults and steps.
+
+    Args:
+        design: a design, or one or more configuration files or directories.
+        profile: the failure rates; by default the profile that matches the design's sites.
+        sites, versions, clients, places: as for :func:`check`.
+        workers: the number of processes; 0 means one per processor.
+        no_fixes: skip the search for steps, which takes most of the time.
+
+    Raises SpecError for an invalid design, and ValueError for any other invalid argument.
+    """
+    from sengu.experiments.api.arguments import as_list
+    from sengu.experiments.api.design_input import DesignInput
+    from sengu.experiments.commands.overview.simulation import FirstLook
+
+    loaded = DesignInput.of(as_list(design), sites, versions, (), clients, places=places).design
+    return FirstLook(loaded.require_service(), "", (), profile, workers).assess(no_fixes=no_fixes)

@@ -40,7 +40,6 @@ if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.api.designs import Design, Profile
     from sengu.experiments.api.progress import Part
-    from sengu.experiments.commands.faults.answer import Faults
     from sengu.experiments.commands.faults.search.preview import Preview
     from sengu.experiments.config_files.base.findings import Finding as Violation
     from sengu.experiments.fixes.plan import Plan
@@ -52,8 +51,8 @@ if TYPE_CHECKING:
 CAPACITY: Final = "Not simulated: whether the remaining hosts can carry the load."
 
 
-class Assessment(NamedTuple):
-    """The results of the single faults and of the annual model for one design."""
+class RatedAssessment(NamedTuple):
+    """A `DesignAssessment` that has its year, without which there is no first screen."""
 
     verdict: DesignVerdict
     findings: list[Finding]
@@ -74,14 +73,13 @@ class Report(ABC):
     is_profile_guessed: bool
     arguments: Sequence[str]
     violations: Sequence[Violation]
-    faults: Faults
 
     @abstractmethod
     def format_unrated(self, verdict: DesignVerdict, findings: Sequence[Finding]) -> Iterator[Part]:
         """Yield what the single faults show, if the annual estimate is interrupted or refused."""
 
     @abstractmethod
-    def format_answer(self, assessment: Assessment) -> Iterator[Part]:
+    def format_answer(self, assessment: RatedAssessment) -> Iterator[Part]:
         """Yield the annual figures and their causes."""
 
     @abstractmethod
@@ -93,7 +91,7 @@ class Report(ABC):
         """Simulate the table for a plan, and keep it for `format_advice`."""
 
     @abstractmethod
-    def format_advice(self, assessment: Assessment, plan: Plan) -> Iterator[Part]:
+    def format_advice(self, assessment: RatedAssessment, plan: Plan) -> Iterator[Part]:
         """Yield the changes and the last table. It may follow Ctrl-C, so it simulates nothing."""
 
     def _list_notes(self) -> list[str]:
@@ -130,7 +128,7 @@ class FirstScreen(Report):
         yield from format_brief_findings(findings[:SHOWN], self.design.spec)
         yield from format_headlines(self.violations)
 
-    def format_answer(self, assessment: Assessment) -> Iterator[Part]:
+    def format_answer(self, assessment: RatedAssessment) -> Iterator[Part]:
         verdict, findings, year = assessment
         unmodelled = describe_unmodelled(self.design.name, self.design.spec, self.profile.spec)
         self._remarks = [
@@ -153,7 +151,7 @@ class FirstScreen(Report):
         self._outlook = tables.summarise(plan)
         return self._outlook.table
 
-    def format_advice(self, assessment: Assessment, plan: Plan) -> Iterator[Part]:
+    def format_advice(self, assessment: RatedAssessment, plan: Plan) -> Iterator[Part]:
         verdict, findings, year = assessment
         table = self._outlook.table
         if len(table.names) == 1:  # Ctrl-C may have come before the table of the steps.
@@ -199,7 +197,7 @@ class FullReport(Report):
         yield verdict.simulated
         yield from format_findings(findings, is_rated=False, everything=True)
 
-    def format_answer(self, assessment: Assessment) -> Iterator[Part]:
+    def format_answer(self, assessment: RatedAssessment) -> Iterator[Part]:
         verdict, findings, year = assessment
         profile = self.profile
         yield verdict.simulated
@@ -230,7 +228,7 @@ class FullReport(Report):
         self._table = tables.tabulate(plan)
         return self._table
 
-    def format_advice(self, assessment: Assessment, plan: Plan) -> Iterator[Part]:
+    def format_advice(self, assessment: RatedAssessment, plan: Plan) -> Iterator[Part]:
         command = format_command(plan, self.design, self.arguments)
         yield from format_changes(plan, command, everything=True)
         yield ""

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import ExitStack
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.annual.estimate import YearlyTotal
+from sengu.experiments.api.answer import ExitStatus
 from sengu.experiments.api.arguments import read_workers, report_write_errors
 from sengu.experiments.api.cache_keys import describe_arguments
 from sengu.experiments.api.design_input import choose_profile
@@ -14,8 +17,10 @@ from sengu.experiments.api.display import Verbatim, format_notes, width
 from sengu.experiments.api.edited_file import save_design
 from sengu.experiments.api.fields import Field, format_fields
 from sengu.experiments.api.progress import (
+    Part,
     collect_output,
     emit,
+    is_command_line,
     is_printing,
     print_status,
     show_annual_progress,
@@ -25,29 +30,30 @@ from sengu.experiments.api.stages import expect_stages, show_stage
 from sengu.experiments.cache.codec import Uncacheable
 from sengu.experiments.cache.memoize import cached
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
+from sengu.experiments.commands.overview.assessment import AssessedParts, Assessment
 from sengu.experiments.commands.overview.brief_changes import list_steps_so_far
+from sengu.experiments.commands.overview.estimate import estimate_quietly, report_slo
 from sengu.experiments.commands.overview.reports import (
-    Assessment,
     FirstScreen,
     FullReport,
+    RatedAssessment,
     Report,
 )
 from sengu.experiments.commands.overview.saving import list_warning_comments
 from sengu.experiments.commands.overview.screen import Screen, record
 from sengu.experiments.commands.overview.violations import format_blocking_errors
+from sengu.experiments.commands.run.promises import SloRequest
 from sengu.experiments.config_files.base.findings import Finding as Violation
 from sengu.experiments.fixes.advice import plan_changes
-from sengu.experiments.fixes.causes.verified_findings import find_causes
+from sengu.experiments.fixes.assessment import DesignAssessment, assess_design
 from sengu.experiments.fixes.plan import SEARCH_STAGES, Plan
 from sengu.experiments.fixes.text.before_after import BeforeAfter
 from sengu.experiments.fixes.text.proposals import choose_file, list_saved_settings
-from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.spec.blocking_errors import find_design_errors
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.size_limit import refuse_large_design
-from sengu.experiments.study.worker_map import worker_map
 from sengu.models.base.local_shell import join
 from sengu.models.script.code import available_files, format_script_args
 
@@ -68,7 +74,7 @@ class FirstLook:
 
     Args:
         design: the design to simulate.
-        path: the command-line argument that names the design.
+        path: the command-line argument that names the design; empty in Python.
         sources: the files that it was made from.
         profile: the failure profile; None selects one that fits the design's sites.
         workers: the number of processes.
@@ -88,7 +94,9 @@ class FirstLook:
         self._profile = choose_profile(design, profile)
         self._is_profile_guessed = profile is None
         # The arguments that select this design in the suggested commands.
-        self._arguments = [path, *format_script_args(available_files())]
+        self._arguments = [path or design.name, *format_script_args(available_files())]
+        if not path:
+            self._arguments = design.command_arguments() or self._arguments
 
     def run(
         self,
@@ -113,14 +121,13 @@ class FirstLook:
         errors = find_design_errors(self._design.spec, self._design.deployment)
         emit(*format_blocking_errors(errors))
 
-        stages = () if no_fixes else (_TRYING_FAULTS, _ESTIMATING, *SEARCH_STAGES)
-        with collect_output() as printed, expect_stages(*stages):
+        with collect_output() as printed, expect_stages(*_list_stages(no_fixes=no_fixes)):
             screen = self._simulate(violations=violations, everything=everything, no_fixes=no_fixes)
         if not printed:  # The cache had it.
             emit(*screen.restore())
 
         if save:
-            emit(self._save(screen, save))
+            emit(self._save(screen.settings, screen.comments, save))
 
         saving = ""
         if screen.settings and can_save and not save:
@@ -145,6 +152,43 @@ class FirstLook:
         self, *, violations: Sequence[Violation], everything: bool, no_fixes: bool
     ) -> Screen:
         """Simulate and print everything but the closing lines."""
+        with collect_output() as printed:
+            parts = self._compute(violations, everything=everything, no_fixes=no_fixes)
+
+        commands = self._suggest_commands(parts.faults, parts.search_command) if everything else ()
+        return Screen(
+            parts=record(printed),
+            commands=tuple(commands),
+            settings=list_saved_settings(parts.plan, self._design),
+            comments=tuple(list_warning_comments(parts.plan)),
+        )
+
+    def assess(self, *, no_fixes: bool, save: Path | None = None) -> Assessment:
+        """Return the records of the first screen, for Python and JSON."""
+        refuse_large_design(self._design.name, self._design.spec)
+        errors = find_design_errors(self._design.spec, self._design.deployment)
+        with expect_stages(*_list_stages(no_fixes=no_fixes)):
+            parts = self._compute((), everything=False, no_fixes=no_fixes)
+
+        if save:
+            settings = list_saved_settings(parts.plan, self._design)
+            print_status(self._save(settings, tuple(list_warning_comments(parts.plan)), save))
+
+        parts = parts._replace(screen=[*format_blocking_errors(errors), *parts.screen])
+        return Assessment(self._design, self._profile, parts, self._arguments, self._workers)
+
+    def check_slo(self, share: float, at_most: float, assessment: Assessment | None) -> ExitStatus:
+        """Print the verdict on an SLO, add it to any ``assessment``, and return the exit status."""
+        slo = SloRequest(share, at_most)
+        results = estimate_quietly(self._design, self._profile, self._workers, slo)
+        if assessment:
+            assessment.estimate = results
+        return report_slo(results, slo)
+
+    def _compute(
+        self, violations: Sequence[Violation], *, everything: bool, no_fixes: bool
+    ) -> AssessedParts:
+        """Assess the design and search for steps; emit each part as soon as it is known."""
         from sengu.experiments.commands.faults.search.preview import preview
 
         profile = self._profile.spec
@@ -160,67 +204,76 @@ class FirstLook:
             is_profile_guessed=self._is_profile_guessed,
             arguments=self._arguments,
             violations=violations,
-            faults=faults,
         )
+        screen: list[Part] = []
 
-        commands: list[str] = []
-        with collect_output() as printed, worker_map(self._workers) as map_over:
-            evaluator = FixEvaluator(self._design, map_over, faults.outcomes, profile=profile)
+        def show(parts: Iterable[Part]) -> None:
+            new_parts = list(parts)
+            screen.extend(new_parts)
+            emit(*new_parts)
+
+        evaluator = faults._evaluator
+        with evaluator.use_workers(self._workers):
             assessment = self._assess(evaluator, report)
-            emit(*report.format_answer(assessment))
+            show(report.format_answer(assessment))
 
             # A single fault that is not survived matters more than any chain of faults.
+            search_command = ""
             if everything or not assessment.verdict.worst_flaw:
                 chains = preview(self._design.spec, self._arguments)
-                emit(*report.format_chain(chains))
-                if everything:
-                    commands += self._suggest_commands(faults, chains.search)
+                search_command = chains.search
+                show(report.format_chain(chains))
 
-            plan = _advise(evaluator, assessment, report, everything=everything, no_fixes=no_fixes)
+            plan = _advise(
+                evaluator, assessment, report, show, everything=everything, no_fixes=no_fixes
+            )
+        return AssessedParts(faults, assessment.findings, plan, screen, search_command)
 
-        return Screen(
-            parts=record(printed),
-            commands=tuple(commands),
-            settings=list_saved_settings(plan, self._design),
-            comments=tuple(list_warning_comments(plan)),
-        )
-
-    def _assess(self, evaluator: FixEvaluator, report: Report) -> Assessment:
+    def _assess(self, evaluator: FixEvaluator, report: Report) -> RatedAssessment:
         """Estimate a year, and find its causes.
 
         If the estimate is interrupted or refused, print the findings of the single faults alone.
         """
-        outcomes = report.faults.outcomes
-        with show_stage(_TRYING_FAULTS):
-            weaknesses = find_weaknesses(evaluator, outcomes)
-            verdict, findings = analyse(evaluator, outcomes, weaknesses, None)
+        unrated: list[DesignAssessment] = []
+
+        def estimate(evaluator: FixEvaluator) -> YearlyTotal:
+            stage.close()
+            show = stage.enter_context(show_provisional())
+            stage.enter_context(show_stage(_ESTIMATING))
+            show([unrated[0].verdict.simulated])
+
+            with show_annual_progress() as progress:
+                return estimate_year(
+                    self._design.spec,
+                    self._profile.spec,
+                    on_progress=progress,
+                    map_over=evaluator.map_over,
+                )
 
         try:
-            with show_provisional() as show, show_stage(_ESTIMATING):
-                show([verdict.simulated])
-                with show_annual_progress() as progress:
-                    year = estimate_year(
-                        self._design.spec,
-                        self._profile.spec,
-                        on_progress=progress,
-                        map_over=evaluator.map_over,
-                    )
-                verdict, findings = find_causes(evaluator, outcomes, weaknesses, year)
+            with ExitStack() as stage:
+                stage.enter_context(show_stage(_TRYING_FAULTS))
+                verdict, findings, year = assess_design(
+                    evaluator, estimate, on_faults=unrated.append
+                )
         except BaseException:
-            emit(*report.format_unrated(verdict, findings))
+            for verdict, findings, _ in unrated:
+                emit(*report.format_unrated(verdict, findings))
             raise
-        return Assessment(verdict=verdict, findings=findings, year=year)
 
-    def _save(self, screen: Screen, path: Path) -> str:
+        assert year is not None
+        return RatedAssessment(verdict=verdict, findings=findings, year=year)
+
+    def _save(self, settings: tuple[str, ...], comments: tuple[str, ...], path: Path) -> str:
         """Write the design with all steps, if there are any, and say so."""
-        if not screen.settings:
+        if not settings:
             return f"There is no step to apply, so {path} was not written."
 
         with report_write_errors("save", path):
-            is_replaced = save_design(self._design, screen.settings, path, screen.comments)
+            is_replaced = save_design(self._design, settings, path, comments)
 
         text = f"Saved {path}" + (" (replaced the existing file)" if is_replaced else "")
-        return f"{text}; read the warnings at its end." if screen.comments else f"{text}."
+        return f"{text}; read the warnings at its end." if comments else f"{text}."
 
     def _format_next_steps(
         self, violations: Sequence[Violation], saving: str, *, has_steps: bool
@@ -256,6 +309,11 @@ class FirstLook:
             yield f"sengu tune {join(self._sources)}"
 
 
+def _list_stages(*, no_fixes: bool) -> tuple[str, ...]:
+    """Return the stages that the status counts; a run without a search is too short for any."""
+    return () if no_fixes else (_TRYING_FAULTS, _ESTIMATING, *SEARCH_STAGES)
+
+
 def _share_line(first: str, second: str, gap: str) -> list[str]:
     """Return two texts on one line if they fit, or else on a line each."""
     line = first + gap + second
@@ -264,8 +322,9 @@ def _share_line(first: str, second: str, gap: str) -> list[str]:
 
 def _advise(
     evaluator: FixEvaluator,
-    assessment: Assessment,
+    assessment: RatedAssessment,
     report: Report,
+    show: Callable[[Iterable[Part]], None],
     *,
     everything: bool,
     no_fixes: bool,
@@ -276,23 +335,23 @@ def _advise(
     plan = Plan()
     table = report.tabulate(tables, plan)
     if no_fixes:
-        emit(*report.format_advice(assessment, plan))
+        show(report.format_advice(assessment, plan))
         return plan
 
-    if not is_watched():
+    if is_command_line() and not is_watched():
         print_status(_SEARCHING)
     try:
-        with show_provisional(_SEARCHING) as show:
+        with show_provisional(_SEARCHING) as show_draft:
 
             def keep_draft(draft: Plan) -> None:
                 nonlocal plan
                 plan = draft
-                show([*list_steps_so_far(draft), table.format()])
+                show_draft([*list_steps_so_far(draft), table.format()])
 
             keep_draft(plan)
             keep_draft(plan_changes(evaluator, findings, year, keep_draft, with_details=everything))
             if plan.residual:
                 report.tabulate(tables, plan)
     finally:
-        emit(*report.format_advice(assessment, plan))
+        show(report.format_advice(assessment, plan))
     return plan

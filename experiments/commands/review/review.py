@@ -21,14 +21,13 @@ from sengu.experiments.decisions.lead import loses_failover
 from sengu.experiments.decisions.recommendation import Recommendation, recommend
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
 from sengu.experiments.fixes.advice import plan_changes
-from sengu.experiments.fixes.causes.verified_findings import find_causes
+from sengu.experiments.fixes.assessment import assess_design, assess_faults
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.search.confirmation import estimate_effect
 from sengu.experiments.fixes.text.before_after import BeforeAfter
 from sengu.experiments.fixes.text.proposals import (
     describe_steps,
 )
-from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
 from sengu.experiments.fmea.tables.outcome_rows import DesignTrials, list_example_cases
@@ -247,8 +246,6 @@ class _FaultSurvey(NamedTuple):
     """The outcomes of a design's single faults, before the annual estimate has ranked them."""
 
     evaluator: FixEvaluator
-    outcomes: Sequence[FaultOutcome]
-    weaknesses: Sequence[Finding]
     fatal_hosts: Sequence[str]
 
 
@@ -260,28 +257,27 @@ def _survey_faults(plan: PagePlan, name: str, execution: Execution) -> _FaultSur
 
     evaluator = FixEvaluator(design, map, outcomes, profile=profile)
     with evaluator.use_workers(execution.workers):
-        weaknesses = find_weaknesses(evaluator, outcomes)
+        verdict = assess_faults(evaluator).verdict
 
-    verdict = analyse(evaluator, outcomes, weaknesses, year=None).verdict
     if not verdict.is_sound:  # The annual estimate may still find a flaw.
         print_status(f"{name}: {verdict.summary}")
-    return _FaultSurvey(evaluator, outcomes, weaknesses, verdict.survival.fatal_targets.hosts)
+    return _FaultSurvey(evaluator, verdict.survival.fatal_targets.hosts)
 
 
 def _review_design(
     plan: PagePlan, name: str, survey: _FaultSurvey, year: YearlyTotal, subject: str
 ) -> DesignReview:
     """Rank and explain a design's findings, and print its verdict if it is sound."""
-    evaluator, outcomes, weaknesses, _ = survey
+    evaluator = survey.evaluator
     verified = SHOWN if name == subject else 0
-    verdict, findings = find_causes(evaluator, outcomes, weaknesses, year, verified=verified)
+    verdict, findings, _ = assess_design(evaluator, lambda _: year, verified=verified)
     if verdict.is_sound:
         print_status(f"{name}: {verdict.summary}")
 
     spec = plan.designs[name].spec
     return DesignReview(
         spec=spec,
-        outcomes=outcomes,
+        outcomes=evaluator.table,
         findings=findings,
         verdict=verdict,
         chains=preview(spec, plan.design_arguments[name], plan.study.seed),

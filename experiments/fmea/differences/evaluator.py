@@ -122,6 +122,7 @@ class FixEvaluator:
         self.lasts_ns = lasts_ns
         self.has_fixed_trials = has_fixed_trials
         self.seeds = outcomes[0].seeds if outcomes else range(seed, seed + TRIALS)
+        self._table = tuple(outcomes)
         self._table_seeds = self.seeds
         self._profile = profile
 
@@ -138,6 +139,11 @@ class FixEvaluator:
         # Annual estimates. The key of `_years` is a design's JSON, and whether it is rough.
         self._years: dict[tuple[str, bool], YearlyTotal] = {}
         self._confirmed: dict[Settings, YearlyTotal] = {}
+
+    @property
+    def table(self) -> tuple[FaultOutcome, ...]:
+        """The ``outcomes`` that it was given."""
+        return self._table
 
     @cached_property
     def profile(self) -> ProfileSpec:

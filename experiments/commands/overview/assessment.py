@@ -1,0 +1,110 @@
+"""The result of `sengu.assess`: the first screen of ``sengu FILE``, as values."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from functools import cached_property
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from sengu.experiments.api.answer import Answer
+from sengu.experiments.api.designs import Design, Profile
+from sengu.experiments.commands.overview.estimate import estimate_quietly
+from sengu.experiments.commands.overview.export import (
+    export_error,
+    export_finding,
+    export_outlook,
+    export_step,
+)
+from sengu.experiments.fixes.text.proposals import describe_steps, list_saved_settings
+from sengu.experiments.fmea.differences.violations import list_violations
+
+if TYPE_CHECKING:
+    from sengu.experiments.api.progress import Part
+    from sengu.experiments.commands.faults.answer import Faults
+    from sengu.experiments.commands.run.answer import Results
+    from sengu.experiments.fixes.plan import Plan
+    from sengu.experiments.fmea.findings.finding import Finding
+
+
+class AssessedParts(NamedTuple):
+    """The records behind a screen, its printed parts, and the command that searches for chains."""
+
+    faults: Faults
+    findings: Sequence[Finding]
+    plan: Plan
+    screen: Sequence[Part]
+    search_command: str
+
+
+class Assessment(Answer):
+    """What is wrong with a design, and what to change. It displays as ``sengu FILE`` prints it.
+
+    Attributes:
+        design, profile: the design and its failure rates.
+        findings: the causes of harm, the costliest first. Each has a ``heading`` and a ``cause``.
+        outcomes: the table of single faults; see its ``frame``.
+    """
+
+    def __init__(
+        self,
+        design: Design,
+        profile: Profile,
+        parts: AssessedParts,
+        arguments: Sequence[str],
+        workers: int,
+    ) -> None:
+        self.design = design
+        self.profile = profile
+        self.findings = list(parts.findings)
+        self.outcomes = parts.faults
+        self._plan = parts.plan
+        self._screen = parts.screen
+        self._arguments = arguments
+        self._workers = workers
+
+    @cached_property
+    def estimate(self) -> Results:
+        """The annual figures of the unchanged design, as `sengu.run` returns them."""
+        return estimate_quietly(self.design, self.profile, self._workers)
+
+    @property
+    def errors(self) -> list[dict[str, Any]]:
+        """The errors of `sengu.check`, each with ``rule``, ``title``, ``evidence`` and ``fix``."""
+        violations = list_violations(self.design.spec, self.design.deployment)
+        errors = [export_error(each) for each in violations if each.rule.level == "error"]
+        return [error for index, error in enumerate(errors) if error not in errors[:index]]
+
+    @property
+    def steps(self) -> list[dict[str, Any]]:
+        """The recommended changes, in their order.
+
+        Each has its ``change`` in words, the ``findings`` that it reduces, what it ``needs``, the
+        lines that ``apply`` it, and the overrides that ``set`` it with all earlier steps.
+        """
+        return [export_step(step) for step in describe_steps(self._plan)]
+
+    @property
+    def improved(self) -> Design:
+        """The design with all steps, for `sengu.compare` or its ``short_yaml``."""
+        settings = list_saved_settings(self._plan, self.design)
+        return Design.of(self.design, settings).named(f"{self.design.name}-improved")
+
+    def parts(self) -> Iterable[Part]:
+        return self._screen
+
+    def json(self) -> dict[str, Any]:
+        """Return all members as plain values; ``with_steps`` is None if there is no step."""
+        findings = enumerate(self.findings, 1)
+        return {
+            "estimate": self.estimate.json(),
+            "errors": self.errors,
+            "findings": [
+                export_finding(each, number, self._arguments) for number, each in findings
+            ],
+            "outcomes": self.outcomes.rows,
+            "steps": self.steps,
+            "with_steps": export_outlook(self._plan),
+        }
+
+    def __repr__(self) -> str:
+        return f"<assessment of {self.design.name} under {self.profile.name}>"

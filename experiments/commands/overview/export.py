@@ -1,0 +1,82 @@
+"""The errors, findings and steps of an assessment as plain values."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
+
+from sengu.experiments.fmea.tables.replay_commands import finding_command
+from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
+
+if TYPE_CHECKING:
+    from sengu.experiments.config_files.base.findings import Finding as Violation
+    from sengu.experiments.fixes.plan import Plan
+    from sengu.experiments.fixes.text.proposals import Proposal
+    from sengu.experiments.fmea.findings.finding import Finding
+    from sengu.experiments.results.statistics.interval import Interval
+
+
+def export_error(error: Violation) -> dict[str, Any]:
+    """Return an error of `sengu check`."""
+    return {
+        "rule": error.rule.name,
+        "title": error.rule.title,
+        "evidence": error.breach.values,
+        "fix": error.breach.advice,
+    }
+
+
+def export_finding(finding: Finding, number: int, arguments: Sequence[str]) -> dict[str, Any]:
+    """Return a finding. Its ``command`` replays the example; it is empty if there is none."""
+    return {
+        "finding": number,
+        "harm": finding.harm,
+        "heading": finding.heading,
+        "cause": finding.cause,
+        "fault": finding.outcome.fault,
+        "placement": finding.placement.name,
+        "per_year": finding.per_year,
+        "is_flaw": finding.is_flaw,
+        "command": finding_command(finding, arguments) if finding.reason else "",
+    }
+
+
+def export_step(step: Proposal) -> dict[str, Any]:
+    """Return a step. ``needs`` has the number of a later step without which it does harm, or 0."""
+    remedy = step.remedy
+    return {
+        "step": int(step.label),
+        "change": remedy.change.text,
+        "findings": list(step.findings),
+        "needs": {
+            "hosts": remedy.added_hosts,
+            "sites": remedy.added_sites,
+            "power_control": remedy.change.needs_power_control,
+            "step": step.completed_by,
+        },
+        "costs": list(remedy.costs),
+        "warning": remedy.warning,
+        "set": list(step.settings),
+        "apply": [line.to_json() for line in remedy.steps],
+    }
+
+
+def export_outlook(plan: Plan) -> dict[str, Any] | None:
+    """Return the annual figures with all steps, and what can still go wrong; None without steps."""
+    if plan.effect is None or plan.residual is None:
+        return None
+
+    year = plan.effect.after
+    metrics = {
+        "downtime_min_per_year": year.interval_of(DOWNTIME).scaled(1 / 60),
+        "split_brain_risk": year.risk(),
+        "writes_lost_per_year": year.interval_of(WRITES_LOST),
+    }
+    return {
+        "metrics": {name: _export_interval(interval) for name, interval in metrics.items()},
+        "remaining": plan.residual.to_json(),
+    }
+
+
+def _export_interval(interval: Interval) -> dict[str, float | None]:
+    return {"estimate": interval.estimate, "low": interval.low, "high": interval.high}
