@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from sengu.experiments.annual.estimate import YearlyTotal
-from sengu.experiments.fixes.cached_plan import recall_details, recall_plan
+from sengu.experiments.fixes.cached_plan import recall_alternative, recall_examples, recall_plan
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
@@ -24,7 +24,22 @@ def plan_changes(
 
     ``with_details`` adds each step's costs and example, and the alternative.
     """
-    plan = recall_plan(evaluator, findings, year, on_plan)
-    if with_details and year:
-        plan = recall_details(evaluator, findings, year, plan)
-    return replace(plan, findings=findings[:SHOWN])
+    plan = replace(recall_plan(evaluator, findings, year, on_plan), findings=findings[:SHOWN])
+    return add_details(evaluator, findings, year, plan) if with_details else plan
+
+
+def add_details(
+    evaluator: FixEvaluator,
+    findings: Sequence[Finding],
+    year: YearlyTotal | None,
+    plan: Plan,
+    *,
+    with_examples: bool = True,
+) -> Plan:
+    """Add the alternative to a plan, and each step's own costs and example. Both are slow."""
+    if year is None:
+        return plan
+
+    if with_examples:
+        plan = recall_examples(evaluator, findings, year, plan)
+    return recall_alternative(evaluator, findings, year, plan)

@@ -96,15 +96,23 @@ def recall_plan(
     return plan
 
 
-def recall_details(
+def recall_examples(
     evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, plan: Plan
 ) -> Plan:
-    """Add each step's costs and example, and the alternative, to the result of `recall_plan`."""
-    steps, alternative = _make_details(evaluator.fork(), findings, year, plan)
+    """Add each step's own costs and its example to the result of `recall_plan`."""
+    steps = _make_examples(evaluator.fork(), findings, year, plan)
+    return replace(plan, steps=_restore_lines(evaluator, steps))
+
+
+def recall_alternative(
+    evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, plan: Plan
+) -> Plan:
+    """Add the alternative, if there is one, to the result of `recall_plan`."""
+    alternative = _make_alternative(evaluator.fork(), findings, year, plan)
     if alternative:
         year = estimate_effect(evaluator, alternative.settings).after
         alternative = alternative._replace(year=year)
-    return replace(plan, steps=_restore_lines(evaluator, steps), alternative=alternative)
+    return replace(plan, alternative=alternative)
 
 
 def _make_key(
@@ -161,15 +169,21 @@ def _make_plan(
 
 
 @cached(_make_key, records=_RECORDS)
-def _make_details(
+def _make_examples(
     evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, plan: Plan
-) -> tuple[PlanSteps, Alternative | None]:
-    """Return the examined steps and the alternative, without what `recall_details` restores."""
-    steps = examine_steps(evaluator, plan.steps, findings)
-    alternative = find_alternative(evaluator, plan.spare_parts, steps, list_placements(findings))
-    if alternative:
-        alternative = alternative._replace(year=cast("YearlyTotal", None))
-    return _strip_lines(steps), alternative
+) -> PlanSteps:
+    """Return the examined steps, without their lines."""
+    return _strip_lines(examine_steps(evaluator, plan.steps, findings))
+
+
+@cached(_make_key, records=_RECORDS)
+def _make_alternative(
+    evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, plan: Plan
+) -> Alternative | None:
+    """Return the alternative, without its year."""
+    placements = list_placements(findings)
+    alternative = find_alternative(evaluator, plan.spare_parts, plan.steps, placements)
+    return alternative._replace(year=cast("YearlyTotal", None)) if alternative else None
 
 
 def credit_findings(

@@ -66,6 +66,7 @@ class Report(ABC):
     Attributes:
         arguments: those that select the design in suggested commands.
         violations: the design's warnings and notices, which are not printed yet.
+        has_shown_lines: the steps' configuration lines are printed already.
     """
 
     design: Design
@@ -73,6 +74,7 @@ class Report(ABC):
     is_profile_guessed: bool
     arguments: Sequence[str]
     violations: Sequence[Violation]
+    has_shown_lines: bool = False
 
     @abstractmethod
     def format_unrated(self, verdict: DesignVerdict, findings: Sequence[Finding]) -> Iterator[Part]:
@@ -230,7 +232,9 @@ class FullReport(Report):
 
     def format_advice(self, assessment: RatedAssessment, plan: Plan) -> Iterator[Part]:
         command = format_command(plan, self.design, self.arguments)
-        yield from format_changes(plan, command, everything=True)
+        yield from format_changes(
+            plan, command, everything=True, with_lines=not self.has_shown_lines
+        )
         yield ""
         yield self._table.format()
         yield ""

@@ -44,11 +44,12 @@ from sengu.experiments.commands.overview.screen import Screen, record
 from sengu.experiments.commands.overview.violations import format_blocking_errors
 from sengu.experiments.commands.run.promises import SloRequest
 from sengu.experiments.config_files.base.findings import Finding as Violation
-from sengu.experiments.fixes.advice import plan_changes
+from sengu.experiments.fixes.advice import add_details, plan_changes
 from sengu.experiments.fixes.assessment import DesignAssessment, assess_design
 from sengu.experiments.fixes.plan import SEARCH_STAGES, Plan
 from sengu.experiments.fixes.text.before_after import BeforeAfter
 from sengu.experiments.fixes.text.proposals import choose_file, list_saved_settings
+from sengu.experiments.fixes.text.report import format_lines
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.spec.blocking_errors import find_design_errors
@@ -349,7 +350,14 @@ def _advise(
                 show_draft([*list_steps_so_far(draft), table.format()])
 
             keep_draft(plan)
-            keep_draft(plan_changes(evaluator, findings, year, keep_draft, with_details=everything))
+            keep_draft(plan_changes(evaluator, findings, year, keep_draft, with_details=False))
+            if plan.residual and not everything:
+                report.tabulate(tables, plan)
+
+        if everything:
+            show(format_lines(plan))
+            report.has_shown_lines = True
+            plan = add_details(evaluator, findings, year, plan)
             if plan.residual:
                 report.tabulate(tables, plan)
     finally:

@@ -1,4 +1,4 @@
-"""The table of changes on the review page: the annual figures after each step."""
+"""The table of changes on the review page: the annual figures after the main steps."""
 
 from __future__ import annotations
 
@@ -47,17 +47,17 @@ class ChangeCell(NamedTuple):
 
 
 class _Row(NamedTuple):
-    """A change, and the design after it. The row of the unchanged design has no proposal."""
+    """The steps since the previous row, and the design after them; the first row has none."""
 
-    proposal: Proposal | None
+    steps: list[Proposal]
     design: DesignSpec
     effect: AnnualEffect
 
 
 def list_change_rows(
     review: Review, profile: str
-) -> Iterator[tuple[Proposal | None, list[ChangeCell]]]:
-    """Yield the row of the unchanged design, and that of each step."""
+) -> Iterator[tuple[list[Proposal], list[ChangeCell]]]:
+    """Yield the row of the unchanged design, and those after the main steps."""
     rows = list(_list_rows(review, profile))
 
     largest = {}
@@ -65,18 +65,22 @@ def list_change_rows(
         largest[harm] = max(measure(review, row.effect.after, harm) for row in rows)
 
     for row in rows:
-        yield row.proposal, list(_list_cells(review, row, largest))
+        yield row.steps, list(_list_cells(review, row, largest))
 
 
 def _list_rows(review: Review, profile: str) -> Iterator[_Row]:
     unchanged = review.annual[review.subject, profile]
-    yield _Row(None, review.specs[review.subject], AnnualEffect(unchanged, unchanged))
+    yield _Row([], review.specs[review.subject], AnnualEffect(unchanged, unchanged))
 
     previous = unchanged
+    steps: list[Proposal] = []
     for step in describe_steps(review.changes):
-        design, years = review.changed[step.settings]
-        yield _Row(step, design, AnnualEffect(previous, years[profile]))
-        previous = years[profile]
+        steps.append(step)
+        if step.settings in review.changed:
+            design, years = review.changed[step.settings]
+            yield _Row(steps, design, AnnualEffect(previous, years[profile]))
+            previous = years[profile]
+            steps = []
 
 
 def _list_cells(review: Review, row: _Row, largest: dict[Metric, float]) -> Iterator[ChangeCell]:

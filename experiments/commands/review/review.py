@@ -7,12 +7,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import product
 from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Final, NamedTuple, TypeVar
 
 from sengu.experiments.api.added_targets import extend_profile
 from sengu.experiments.api.designs import Design, apply_change, get_display_title
 from sengu.experiments.api.profile_targets import fit_profile
-from sengu.experiments.api.progress import print_status, show_phase
+from sengu.experiments.api.progress import print_status, show_phase, show_status
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.faults.search.preview import Preview, preview
@@ -20,12 +20,13 @@ from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.decisions.lead import loses_failover
 from sengu.experiments.decisions.recommendation import Recommendation, recommend
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
-from sengu.experiments.fixes.advice import plan_changes
+from sengu.experiments.fixes.advice import add_details, plan_changes
 from sengu.experiments.fixes.assessment import assess_design, assess_faults
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.search.confirmation import estimate_effect
 from sengu.experiments.fixes.text.before_after import BeforeAfter
 from sengu.experiments.fixes.text.proposals import (
+    Proposal,
     describe_steps,
 )
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
@@ -58,6 +59,9 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 Key = TypeVar("Key")
+
+MAX_ESTIMATES: Final = 3
+"""Heuristic: the steps after which a year is estimated, since each takes as long as the first."""
 
 
 class DesignReview(NamedTuple):
@@ -101,7 +105,7 @@ class Review:
         findings: the subject's top findings.
         scenes: the scenes before, during and after each of these findings.
         changes: the recommended changes, from `add_changes`.
-        changed: the subject after each step, by its settings.
+        changed: the subject after the main steps, by their settings.
         variations: the studies of ``--sensitivity``, by ``path=value``.
         evaluator: the cache of the subject's trials.
         table: the outcome table of all designs; of a single one, also with its changes.
@@ -213,7 +217,8 @@ def add_changes(review: Review, execution: Execution) -> Review:
     subject = review.designs[review.subject]
 
     with evaluator.use_workers(execution.workers, execution.dask):
-        changes = plan_changes(evaluator, subject.findings, year)
+        changes = plan_changes(evaluator, subject.findings, year, with_details=False)
+        changes = add_details(evaluator, subject.findings, year, changes, with_examples=False)
         changed = _estimate_fixes(review.plan, evaluator, changes)
 
         table = review.table
@@ -323,12 +328,19 @@ def _run_estimate(
     return estimate_year(*job, map_over=map_over)
 
 
+def _select_milestones(changes: Plan) -> list[Proposal]:
+    """Return the first steps that reduce a finding and need no later one, and the last step."""
+    steps = describe_steps(changes)
+    reducing = [step for step in steps[:-1] if step.findings and not step.completed_by]
+    return [*reducing[: MAX_ESTIMATES - 1], *steps[-1:]]
+
+
 def _estimate_fixes(
     plan: PagePlan, evaluator: FixEvaluator, changes: Plan
 ) -> dict[tuple[str, ...], ChangedDesign]:
-    """Return the design after each proposed change, by the settings that make the change."""
+    """Return the design after the main steps, by the settings that make them."""
     specs = {}
-    for proposal in describe_steps(changes):
+    for proposal in _select_milestones(changes):
         specs[proposal.settings] = apply_change(evaluator.design, proposal.settings).spec
 
     # The evaluator estimates changes under the first profile only.
@@ -337,8 +349,11 @@ def _estimate_fixes(
     annual = _estimate_years(specs, other_profiles, plan, evaluator.map_over, evaluator.design.spec)
 
     changed = {}
-    for settings, spec in specs.items():
-        annual[settings, first_profile] = estimate_effect(evaluator, settings).after
+    for number, (settings, spec) in enumerate(specs.items(), 1):
+        with show_status(
+            f"estimating a year after the steps: {number} of {len(specs)}", in_pipe=False
+        ):
+            annual[settings, first_profile] = estimate_effect(evaluator, settings).after
         by_profile = {profile: annual[settings, profile] for profile in profiles}
         changed[settings] = ChangedDesign(spec, by_profile)
     return changed

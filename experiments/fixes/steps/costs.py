@@ -51,7 +51,7 @@ def assign_final_costs(
     for index, step in enumerate(steps):
         costs = tuple(costs_by_index[index])
         remedy = step.remedy._replace(regressions=costs, worst_cost=costs[0] if costs else None)
-        checked.append(step._replace(remedy=remedy))
+        checked.append(step._replace(remedy=remedy, has_final_costs=True))
     return tuple(checked)
 
 

@@ -42,4 +42,6 @@ def _examine_step(
         remedy = remedy._replace(regressions=tuple(costs), worst_cost=next(iter(costs), None))
 
     completed_by = step.completed_by or find_completion(evaluator, steps, index, remedy.worst_cost)
-    return step._replace(remedy=remedy, example=checked.example, completed_by=completed_by)
+    return step._replace(
+        remedy=remedy, example=checked.example, completed_by=completed_by, has_final_costs=False
+    )

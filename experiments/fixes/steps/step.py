@@ -58,6 +58,7 @@ class PlanStep(NamedTuple):
         fixed_rules: for a step against errors of `sengu check`, the names of their rules.
         shortens_failover: it is a step against a slow failover.
         cures_losses: it is a step against the last fatal losses of hosts or sites.
+        has_final_costs: its costs are only those that the design with all steps has.
     """
 
     remedy: Remedy
@@ -69,6 +70,7 @@ class PlanStep(NamedTuple):
     shortens_failover: bool = False
     cures_losses: bool = False
     reduced_harm: str = ""
+    has_final_costs: bool = False
 
     @property
     def is_required(self) -> bool:

@@ -37,7 +37,7 @@ class Proposal(NamedTuple):
         settings: the overrides that simulate it, with those of the earlier steps.
         results: sentences on what it does in a trial.
         findings: the numbers of the findings that it reduces.
-        completed_by: see `PlanStep`.
+        completed_by, has_final_costs: see `PlanStep`.
         harm: the name of the harm that falls most in the example of a step.
         aims: what a required step does, such as "fixes majority-at-one-site".
     """
@@ -50,6 +50,7 @@ class Proposal(NamedTuple):
     completed_by: int = 0
     harm: str = ""
     aims: tuple[str, ...] = ()
+    has_final_costs: bool = False
 
     @property
     def name(self) -> str:
@@ -82,12 +83,13 @@ class Proposal(NamedTuple):
             yield f"Needs: {'; '.join(needs)}."
 
         costs = list_costs(remedy.change, remedy.main_costs)
-        if brief and self.completed_by:
+        names_removed_cost = self.completed_by and not (brief or self.has_final_costs)
+        if self.completed_by and not names_removed_cost:
             yield f"Harmful alone; apply it with step {self.completed_by}."
-            costs = costs[1:]
+            costs = costs if self.has_final_costs else costs[1:]
         if costs:
             yield f"Cost: {'; '.join(costs)}."
-        if self.completed_by and not brief:
+        if names_removed_cost:
             which_cost = "that cost" if len(costs) == 1 else "the first of these costs"
             yield f"Do not stop here: step {self.completed_by} removes {which_cost}."
 
@@ -154,6 +156,7 @@ def describe_steps(plan: Plan) -> list[Proposal]:
             findings=tuple(_list_reduced_findings(plan, number)),
             completed_by=step.completed_by,
             harm=step.reduced_harm,
+            has_final_costs=step.has_final_costs,
             aims=tuple(_describe_aims(step)),
         )
         proposals.append(proposal)

@@ -30,18 +30,24 @@ if TYPE_CHECKING:
 
 
 def format_changes(
-    plan: Plan, command: str = "", *, everything: bool = False, with_year: bool = True
+    plan: Plan,
+    command: str = "",
+    *,
+    everything: bool = False,
+    with_year: bool = True,
+    with_lines: bool = True,
 ) -> Iterator[Table | str]:
     """Yield the steps, the year with all of them, their ``command``, and what they leave.
 
     ``everything`` adds the notes, the lines for the real programs, and the vetoed changes.
-    ``with_year`` is False if an outcome table with the annual rows follows.
+    ``with_year`` is False if an outcome table with the annual rows follows, and ``with_lines`` if
+    `format_lines` has been printed.
     """
     if plan.steps:
         yield ""
         yield "Changes, each on top of those before it"
         steps = describe_steps(plan)
-        yield from _format_proposals(steps, everything=everything)
+        yield from _format_proposals(steps, everything=everything, with_lines=with_lines)
 
         if plan.before_purchase:
             yield wrap_item(plan.before_purchase.text)
@@ -75,6 +81,18 @@ def format_changes(
             yield wrap_item(f"   Why: {reason}.")
 
 
+def format_lines(plan: Plan) -> Iterator[str]:
+    """Yield each step with its lines for the real programs, which need no further simulation."""
+    if plan.steps:
+        yield ""
+        yield "Configuration lines, in this order"
+
+    for step in describe_steps(plan):
+        needs = f" Apply it with step {step.completed_by}." if step.completed_by else ""
+        yield wrap_item(f"{step.label}  {step.remedy.change.text}.{needs}")
+        yield from indent_steps(step.remedy.steps)
+
+
 def _format_alternative(alternative: Alternative) -> Iterator[Table | str]:
     """Yield the changes that survive the loss of a site, with their price and their year."""
     yield ""
@@ -92,12 +110,14 @@ def _format_alternative(alternative: Alternative) -> Iterator[Table | str]:
     yield compact_table([ANNUAL_HEADING, ""], *rows, text_columns=None)
 
 
-def _format_proposals(proposals: Iterable[Proposal], *, everything: bool) -> Iterator[str]:
+def _format_proposals(
+    proposals: Iterable[Proposal], *, everything: bool, with_lines: bool
+) -> Iterator[str]:
     for proposal in proposals:
         yield wrap_item(f"{proposal.label}  {proposal.title}")
         for remark in proposal.list_remarks(everything=everything):
             yield wrap_item(f"   {remark}")
-        if everything:
+        if everything and with_lines:
             yield from indent_steps(proposal.remedy.steps)
 
 

@@ -244,7 +244,7 @@ applications: {web: [a, b]}
     fault_row = "Every harmful fault"
     assert fault_row in " ".join(read(text).words("details").split()) and fault_row not in front
     assert re.search(
-        r"Cause: Sentinel.* promote.* Changes .* min-replicas-to-write .* Cost: \w", front
+        r"Cause: Sentinel.* promote.* Changes .* min-replicas-to-write .* Needs: \w", front
     )
     findings = front.partition("What breaks")[2]
     assert findings.count("two masters accept writes") == 1, "each finding appears once"

@@ -24,7 +24,8 @@ def test_the_page_has_the_price_and_the_changes_of_the_alternative(tmp_path, mon
     alternative = Alternative(("west",), (move,), move.settings, year, added_hosts=0, added_sites=1)
     cost = SimpleNamespace(text="when <link> is cut, users are down")
     alternative = alternative._replace(costs=(cost,))
-    monkeypatch.setattr(review, "plan_changes", lambda *_: Plan(alternative=alternative))
+    monkeypatch.setattr(review, "plan_changes", lambda *_, **__: Plan())
+    monkeypatch.setattr(review, "add_details", lambda *_, **__: Plan(alternative=alternative))
 
     path = sengu.review(DESIGN, sengu.profile(PROFILE), out=tmp_path / "page.html", workers=1)
     html = path.read_text(encoding="utf-8")
