@@ -3,6 +3,7 @@
 import re
 from importlib import import_module
 
+import sengu
 from sengu.experiments.api.question import Question
 from sengu.experiments.cli.questions import QUESTIONS
 from sengu.experiments.simulation.world.kinds import CLUSTERS, FRONTS, MANAGERS, STORES
@@ -47,7 +48,10 @@ def test_every_question_is_a_command() -> None:
         ).values()
         if isinstance(getattr(value, "question", None), Question)
     }
-    assert defined == {question.function for question in QUESTIONS}
+    # The command of `assess` is `sengu FILE`.
+    assert defined - {vars(sengu.assess)["question"].function} == {
+        question.function for question in QUESTIONS
+    }
 
 
 def test_each_versioned_option_exists() -> None:
