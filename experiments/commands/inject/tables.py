@@ -94,15 +94,19 @@ def columns(rows: Sequence[Milestones]) -> list[str]:
 
 
 def describe_user_impact(rows: Sequence[Milestones]) -> str:
-    """Describe the downtime, and the split brains whose duration the trials cut short."""
+    """Describe the downtime, the lost writes, and the split brains that outlasted their trials."""
     if len(rows) == 1:
         return _describe_single_trial(rows[0])
 
-    downtime = _describe_downtime(rows)
-    lasting = sum("split_brain_at_end" in row for row in rows)
-    if lasting:
-        return f"{downtime} A split brain outlasted {lasting} of {len(rows)} trials."
-    return downtime
+    sentences = [_describe_downtime(rows)]
+    if lasting := sum("split_brain_at_end" in row for row in rows):
+        sentences.append(f"A split brain outlasted {lasting} of {len(rows)} trials.")
+
+    lost = [round(float(row.get("lost_in_the_end", 0))) for row in rows]
+    if any(lost):
+        median = np.median(lost)
+        sentences.append(f"Lost writes: {median:,.0f} (median), at most {max(lost):,}.")
+    return " ".join(sentences)
 
 
 def _describe_single_trial(row: Milestones) -> str:

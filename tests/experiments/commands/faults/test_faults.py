@@ -267,6 +267,6 @@ def test_a_display_in_python_starts_no_search(monkeypatch) -> None:
     design = sengu.parse_design("{hosts: [a, w], redis: {db: [a]}, applications: {web: [w]}}")
     result = sengu.faults(design, workers=1)
 
-    assert ".findings to search for changes" in str(result) and not searches
+    assert answer.SEARCH_HINT in str(result) and not searches
     assert result.findings and searches
-    assert ".findings" not in str(result)
+    assert answer.SEARCH_HINT not in str(result)

@@ -179,3 +179,10 @@ def test_redis_milestones_describe_one_group(later: list[str]) -> None:
         steps = "sdown_first", "odown_first", "elected", "new_master_first_write"
         times_s = [float(row[step]) for step in steps]
         assert times_s == sorted(times_s)
+
+
+def test_the_headline_names_the_lost_writes() -> None:
+    """If this fails, a trial that loses all data would be headed by its brief outage alone."""
+    rows = [{"total_downtime_s": 0.1, "lost_in_the_end": lost} for lost in (3318.2, 0.0, 4000.0)]
+
+    assert describe_user_impact(rows).endswith(" Lost writes: 3,318 (median), at most 4,000.")

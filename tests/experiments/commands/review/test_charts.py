@@ -118,4 +118,4 @@ def test_a_small_sample_without_a_miss_is_not_within_the_tolerance(months: int) 
 def test_the_frame_of_an_slo_names_the_rate_that_prevents_a_verdict() -> None:
     """If this fails, "not sure yet" would stand beside an interval that is far above the limit."""
     slo = Promise("a", "any", 0.999, Broken(50, 1000, 0.04, 0.06), None, {}, "")
-    assert Promises([slo._replace(to_count="cut")]).frame["uncertain_rate"].tolist() == ["cut"]
+    assert Promises([slo._replace(to_count="cut")], {}).frame["uncertain_rate"].tolist() == ["cut"]
