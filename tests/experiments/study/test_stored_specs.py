@@ -31,7 +31,7 @@ def stored(tmp_path: Path) -> Path:
     """A study from a release whose profile had no `felt-from`."""
     _run(1, tmp_path, f"{FELT_FROM}=null")
     document = json.loads((tmp_path / SPEC).read_text())
-    del document["profile"]["evidence-2026"]["faults"]["live-migration"]["felt-from"]
+    del document["profiles"]["evidence-2026"]["faults"]["live-migration"]["felt-from"]
     _save_as_release(tmp_path, document)
     return tmp_path
 

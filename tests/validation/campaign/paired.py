@@ -12,8 +12,12 @@ import sengu
 from tests.support.generated_designs import Block, generate_document
 from tests.validation.campaign.cases import Case, Disagreement, Figures, run_afresh
 
-_METRICS: Final = {"downtime": "downtime", "lost": "writes_lost", "risk": "split_brain_risk"}
-"""A word of each metric's label in `Comparison.frame`, and its attribute."""
+_METRICS: Final = {
+    "downtime_min_per_year": "downtime",
+    "writes_lost_per_year": "writes_lost",
+    "split_brain_risk": "split_brain_risk",
+}
+"""The attribute of each metric of `Results.differences`."""
 
 _MANAGERS: Final = ("mysqlfailover", "orchestrator", "sentinel", "patroni")
 _SLACK: Final = 1.02
@@ -30,30 +34,28 @@ def check_paired(case: Case) -> Figures:
         joint, own = getattr(together, attribute)[alone.name], getattr(separate, attribute)
         if (joint.estimate, joint.low, joint.high) != (own.estimate, own.low, own.high):
             raise Disagreement("another design changes an estimate", f"{joint}, but alone {own}")
-    frame, checked = together.compare().frame, 0
-    for label, rows in frame.groupby("metric"):
-        for attribute in (name for word, name in _METRICS.items() if word in str(label).lower()):
-            best, other = rows.sort_values("rank").to_dict("records")
-            paired = other["difference"], other["difference_low"], other["difference_high"]
-            estimates = (getattr(together, attribute)[row["design"]] for row in (other, best))
-            _check_difference(str(label), paired, *estimates)
-            checked += 1
-    assert checked == len(_METRICS), f"unknown metrics: {frame['metric'].unique()}"
-    return {"trials": checked}
+
+    differences = together.differences().set_index("metric")
+    for metric, attribute in _METRICS.items():
+        row = differences.loc[metric].to_dict()
+        paired = row["difference"], row["difference_low"], row["difference_high"]
+        estimates = getattr(together, attribute)
+        _check_difference(metric, paired, estimates[row["design"]], estimates[row["reference"]])
+    return {"trials": len(_METRICS)}
 
 
 def _check_difference(
-    label: str, paired: tuple[float, float, float], worse: sengu.Interval, best: sengu.Interval
+    label: str, paired: tuple[float, float, float], other: sengu.Interval, reference: sengu.Interval
 ) -> None:
     difference, low, high = paired
-    expected = worse.estimate - best.estimate
-    details = f"{label}: {difference:.5g} ({low:.5g} to {high:.5g}) between {worse} and {best}"
+    expected = other.estimate - reference.estimate
+    details = f"{label}: {difference:.5g} ({low:.5g} to {high:.5g}) between {other} and {reference}"
     if not isclose(difference, expected, rel_tol=1e-6, abs_tol=1e-9):
         raise Disagreement("a difference is not that of the estimates", details)
-    if worse.high is None or best.high is None:
+    if other.high is None or reference.high is None:
         return
-    below = hypot(worse.estimate - (worse.low or 0.0), best.high - best.estimate)
-    above = hypot(worse.high - worse.estimate, best.estimate - (best.low or 0.0))
+    below = hypot(other.estimate - (other.low or 0.0), reference.high - reference.estimate)
+    above = hypot(other.high - other.estimate, reference.estimate - (reference.low or 0.0))
     if high - low > _SLACK * (below + above) + 1e-9:
         raise Disagreement("pairing loses precision", f"{details}; unpaired: {below + above:.5g}")
 

@@ -8,12 +8,10 @@ import sengu
 from sengu.experiments.fmea.differences.regressions import (
     Regression,
     find_regression,
-    summarise_costs,
 )
 from sengu.experiments.fmea.trials.consequences import UnservedUsers
 from sengu.experiments.fmea.trials.failure_modes import UPGRADE
 from sengu.experiments.fmea.trials.placements import INITIAL
-from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import make_outcome, make_trial
 
 DESIGN = sengu.parse_design("{hosts: [a], redis: {db: [a]}, applications: {web: [a]}}").spec
@@ -85,14 +83,3 @@ def test_a_slower_failover_is_a_longer_wait_for_a_dead_host(fault, before, after
     regression = regression_of(fault, before, after, harm=harm)
     assert regression.is_slower_failover == is_slower
     assert regression.text.endswith("(now 10 s)") == is_slower
-
-
-@pytest.mark.parametrize(
-    ("count", "others"),
-    [(1, ""), (2, " (1 more fault gets worse)"), (3, " (2 more faults get worse)")],
-)
-def test_the_summary_counts_the_other_regressions(count, others):
-    """A change would seem to have only one cost."""
-    change = ProposedChange("Wait for a replica", (), slower_ns=25_000_000)
-    summary = summarise_costs(change, [regression_of("down a")] * count)
-    assert summary == f"when a fails, users wait{others}; each write takes 25 ms longer"
