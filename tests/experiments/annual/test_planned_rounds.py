@@ -43,7 +43,8 @@ def test_overlapping_windows_need_whole_years(at, reason) -> None:
 def test_a_stored_study_applies_exclusions_to_its_slo(counts, missed, tmp_path) -> None:
     """An SLO that excludes maintenance windows would be missed in each of them."""
     sengu.run(ALONE, {"planned": {"patch": reboots(counts=counts)}}, workers=1, out=tmp_path)
-    (verdict,) = sengu.open_study(tmp_path).check_slo(0.9999)
-    assert verdict.to_json()["drawn"]
+    results = sengu.open_study(tmp_path)
+    (verdict,) = results.check_slo(0.9999)
+    assert results.json()["points"][0]["method"] == "annual"
     assert verdict.months.share == pytest.approx(missed, abs=0.001)
     assert "Planned work (patch)" in verdict.text

@@ -42,8 +42,7 @@ def test_the_board_and_fixes_count_the_bad_year():
     verdict = describe_yearly_change(y, x)
     assert verdict.startswith("Trade-off") and "more downtime in a bad year" in verdict
     assert WORST_YEAR in AnnualEffect(x, y).worse
-    assert WORST_YEAR in AnnualEffect(x, y).worse
-    assert "downtime in a bad year rises from 0 s to " in AnnualEffect(x, y).text
+    assert "downtime in a bad year rises from 0 s to " in AnnualEffect(x, y).cost
 
 
 @pytest.mark.parametrize(

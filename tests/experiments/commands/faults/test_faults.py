@@ -268,5 +268,6 @@ def test_a_display_in_python_starts_no_search(monkeypatch) -> None:
     result = sengu.faults(design, workers=1)
 
     assert answer.SEARCH_HINT in str(result) and not searches
-    assert result.findings and searches
+    assert result.findings and not searches
+    assert result.json() and searches
     assert answer.SEARCH_HINT not in str(result)
