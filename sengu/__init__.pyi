@@ -37,8 +37,8 @@ from sengu.experiments.commands.plan.question import plan as plan
 from sengu.experiments.commands.resume.answer import open_study as open_study
 from sengu.experiments.commands.resume.question import resume as resume
 from sengu.experiments.commands.review.question import review as review
+from sengu.experiments.commands.run.answer import Comparison as Comparison
 from sengu.experiments.commands.run.answer import Results as Results
-from sengu.experiments.commands.run.comparison import Comparison as Comparison
 from sengu.experiments.commands.run.question import compare as compare
 from sengu.experiments.commands.run.question import run as run
 from sengu.experiments.commands.run.summary import Summary as Summary

@@ -1,8 +1,7 @@
 """`sengu run`: simulate many years of designs, and report the results.
 
 question.py         `sengu.run`, `sengu.compare` and their commands
-answer.py           `Results`: estimates, tables and figures
-comparison.py       `Comparison`: results with a recommendation
+answer.py           `Results`: estimates, tables and figures; `Comparison` adds a recommendation
 differences.py      the paired differences from a reference
 study_json.py       the JSON of results
 summary.py          `Summary`: the table of all metrics

@@ -12,8 +12,7 @@ from sengu.experiments.api.question import FileOption, ViewOption, question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
-    from sengu.experiments.commands.run.answer import Results
-    from sengu.experiments.commands.run.comparison import Comparison
+    from sengu.experiments.commands.run.answer import Comparison, Results
 
 
 @question(
@@ -146,7 +145,7 @@ def compare(
     from sengu.experiments.api.planning import StudyRequest
     from sengu.experiments.api.studies import build_execution, simulate_designs
     from sengu.experiments.commands.compare.single_faults import FaultContrast
-    from sengu.experiments.commands.run.comparison import Comparison
+    from sengu.experiments.commands.run.answer import Comparison
     from sengu.experiments.spec.catalogue import split_overrides
 
     if len(as_list(designs)) < 2:
