@@ -59,7 +59,7 @@ def run(
             ``precision`` or ``decide``, it is the minimum.
         seed, workers, horizon, settings: random seed; processes; the length of a run; overrides.
         precision, metrics: sample until each metric's mean has this relative error (0.05 is 5 %).
-            A coarse one, such as 0.2, is quicker than the default.
+            A coarse one, such as 0.2, stops at a smaller sample.
         max_years, max_time: limits for ``precision`` and ``decide``.
         out, force: a directory to save the results in; overwrite its contents.
         decide, worth: run until it is clear which design has less downtime, split-brain or
