@@ -47,14 +47,26 @@ def describe_frequent_faults(
     )
 
 
+def list_excessive_faults(study: Study) -> list[str]:
+    """Return a warning for each point above the limit, unless whole years were asked for."""
+    if study.estimator != "annual":
+        return []
+    return [
+        warning
+        for point in study.points
+        for warning in describe_frequent_faults(point, MAX_FAULTS_PER_YEAR)
+    ]
+
+
 def refuse_frequent_faults(study: Study) -> None:
     """Raise StudyRefused if whole years would take hours, unless the user has asked for them."""
+    for warning in list_excessive_faults(study):
+        raise StudyRefused(
+            f"{warning}. The limit is {MAX_FAULTS_PER_YEAR:,} a year, except in sengu run with "
+            "--years or --horizon"
+        )
+
     for point in study.points if study.estimator == "annual" else ():
-        for warning in describe_frequent_faults(point, MAX_FAULTS_PER_YEAR):
-            raise StudyRefused(
-                f"{warning}. The limit is {MAX_FAULTS_PER_YEAR:,} a year, except in sengu run with "
-                "--years or --horizon"
-            )
         if splits_without_faults(point.design):
             raise StudyRefused(
                 f"{point.design_name} has no annual figures, because it has split brains without "

@@ -173,6 +173,8 @@ def test_a_large_scale_is_blamed_for_too_many_faults(capsys: pytest.CaptureFixtu
     words = ["run", "sentinel-3-hosts", "--profile", "two-regions", "--set", "profile.scale=1e4"]
     assert main([*words, "--workers", "1"]) == 2
 
-    refusal = capsys.readouterr().err.splitlines()[-1]
+    printed = capsys.readouterr()
+    assert (printed.out + printed.err).count("faults a year in") == 1
+    refusal = printed.err.splitlines()[-1]
     assert "check its scale of 10,000." in refusal
     assert refusal.endswith("with --years or --horizon")
