@@ -174,7 +174,6 @@ def test_a_large_scale_is_blamed_for_too_many_faults(capsys: pytest.CaptureFixtu
     assert main([*words, "--workers", "1"]) == 2
 
     printed = capsys.readouterr()
-    assert (printed.out + printed.err).count("faults a year in") == 1
-    refusal = printed.err.splitlines()[-1]
+    (refusal,) = (printed.out + printed.err).splitlines()
     assert "check its scale of 10,000." in refusal
     assert refusal.endswith("with --years or --horizon")
