@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 import numpy as np
 import pytest
 
@@ -69,7 +67,6 @@ def test_a_comparison_waits_for_the_rare_causes() -> None:
     """If this fails, ten years would decide on short failovers alone, before any zone outage."""
     designs = ["patroni-2-sites", "patroni-3-sites"]
     study = build_study(designs, "cloud-2026", StudyRequest(10, decide="downtime", max_years=10))
-    study = replace(study, precision=replace(study.precision, incidents=False))
     results = Results(run_study(study))
     assert results.decisions[0].startswith("Not decided after 10 years")
     assert results.tables.runs["class_down_s"].gt(0).all()
