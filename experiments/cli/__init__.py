@@ -63,8 +63,9 @@ def application(only: str = "") -> typer.Typer:
     app.callback()(sengu)
     selected = [question for question in questions.QUESTIONS if question.name == only]
     questions.register(app, selected or questions.QUESTIONS)
-    for module in () if selected else (demo, design_commands):
-        module.register(app)
+    if not selected:
+        demo.register(app)
+        design_commands.register(app)
     panels = {name: panel for panel, names in PANELS.items() for name in names}
     for command in app.registered_commands:
         command.cls = Command

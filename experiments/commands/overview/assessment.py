@@ -37,7 +37,7 @@ class AssessedParts(NamedTuple):
 
 
 class Assessment(Answer):
-    """What is wrong with a design, and what to change. It displays as ``sengu FILE`` prints it.
+    """The findings and the recommended changes of a design. It displays as the first screen.
 
     Attributes:
         design, profile: the design and its failure rates.

@@ -19,7 +19,7 @@ _NUMBERS: Final = ("difference", "difference_low", "difference_high")
 
 
 class Difference(NamedTuple):
-    """How much more of a metric a point has than its reference."""
+    """The paired difference in a metric between a point and its reference."""
 
     point: Point
     reference: str

@@ -35,7 +35,7 @@ def check_options(kind: str, options: PlotOptions) -> None:
     for name, kinds in OPTION_KINDS.items():
         if getattr(options, name) is not None and kind not in kinds:
             problem = f"applies only to {join_words(kinds)}, not to {kind}"
-            if name == "incident":  # On the command line, it is no option.
+            if name == "incident":  # The command line takes it as an argument.
                 raise NotDrawable(f"an incident {problem}")
             raise ArgumentError(name, problem)
 

@@ -27,7 +27,7 @@ _QUOTED: Final = re.compile(r"""\\.|"(?>\\.|[^"\\])*+"|'[^']*'""", re.DOTALL)
 
 
 Frequency = Literal["each start", "each pod", "once"]
-"""How often a step of a start runs. A restarted container keeps its pod, whose init containers do
+"""The frequency of a start-up step. A restarted container keeps its pod, whose init containers do
 not run again.
 """
 
