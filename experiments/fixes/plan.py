@@ -15,7 +15,7 @@ from typing import Final
 from sengu.experiments.api.stages import show_stage
 from sengu.experiments.fixes.candidates.errors import RemainingError
 from sengu.experiments.fixes.effects.before_purchase import BeforePurchase
-from sengu.experiments.fixes.effects.credit import Credit
+from sengu.experiments.fixes.effects.credit import Credit, sets_blamed_option
 from sengu.experiments.fixes.effects.residual import Residual
 from sengu.experiments.fixes.search.attempts import run_pass
 from sengu.experiments.fixes.search.confirmation import confirm_first, estimate_effect
@@ -92,6 +92,20 @@ class Plan:
         return step_of_finding
 
     @property
+    def main_steps(self) -> tuple[int, ...]:
+        """The numbers of the steps that reduce a finding, and of the later ones that they need.
+
+        The samples' gains would mislead: a step's harm is missing from the samples after it.
+        """
+        main = set()
+        for number, step in enumerate(self.steps, 1):
+            if number in main or self.list_reduced_findings(number):
+                main.add(number)
+                if step.completed_by:
+                    main.add(step.completed_by)
+        return tuple(sorted(main))
+
+    @property
     def settings(self) -> Settings:
         """The overrides of all steps."""
         return get_settings(self.steps)
@@ -102,6 +116,18 @@ class Plan:
         sites = sum(step.remedy.added_sites for step in self.steps)
         hosts = sum(step.remedy.added_hosts for step in self.steps)
         return sites, hosts
+
+    def list_reduced_findings(self, step_number: int) -> tuple[int, ...]:
+        """Return the reduced findings for which a step gains much, or sets the blamed option."""
+        change = self.steps[step_number - 1].remedy.change
+        findings = dict(enumerate(self.findings, 1))
+
+        reduced = []
+        for number, credit in self.credits.items():
+            sets_option = number in findings and sets_blamed_option(change, findings[number])
+            if step_number in credit.steps or (credit.is_reduced and sets_option):
+                reduced.append(number)
+        return tuple(reduced)
 
     def merge(self, count: int) -> ProposedChange:
         """Return the first steps as one change."""

@@ -80,6 +80,7 @@ class Assessment(Answer):
 
         Each has its ``change`` in words, the ``findings`` that it reduces, what it ``needs``, the
         lines that ``apply`` it, and the overrides that ``set`` it with all earlier steps.
+        ``is_main`` marks the steps that reduce a finding, and those that they need.
         """
         return [export_step(step) for step in describe_steps(self._plan)]
 

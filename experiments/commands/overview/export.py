@@ -48,6 +48,7 @@ def export_step(step: Proposal) -> dict[str, Any]:
         "step": int(step.label),
         "change": remedy.change.text,
         "findings": list(step.findings),
+        "is_main": step.is_main,
         "needs": {
             "hosts": remedy.added_hosts,
             "sites": remedy.added_sites,

@@ -21,6 +21,7 @@ def export_steps(evaluator: FixEvaluator, plan: Plan, faults: Sequence[str]) -> 
         entry: dict[str, object] = {
             "step": number,
             "change": remedy.change.text,
+            "is_main": number in plan.main_steps,
             "example": example.text if example else "",
             "needs": {
                 "hosts": remedy.added_hosts,

@@ -6,7 +6,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.designs import apply_change
-from sengu.experiments.fixes.effects.credit import sets_blamed_option
 from sengu.experiments.fixes.effects.error_line import describe_errors
 from sengu.experiments.fmea.differences.annual_effect import OBJECTIONS
 from sengu.experiments.fmea.differences.evaluator import Settings
@@ -37,6 +36,7 @@ class Proposal(NamedTuple):
         settings: the overrides that simulate it, with those of the earlier steps.
         results: sentences on what it does in a trial.
         findings: the numbers of the findings that it reduces.
+        is_main: it is one of the `Plan.main_steps`.
         completed_by, has_final_costs: see `PlanStep`.
         harm: the name of the harm that falls most in the example of a step.
         aims: what a required step does, such as "fixes majority-at-one-site".
@@ -47,6 +47,7 @@ class Proposal(NamedTuple):
     settings: Settings = ()
     results: tuple[str, ...] = ()
     findings: tuple[int, ...] = ()
+    is_main: bool = False
     completed_by: int = 0
     harm: str = ""
     aims: tuple[str, ...] = ()
@@ -153,7 +154,8 @@ def describe_steps(plan: Plan) -> list[Proposal]:
             remedy=step.remedy,
             settings=step.settings,
             results=tuple(_describe_step(step, earlier_steps)),
-            findings=tuple(_list_reduced_findings(plan, number)),
+            findings=plan.list_reduced_findings(number),
+            is_main=number in plan.main_steps,
             completed_by=step.completed_by,
             harm=step.reduced_harm,
             has_final_costs=step.has_final_costs,
@@ -161,16 +163,6 @@ def describe_steps(plan: Plan) -> list[Proposal]:
         )
         proposals.append(proposal)
     return proposals
-
-
-def _list_reduced_findings(plan: Plan, step_number: int) -> Iterator[int]:
-    """Yield the reduced findings for which a step gains much, or sets the blamed option."""
-    change = plan.steps[step_number - 1].remedy.change
-    findings = dict(enumerate(plan.findings, 1))
-    for number, credit in plan.credits.items():
-        sets_option = number in findings and sets_blamed_option(change, findings[number])
-        if step_number in credit.steps or (credit.is_reduced and sets_option):
-            yield number
 
 
 def _describe_aims(step: PlanStep) -> Iterator[str]:

@@ -1,0 +1,40 @@
+"""The main steps: those that reduce a finding, and those that they need."""
+
+import pytest
+
+from sengu.experiments.commands.overview.export import export_step
+from sengu.experiments.fixes.effects.credit import Credit
+from sengu.experiments.fixes.plan import Plan
+from sengu.experiments.fixes.steps.step import PlanStep
+from sengu.experiments.fixes.text.proposals import describe_steps
+from sengu.experiments.fmea.differences.remedy import Remedy
+from sengu.models.base.system import ProposedChange
+
+
+def plan_of(credited: tuple[int, ...], needs: dict[int, int]) -> Plan:
+    """Return four steps, of which some reduce a finding, and some need a later one."""
+    steps = []
+    for number in range(1, 5):
+        change = ProposedChange(f"Set option {number}", (f"option{number}=yes",))
+        step = PlanStep(Remedy(change), change.settings, example=None)
+        steps.append(step._replace(completed_by=needs.get(number, 0)))
+    return Plan(tuple(steps), credits={1: Credit(is_reduced=True, steps=credited)})
+
+
+@pytest.mark.parametrize(
+    ("credited", "needs", "main"),
+    [
+        ((), {}, ()),
+        ((3, 2), {}, (2, 3)),
+        ((1,), {1: 3}, (1, 3)),
+        ((1,), {1: 2, 2: 4}, (1, 2, 4)),
+        ((3,), {1: 3, 2: 4}, (3,)),
+    ],
+)
+def test_main_steps_reduce_a_finding_or_are_needed(credited, needs, main) -> None:
+    """If this fails, a reader who applies only the main steps could make a loss fatal."""
+    plan = plan_of(credited, needs)
+    exported = [export_step(step) for step in describe_steps(plan)]
+
+    assert plan.main_steps == main
+    assert tuple(step["step"] for step in exported if step["is_main"]) == main
