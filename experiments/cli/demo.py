@@ -232,8 +232,8 @@ def _print_original_year(year: YearlyTotal) -> None:
 def _print_findings(design: Design, year: YearlyTotal | None, workers: int) -> None:
     """Print the worst findings of a design. Without a year, single faults alone rank them."""
     from sengu.experiments.commands.faults.answer import analyse_design
-    from sengu.experiments.commands.overview.brief_findings import format_brief_findings
     from sengu.experiments.fixes.assessment import assess_design
+    from sengu.experiments.fixes.text.brief_findings import format_brief_findings
     from sengu.experiments.fmea.differences.evaluator import FixEvaluator
     from sengu.experiments.spec.catalogue import load_profile
     from sengu.experiments.study.worker_map import worker_map

@@ -15,12 +15,13 @@ from sengu.experiments.api.latent_faults import describe_latent_faults
 from sengu.experiments.api.planning import StudyRequest, build_study, describe_unmodelled
 from sengu.experiments.api.year_table import read_year, year_table
 from sengu.experiments.commands.overview import brief_remarks
-from sengu.experiments.commands.overview.brief_changes import format_advice
-from sengu.experiments.commands.overview.brief_findings import format_brief_findings, format_chain
-from sengu.experiments.commands.overview.brief_outlook import format_outlook
+from sengu.experiments.commands.overview.brief_chain import format_chain
 from sengu.experiments.commands.overview.guessed_rates import describe_guessed_rates
 from sengu.experiments.commands.overview.violations import format_headlines
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.fixes.text.brief_changes import format_advice
+from sengu.experiments.fixes.text.brief_findings import format_brief_findings
+from sengu.experiments.fixes.text.brief_outlook import format_outlook
 from sengu.experiments.fixes.text.proposals import format_command
 from sengu.experiments.fixes.text.report import format_changes
 from sengu.experiments.fmea.findings.finding import SHOWN

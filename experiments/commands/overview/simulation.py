@@ -31,7 +31,6 @@ from sengu.experiments.cache.codec import Uncacheable
 from sengu.experiments.cache.memoize import cached
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
 from sengu.experiments.commands.overview.assessment import AssessedParts, Assessment
-from sengu.experiments.commands.overview.brief_changes import list_steps_so_far
 from sengu.experiments.commands.overview.estimate import estimate_quietly, report_slo
 from sengu.experiments.commands.overview.reports import (
     FirstScreen,
@@ -48,6 +47,7 @@ from sengu.experiments.fixes.advice import add_details, plan_changes
 from sengu.experiments.fixes.assessment import DesignAssessment, assess_design
 from sengu.experiments.fixes.plan import SEARCH_STAGES, Plan
 from sengu.experiments.fixes.text.before_after import BeforeAfter
+from sengu.experiments.fixes.text.brief_changes import list_steps_so_far
 from sengu.experiments.fixes.text.proposals import choose_file, list_saved_settings
 from sengu.experiments.fixes.text.report import format_lines
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator

@@ -7,11 +7,11 @@ import pytest
 import sengu
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design, parse_design
-from sengu.experiments.commands.overview.brief_findings import format_brief_findings
 from sengu.experiments.commands.review.outcomes import build_outcome_rows
 from sengu.experiments.figures.timeline import MAX_ROWS
 from sengu.experiments.figures.timeline_layout import select_lanes
 from sengu.experiments.fixes.text.before_after import BeforeAfter
+from sengu.experiments.fixes.text.brief_findings import format_brief_findings
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.finding import SHOWN

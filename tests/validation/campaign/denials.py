@@ -18,10 +18,10 @@ import sengu
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.faults.answer import Faults
-from sengu.experiments.commands.overview.brief_changes import format_advice
 from sengu.experiments.fixes.effects.error_line import count_error_needs
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.text.before_after import BeforeAfter
+from sengu.experiments.fixes.text.brief_changes import format_advice
 from sengu.experiments.fmea.differences.violations import list_violations
 from sengu.experiments.fmea.findings.finding import Finding
 from sengu.experiments.fmea.incidents.harm_groups import METRIC_OF_HARM

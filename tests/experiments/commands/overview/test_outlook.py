@@ -6,8 +6,6 @@ from types import SimpleNamespace
 import pytest
 
 import sengu
-from sengu.experiments.commands.overview.brief_changes import format_advice
-from sengu.experiments.commands.overview.brief_outlook import format_outlook
 from sengu.experiments.fixes.effects.credit import Credit
 from sengu.experiments.fixes.effects.final_survival import find_final_survival
 from sengu.experiments.fixes.effects.residual import Residual, find_residual
@@ -15,6 +13,8 @@ from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.steps.costs import assign_final_costs
 from sengu.experiments.fixes.steps.step import PlanStep
 from sengu.experiments.fixes.text.before_after import BeforeAfter
+from sengu.experiments.fixes.text.brief_changes import format_advice
+from sengu.experiments.fixes.text.brief_outlook import format_outlook
 from sengu.experiments.fmea.differences.remedy import Remedy
 from sengu.experiments.fmea.findings.finding_builder import describe_harm
 from sengu.experiments.fmea.findings.harm_coverage import HarmCoverage, UnexplainedSource

@@ -9,7 +9,6 @@ import sengu
 from sengu.experiments.api.display import Verbatim, render_text
 from sengu.experiments.api.fields import Field, format_fields
 from sengu.experiments.cli.output import show
-from sengu.experiments.commands.overview.brief_changes import format_advice
 from sengu.experiments.commands.overview.brief_remarks import (
     describe_blocking_errors,
     describe_decisive_assumptions,
@@ -20,6 +19,7 @@ from sengu.experiments.config_files.base.instructions import caution, warn, warn
 from sengu.experiments.fixes.effects.credit import Credit
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.steps.step import PlanStep
+from sengu.experiments.fixes.text.brief_changes import format_advice
 from sengu.experiments.fmea.differences.remedy import Remedy
 from sengu.experiments.fmea.tables.annual_rows import write_downtime
 from sengu.experiments.fmea.trials.clauses import describe_any

@@ -6,7 +6,6 @@ import pytest
 import sengu
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.faults.answer import analyse_design
-from sengu.experiments.commands.overview.brief_outlook import format_outlook
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.candidates.errors import (
     count_errors,
@@ -23,6 +22,7 @@ from sengu.experiments.fixes.search.required_steps import add_required_steps
 from sengu.experiments.fixes.steps import vetoes
 from sengu.experiments.fixes.steps.step import PlanStep
 from sengu.experiments.fixes.text.before_after import Outlook
+from sengu.experiments.fixes.text.brief_outlook import format_outlook
 from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.remedy import Remedy

@@ -15,7 +15,7 @@ from sengu.experiments.annual.incident_rows import list_incident_rows
 from sengu.experiments.annual.incidents import NotIntegrable
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design, parse_design
-from sengu.experiments.commands.overview.brief_findings import format_brief_findings
+from sengu.experiments.fixes.text.brief_findings import format_brief_findings
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.ranking import rank_findings
 from sengu.experiments.fmea.findings.weaknesses import list_weaknesses

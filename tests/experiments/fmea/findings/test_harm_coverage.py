@@ -10,7 +10,7 @@ from sengu.experiments.annual.harm import to_vector
 from sengu.experiments.annual.incident_rows import IncidentRow
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design, parse_design
-from sengu.experiments.commands.overview.brief_findings import format_brief_findings
+from sengu.experiments.fixes.text.brief_findings import format_brief_findings
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.explanation import build_explanation
 from sengu.experiments.fmea.findings.finding_builder import describe_harm

@@ -6,19 +6,16 @@ from collections.abc import Iterable, Iterator, Sequence
 from string import ascii_uppercase
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.fields import Field, format_fields, format_heading
+from sengu.experiments.api.fields import Field, format_fields
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fmea.findings.finding_wording import list_store_causes, name_harm
 from sengu.experiments.fmea.incidents.annual_share import combine_shares, describe_main_share
 from sengu.experiments.fmea.trials.clauses import describe_fault
 from sengu.experiments.fmea.trials.placements import INITIAL
 from sengu.experiments.fmea.verdict.outcome_wording import name_event
-from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.spec.fault_names import is_named_by_user
-from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
-    from sengu.experiments.commands.faults.search.preview import Preview
     from sengu.experiments.fmea.findings.finding import Finding
     from sengu.experiments.fmea.incidents.annual_share import AnnualShare
     from sengu.models.assembly.design.design import DesignSpec
@@ -35,39 +32,20 @@ def name_findings(numbers: Iterable[int]) -> list[str]:
 def format_brief_findings(findings: Sequence[Finding], design: DesignSpec) -> Iterator[str]:
     """Yield a lettered entry for each finding: its harm, share and example, and then its causes."""
     for letter, finding in zip(ascii_uppercase, findings, strict=False):
-        harm = name_harm(finding)
-        if share := _describe_share(finding):
-            harm += f" ({share})"
-
-        heading = f"{harm}, for example when {_describe_example(finding, design)}"
-        yield from format_fields([Field(letter, [heading])])
-        for cause in _describe_causes(finding):
+        yield from format_fields([Field(letter, [summarise_finding(finding, design)])])
+        for cause in describe_causes(finding):
             yield from format_fields([Field(" ", [cause])])
 
 
-def format_chain(result: Preview, design: DesignSpec) -> Iterator[str]:
-    """Yield the result of the short search for chains, unless it would repeat a single fault."""
-    chain = result.chain
-    if chain is None:
-        yield from ("", result.text)
-        return
-    if len(chain.outcome.mode.faults) == 1:
-        return
-
-    script = chain.outcome.mode.script
-    when = describe_fault(chain.outcome, design)
-    if span_ns := script[-1].at_ns - script[0].at_ns:
-        when += f", all within {format_seconds(to_seconds(span_ns))}"
-
-    fields = [Field("When", [when]), Field("Harm", [chain.effect])]
-    if result.crashes:
-        fields.append(Field("Note", [f"the simulator failed on {result.crashes} of the chains"]))
-    yield ""
-    yield format_heading(f"Worst chain in a short search ({result.scope})")
-    yield from format_fields(fields, indent=2)
+def summarise_finding(finding: Finding, design: DesignSpec) -> str:
+    """Return a finding's harm, its share and an example, without a full stop."""
+    harm = name_harm(finding)
+    if share := _describe_share(finding):
+        harm += f" ({share})"
+    return f"{harm}, for example when {_describe_example(finding, design)}"
 
 
-def _describe_causes(finding: Finding) -> Iterator[str]:
+def describe_causes(finding: Finding) -> Iterator[str]:
     """Yield a line for the cause in each data store, with the place of a master that has moved."""
     causes = list_store_causes(finding, brief=True)
     shown = causes if len(causes) <= _MAX_CAUSES else causes[: _MAX_CAUSES - 1]

@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.display import Verbatim, width
 from sengu.experiments.api.fields import Field, format_fields, format_heading
-from sengu.experiments.commands.overview.brief_findings import name_findings
 from sengu.experiments.config_files.assembly.lint import RULES
 from sengu.experiments.config_files.base.instructions import list_precautions
+from sengu.experiments.fixes.text.brief_findings import name_findings
 from sengu.experiments.fixes.text.proposals import (
     Proposal,
     count_purchases,
@@ -27,6 +27,7 @@ if TYPE_CHECKING:
     from sengu.experiments.fixes.plan import Plan
     from sengu.experiments.fmea.findings.finding import Finding
     from sengu.experiments.fmea.verdict.verdict import DesignVerdict
+    from sengu.models.base.system import ProposedChange
 
 _REASONS: Final = {
     DOWNTIME.name: "for less downtime",
@@ -42,7 +43,7 @@ def format_advice(plan: Plan, verdict: DesignVerdict) -> Iterator[str]:
         yield ""
         yield format_heading("Changes, in this order" if len(plan.steps) > 1 else "Change")
         for step in describe_steps(plan):
-            yield from _format_proposal(step.label, step, _give_reason(step, plan), plan.settings)
+            yield from _format_proposal(step.label, step, give_reason(step, plan), plan.settings)
         if plan.before_purchase:
             yield plan.before_purchase.text
     elif plan.findings or plan.errors:
@@ -50,7 +51,7 @@ def format_advice(plan: Plan, verdict: DesignVerdict) -> Iterator[str]:
         yield f"No {'further change' if verdict.errors else 'change'} is recommended."
 
     if plan.residual:
-        yield from _describe_open_findings(plan)
+        yield from describe_open_findings(plan)
 
 
 def list_steps_so_far(plan: Plan) -> Iterator[str]:
@@ -60,7 +61,7 @@ def list_steps_so_far(plan: Plan) -> Iterator[str]:
         yield Verbatim(line if len(line) < width() else f"{line[: width() - 2]}…")
 
 
-def _give_reason(step: Proposal, plan: Plan) -> str:
+def give_reason(step: Proposal, plan: Plan) -> str:
     """Return what a step is for: its findings, or else the aim for which the search took it."""
     if step.findings:
         return _name_findings_reduced(step.findings, plan)
@@ -128,6 +129,12 @@ def _list_needs(proposal: Proposal) -> Iterator[str]:
         yield f"step {proposal.completed_by}"
 
 
+def shorten_change(change: ProposedChange) -> str:
+    """Return the short form of an instruction, without a full stop."""
+    first, *others = (action.brief or action.text for action in change.actions)
+    return "; ".join([first, *map(lowercase_first, others)])
+
+
 def _format_proposal(
     label: str, proposal: Proposal, reason: str, made: Sequence[str]
 ) -> Iterator[str]:
@@ -136,8 +143,7 @@ def _format_proposal(
     ``made`` are the overrides of all steps.
     """
     remedy = proposal.remedy
-    first, *others = (action.brief or action.text for action in remedy.change.actions)
-    text = "; ".join([first, *map(lowercase_first, others)])
+    text = shorten_change(remedy.change)
 
     remarks = [reason] if reason else []
     if needs := list(_list_needs(proposal)):
@@ -158,7 +164,7 @@ def _format_proposal(
         yield from format_fields([Field(" " * len(label), [" ".join(sentences)])])
 
 
-def _describe_open_findings(plan: Plan) -> Iterator[str]:
+def describe_open_findings(plan: Plan) -> Iterator[str]:
     """Yield the flaws that no change clearly reduces."""
     left = find_open_findings(plan)
     if left.reduced_partly:

@@ -35,6 +35,11 @@ if TYPE_CHECKING:
 
 def format_outlook(outlook: Outlook, plan: Plan, coverage: Sequence[HarmCoverage]) -> Iterator[str]:
     """Yield the labelled statements. ``coverage`` is that of the printed findings."""
+    return format_fields(list_outlook(outlook, plan, coverage))
+
+
+def list_outlook(outlook: Outlook, plan: Plan, coverage: Sequence[HarmCoverage]) -> list[Field]:
+    """Return what gets worse, and then what remains. A field may have no value."""
     losses, other_faults = _describe_fatal_faults(outlook)
     errors = list(count_error_needs(plan.residual.errors if plan.residual else plan.errors))
     unexplained = [each for each in coverage if each.is_mostly_unexplained]
@@ -48,7 +53,7 @@ def format_outlook(outlook: Outlook, plan: Plan, coverage: Sequence[HarmCoverage
     else:
         fields.append(Field("Fatal now" if plan.steps else "Fatal", losses + other_faults))
         fields.append(Field("Also", errors + gaps))
-    return format_fields(fields)
+    return fields
 
 
 def _describe_worse(outlook: Outlook, plan: Plan) -> Iterator[str]:
