@@ -413,8 +413,8 @@ class Cell:
         missed_s = fault_s
         # If the affected hosts are random, a fault may also be milder than all that were sampled.
         if not self._has_random_hosts:
-            mean_down_s = float(self.weights @ harms[:, DOWN])
-            missed_s = max(0.0, missed_s - mean_down_s)
+            mean_downtime_s = float(self.weights @ harms[:, DOWN])
+            missed_s = max(0.0, missed_s - mean_downtime_s)
         return {DOWNTIME.harm: missed_s + intervention_s}
 
     def _hidden_split_brain(
@@ -430,8 +430,8 @@ class Cell:
             written_s = min(split_s, mean_split_s + _SWITCHING_S)
         else:
             split_s = intervention_s
-            mean_down_s = float(self.weights @ harms[:, DOWN])
-            written_s = min(mean_down_s, 1.0)
+            mean_downtime_s = float(self.weights @ harms[:, DOWN])
+            written_s = min(mean_downtime_s, 1.0)
 
         harm = dict.fromkeys((*COUNTS, FAILOVERS_NEEDLESS.harm), 1.0)
         for store, rate in write_rates.items():

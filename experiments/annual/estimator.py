@@ -194,7 +194,7 @@ def summarise_table(
         rank_by_harm(_split_by_source(model)),
         sample_size=table.size,
         placements=model.placement_shares(),
-        first_year_down_s=max(0.0, float(first_year.frequencies @ first_year.harms[:, DOWN])),
+        first_year_downtime_s=max(0.0, float(first_year.frequencies @ first_year.harms[:, DOWN])),
         distribution=distribution,
     )
 

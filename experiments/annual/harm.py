@@ -20,8 +20,8 @@ from sengu.experiments.results.metrics import (
     LONG_SPLIT_BRAIN_S,
     MODELLED_COUNTERS,
     SPLIT_BRAIN,
+    SPLIT_BRAIN_DOWNTIME,
     SPLIT_BRAIN_RISK,
-    SPLIT_UNSERVED,
     TROUBLE,
     WEIGHTED_HARM,
     WRITES_LOST,
@@ -45,7 +45,7 @@ MEASURED: Final = (
     WRITES_LOST.harm,
     SPLIT_BRAIN_RISK.harm,
     FAILOVERS_NEEDLESS.harm,
-    SPLIT_UNSERVED.harm,
+    SPLIT_BRAIN_DOWNTIME.harm,
     BOTH_WRITTEN.harm,
     ESCALATED.harm,
     *COUNTS,
@@ -94,13 +94,13 @@ WEIGHTS_S: Final = {DOWNTIME: 1.0, SPLIT_BRAIN: 1.0, WRITES_LOST: 60 / 1000}
 """Heuristic: the seconds of downtime that one unit of each harm is worth."""
 
 _DERIVED: Final = {
-    CLASS_DOWN.harm: {DOWNTIME.harm: 1.0, SPLIT_UNSERVED.harm: -1.0},
-    TROUBLE.harm: {DOWNTIME.harm: 1.0, SPLIT_UNSERVED.harm: -1.0, SPLIT_BRAIN.harm: 1.0},
+    CLASS_DOWN.harm: {DOWNTIME.harm: 1.0, SPLIT_BRAIN_DOWNTIME.harm: -1.0},
+    TROUBLE.harm: {DOWNTIME.harm: 1.0, SPLIT_BRAIN_DOWNTIME.harm: -1.0, SPLIT_BRAIN.harm: 1.0},
     WEIGHTED_HARM.harm: {metric.harm: weight_s for metric, weight_s in WEIGHTS_S.items()},
 }
 """Downtime outside split brain, time in which the service is down or split, and all harm."""
 
-_TIMES: Final = (DOWNTIME, SPLIT_BRAIN, SPLIT_UNSERVED, BOTH_WRITTEN, ESCALATED)
+_TIMES: Final = (DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_DOWNTIME, BOTH_WRITTEN, ESCALATED)
 
 DURATIONS: Final = (
     *(time.harm for time in (*_TIMES, CLASS_DOWN, TROUBLE)),
@@ -196,7 +196,7 @@ def subtract_excess(larger: Floats, smaller: Floats) -> Floats:
 
 def keep_downtime(harm: Floats) -> Floats:
     """Return a harm vector with only its downtime, and the parts of that."""
-    parts = (SPLIT_UNSERVED.harm, ESCALATED.harm, *(f"stage:{stage}" for stage in STAGES))
+    parts = (SPLIT_BRAIN_DOWNTIME.harm, ESCALATED.harm, *(f"stage:{stage}" for stage in STAGES))
     columns = [DOWN, *map(MEASURED.index, parts)]
     kept = np.zeros_like(harm)
     kept[columns] = harm[columns]
@@ -308,10 +308,10 @@ def read_harm(recorder: Recorder) -> Floats:
     """Return the harm that a closed recorder has measured, without the long split brains."""
     totals = recorder.totals()
     harms = {
-        DOWNTIME.harm: recorder.unserved_s,
+        DOWNTIME.harm: recorder.total_downtime_s,
         SPLIT_BRAIN.harm: recorder.class_seconds("split-brain"),
         WRITES_LOST.harm: recorder.writes_lost,
-        SPLIT_UNSERVED.harm: recorder.split_unserved_s,
+        SPLIT_BRAIN_DOWNTIME.harm: recorder.split_brain_downtime_s,
         BOTH_WRITTEN.harm: recorder.split_written_s,
         ESCALATED.harm: recorder.escalated_s,
     }

@@ -86,11 +86,11 @@ class PairCell:
         self._potential = potential.select(group.sources)
         self._losses = {store: float(lost @ group.sources) for store, lost in losses.items()}
         self.worst_harms = self._potential.worst_harms
-        row, second = divmod(int(self._potential.down_s.argmax()), len(seconds.sources))
+        row, second = divmod(int(self._potential.downtime_s.argmax()), len(seconds.sources))
         self.main_sources = numbers[row], second
         self._main_rate = float(seconds.rates[list(self.main_sources)].prod())
 
-        by_source = to_shares(self._potential.down_s.sum(axis=1))
+        by_source = to_shares(self._potential.downtime_s.sum(axis=1))
         by_source += to_shares(self._potential.writes_lost.sum(axis=1))
         self._scores = np.outer(by_source, list(strata.values())).ravel()
         self._openings = []
@@ -120,13 +120,13 @@ class PairCell:
 
     def list_hidden(self, stores: tuple[str, ...]) -> OverlapSample:
         """Return what the sample may have missed: an outage, and a failover that goes wrong."""
-        pairs, _, down_s, failovers, split_s, writes_lost = map(np.sum, self._potential)
+        pairs, _, downtime_s, failovers, split_s, writes_lost = map(np.sum, self._potential)
         totals = {"split_brain_s": float(split_s), "writes_lost": float(writes_lost)}
         for store in stores:
             totals[f"split_brain_s:{store}"] = float(split_s)
             totals[f"writes_lost:{store}"] = self._losses.get(store, 0.0)
         failover = {name: float(total / (failovers or 1.0)) for name, total in totals.items()}
-        outage = {DOWNTIME.harm: float(down_s / pairs)}
+        outage = {DOWNTIME.harm: float(downtime_s / pairs)}
         harms = np.array([to_vector(outage, stores), to_vector(failover, stores)])
         assume_single_episodes(harms)
         weights = np.array([pairs, failovers]) * self._hidden_share() / self._main_rate

@@ -165,7 +165,9 @@ class PairSampler:
         losses = to_shares(potential.writes_lost)
         if any(store.has_stale_replica for store in first.stores):
             losses *= _STALE_LOSS
-        return to_shares(potential.down_s) + losses + _FOLLOWS_RATES * to_shares(potential.pairs)
+        return (
+            to_shares(potential.downtime_s) + losses + _FOLLOWS_RATES * to_shares(potential.pairs)
+        )
 
     def _find_duration_s(self, number: int, injection: Injection) -> float:
         duration = self._seconds.sources[number].duration

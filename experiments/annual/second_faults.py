@@ -60,16 +60,16 @@ class Potential(NamedTuple):
 
     Attributes:
         pairs: their number.
-        worst_down_s: an outage for the rest of the first fault, after each restart, failover or
+        worst_downtime_s: an outage for the rest of the first fault, after each restart, failover or
             broken connection. With a dead consul-template, for example, a name stays stale.
-        down_s: the plausible part of that; at least the time in which both faults are active.
+        downtime_s: the plausible part of that; at least the time in which both faults are active.
         failovers: the number in which the second fault moves a master.
         split_s, writes_lost: the harm of those failovers.
     """
 
     pairs: Floats
-    worst_down_s: Floats
-    down_s: Floats
+    worst_downtime_s: Floats
+    downtime_s: Floats
     failovers: Floats
     split_s: Floats
     writes_lost: Floats
@@ -81,7 +81,7 @@ class Potential(NamedTuple):
     @property
     def worst_harms(self) -> Floats:
         """The total downtime, split brain and lost writes if every pair did its worst."""
-        return np.array([self.worst_down_s.sum(), self.split_s.sum(), self.writes_lost.sum()])
+        return np.array([self.worst_downtime_s.sum(), self.split_s.sum(), self.writes_lost.sum()])
 
 
 class SecondGroup(NamedTuple):
@@ -173,8 +173,8 @@ class SecondFaults:
         plausible = np.maximum(failovers, _WITHOUT_FAILOVER * disruptions)
         return Potential(
             pairs=pairs,
-            worst_down_s=np.maximum(pairs * both_s, disruptions * rest_s),
-            down_s=np.maximum(pairs * both_s, plausible * rest_s),
+            worst_downtime_s=np.maximum(pairs * both_s, disruptions * rest_s),
+            downtime_s=np.maximum(pairs * both_s, plausible * rest_s),
             failovers=failovers,
             split_s=split_s,
             writes_lost=writes_lost,

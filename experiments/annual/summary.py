@@ -11,7 +11,7 @@ from sengu.experiments.annual.bounds import Estimate
 from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.annual.harm import MEASURED
-from sengu.experiments.results.estimates import PERCENTILES, StoreHarm, uptime_numbers
+from sengu.experiments.results.estimates import PERCENTILES, StoreHarm, availability_numbers
 from sengu.experiments.results.metrics import (
     CLASS_DOWN,
     DETECTION_TIME,
@@ -21,8 +21,8 @@ from sengu.experiments.results.metrics import (
     LONG_SPLIT_BRAIN_S,
     MODELLED,
     SPLIT_BRAIN,
+    SPLIT_BRAIN_DOWNTIME,
     SPLIT_BRAIN_RISK,
-    SPLIT_UNSERVED,
     WRITES_LOST,
     Metric,
 )
@@ -46,7 +46,7 @@ class AnnualSummary(DesignSummary):
 def minutes_by_stage(year: YearlyTotal) -> dict[str, Interval]:
     """Return the downtime in each stage; that during a split brain is ``split-brain``."""
     harms = {name.removeprefix("stage:"): name for name in MEASURED if "stage:" in name}
-    harms["split-brain"] = SPLIT_UNSERVED.harm
+    harms["split-brain"] = SPLIT_BRAIN_DOWNTIME.harm
     means = {stage: year.interval_of(harm).scaled(1 / 60) for stage, harm in harms.items()}
     return {stage: mean for stage, mean in means.items() if mean.estimate}
 
@@ -70,7 +70,7 @@ def summarise_year(
         for p in PERCENTILES
     }
 
-    derived = uptime_numbers(numbers[DOWNTIME.number])
+    derived = availability_numbers(numbers[DOWNTIME.number])
     derived[SPLIT_BRAIN_RISK.number] = year.risk(long_split_brain_s)
     detection = _estimate_detection_time(year.distribution)
     if detection is not None:

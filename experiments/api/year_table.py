@@ -64,7 +64,7 @@ class YearColumn(NamedTuple):
         ranges: the text of each range under uncertain rates; empty if there is none.
         by_store: each store's part of a metric; empty for a design with one store.
         risk_label: the label of the split-brain risk, with its threshold.
-        down_s, split_s: the annual downtime and split brain; 0 if unknown.
+        total_downtime_s, split_s: the annual downtime and split brain; 0 if unknown.
         written_s: the annual time in which clients write to both masters, if that is known.
     """
 
@@ -72,7 +72,7 @@ class YearColumn(NamedTuple):
     ranges: Mapping[Metric, str]
     by_store: Mapping[Metric, Mapping[str, float]]
     risk_label: str
-    down_s: float
+    total_downtime_s: float
     split_s: float
     written_s: float | None
 
@@ -115,7 +115,7 @@ def read_year(year: YearlyTotal, long_split_brain_s: float = LONG_SPLIT_BRAIN_S)
         ranges={metric: _write_range(year, metric, _formatter_in_unit(metric)) for metric in HARM},
         by_store=by_store,
         risk_label=label_risk(long_split_brain_s),
-        down_s=year.mean_of(DOWNTIME),
+        total_downtime_s=year.mean_of(DOWNTIME),
         split_s=year.mean_of(SPLIT_BRAIN),
         written_s=year.mean_of(BOTH_WRITTEN),
     )
@@ -133,7 +133,7 @@ def read_summary(summary: DesignSummary, *, has_stores: bool = True) -> YearColu
         ranges={metric: _write_range(summary, metric, metric.format) for metric in HARM},
         by_store={metric: _read_stores(summary, metric) for metric in STORE_METRICS},
         risk_label=label_risk(summary.long_split_brain_s, summary.period_length),
-        down_s=_read_seconds(summary, DOWNTIME),
+        total_downtime_s=_read_seconds(summary, DOWNTIME),
         split_s=_read_seconds(summary, SPLIT_BRAIN),
         written_s=None if written is None else written.estimate,
     )
@@ -209,8 +209,8 @@ def list_year_rows(profile_name: str, column: YearColumn) -> list[list[str]]:
     """Return the headings and rows of one design. A row of one cell details the row above it."""
     rows = [[f"An average year under {profile_name}", "estimate (95 % CI)", RATE_RANGE]]
     label = column.get_label(DOWNTIME)
-    if column.down_s:
-        label += f" ({format_availability(1 - column.down_s / YEAR_S)} available)"
+    if column.total_downtime_s:
+        label += f" ({format_availability(1 - column.total_downtime_s / YEAR_S)} available)"
     rows.append([label, column.estimates[DOWNTIME], column.ranges[DOWNTIME]])
     for metric in (*_PERCENTILES, *STORE_METRICS):
         if metric not in column.estimates:

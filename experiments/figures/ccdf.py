@@ -330,7 +330,7 @@ def _draw_availability_guides(ax: Axes, length_min: float) -> None:
 
     # The levels are a decade apart. Labels that are too wide for that are shortened or skipped.
     decade_px = ax.bbox.width / np.log10(right / left) - 2 * space_px(ax)
-    suffix = " uptime" if text_width_px("99.9999 % uptime", ax) < decade_px else ""
+    suffix = " available" if text_width_px("99.9999 % available", ax) < decade_px else ""
     step = ceil(text_width_px("99.9999 %", ax) / max(decade_px, 1))
 
     for minutes, label in levels[::step]:

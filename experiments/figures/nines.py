@@ -114,8 +114,10 @@ def plot_nines(
 
     groups = list(dict.fromkeys(point.group for point in points))
     points = sorted(points, key=lambda point: groups.index(point.group))
-    has_uptime = len(metrics) < MAX_PANELS  # It would need a line of its own.
-    columns = [_read_column(points, metric, has_uptime=has_uptime) for metric in metrics]
+    has_availability = len(metrics) < MAX_PANELS  # It would need a line of its own.
+    columns = [
+        _read_column(points, metric, has_availability=has_availability) for metric in metrics
+    ]
 
     with figure_style(em(ax)):
         panels = split_into_panels(ax, len(metrics), share_y=True)
@@ -145,7 +147,9 @@ def require_panels(summaries: Sequence[DesignSummary], metrics: Sequence[Metric]
             raise NotDrawable(f"the study has no value for {metric.word}")
 
 
-def _read_column(points: Sequence[NamedPoint], metric: Metric, *, has_uptime: bool) -> _Column:
+def _read_column(
+    points: Sequence[NamedPoint], metric: Metric, *, has_availability: bool
+) -> _Column:
     values = [point.summary.estimate(metric) for point in points]
     known = [value for value in values if value is not None]
 
@@ -168,13 +172,15 @@ def _read_column(points: Sequence[NamedPoint], metric: Metric, *, has_uptime: bo
         elif value is None:
             cells.append(_Cell(value=None, label="no value", remark=""))
         else:
-            uptime = point.summary.estimate(AVAILABILITY) if has_uptime else None
-            remark = _choose_remark(value, unit, end, uptime)
+            availability = point.summary.estimate(AVAILABILITY) if has_availability else None
+            remark = _choose_remark(value, unit, end, availability)
             cells.append(_Cell(value=value, label=unit.estimate(value), remark=remark))
     return _Column(unit=unit, cells=cells, end=end)
 
 
-def _choose_remark(value: Interval, unit: PanelUnit, end: float, uptime: Interval | None) -> str:
+def _choose_remark(
+    value: Interval, unit: PanelUnit, end: float, availability: Interval | None
+) -> str:
     """Return a bound that the bar does not show, or else the availability beside the downtime."""
     if value.needed is not None or is_unseen(value):
         return unit.bounds(value)
@@ -186,8 +192,8 @@ def _choose_remark(value: Interval, unit: PanelUnit, end: float, uptime: Interva
     if is_clipped or (is_wide and unit.text(value.high) != unit.text(value.estimate)):
         return f"up to {unit.text(value.high)}"
 
-    if unit.metric == DOWNTIME and uptime is not None:
-        return f"{format_availability(uptime.estimate)} uptime"
+    if unit.metric == DOWNTIME and availability is not None:
+        return f"{format_availability(availability.estimate)} available"
     return ""
 
 

@@ -309,7 +309,7 @@ def draw_timeline(
     )
 
 
-def harm_title(down_s: float, split_brain_s: float, writes_lost: float) -> str:
+def harm_title(downtime_s: float, split_brain_s: float, writes_lost: float) -> str:
     """Describe the impact: ``users down for 34 s, split brain for 5 min and 1,000 writes lost``.
 
     A short split brain that loses no writes is omitted; it still appears in its lane.
@@ -318,8 +318,8 @@ def harm_title(down_s: float, split_brain_s: float, writes_lost: float) -> str:
     negligible_split_s = 0 if loses_writes else LONG_SPLIT_BRAIN_S
 
     harms = []
-    if down_s > 0:
-        harms.append(f"users down for {format_elapsed(down_s)}")
+    if downtime_s > 0:
+        harms.append(f"users down for {format_elapsed(downtime_s)}")
     if split_brain_s > negligible_split_s:
         harms.append(f"split brain for {format_elapsed(split_brain_s)}")
     if loses_writes:
@@ -340,7 +340,7 @@ def draw_trial(
 
     split_brain_s = trial.class_seconds().get("split-brain", 0.0)
     writes_lost = sum(harm.lost for harm in harm_of(trial))
-    title = capitalise_first(harm_title(trial.unserved_s, split_brain_s, writes_lost))
+    title = capitalise_first(harm_title(trial.total_downtime_s, split_brain_s, writes_lost))
     if trial.world.service.failing_applications:
         title += "; not recovered when the trial ends"
     elif trial.world.service.availability_class == "split-brain":

@@ -119,7 +119,7 @@ DOWNTIME: Final = Metric(
     word="downtime",
     name="downtime",
     unit=" min",
-    harm="down_s",
+    harm="total_downtime_s",
     row_key="unserved_s",
     meaning="time during which too few requests succeed, including during a split brain",
 )
@@ -203,11 +203,11 @@ SPLIT_BRAIN_RISK: Final = Metric(
 )
 """The probability of a long split brain in a year; it is in summaries, but has no column."""
 
-SPLIT_UNSERVED: Final = Metric(
+SPLIT_BRAIN_DOWNTIME: Final = Metric(
     column="split_brain_downtime_s",
-    label="  split, unserved, s/year",
+    label="  while down, s/year",
     number="split_brain_downtime_s_per_year",
-    harm="split_unserved_s",
+    harm="split_brain_downtime_s",
     heading="split brain while down, s/year",
     meaning="a split brain in which too few requests succeed",
     hide_if_zero=True,
@@ -326,7 +326,7 @@ RECOVERY_DEBT: Final = Metric(
     meaning="the service works, but the next failure would take it down",
 )
 
-STATE_DURATIONS: Final = (SPLIT_UNSERVED, NAME_EMPTY, NAME_WRONG, NAME_DOUBLE, RECOVERY_DEBT)
+STATE_DURATIONS: Final = (SPLIT_BRAIN_DOWNTIME, NAME_EMPTY, NAME_WRONG, NAME_DOUBLE, RECOVERY_DEBT)
 """The times that a summary of whole years estimates, besides downtime and split brain."""
 
 # Other counters ----------------------------------------------------------------------------------
@@ -397,7 +397,7 @@ MODELLED_COUNTERS: Final = (
 MODELLED: Final = (
     DOWNTIME,
     CLASS_DOWN,
-    SPLIT_UNSERVED,
+    SPLIT_BRAIN_DOWNTIME,
     BOTH_WRITTEN,
     FAILOVERS_NEEDLESS,
     SPLIT_BRAIN,
@@ -413,7 +413,7 @@ ESTIMATED: Final = (*HARM, *FAILOVER_COUNTERS, PAGES)
 COMPARED: Final = (
     DOWNTIME,
     SPLIT_BRAIN,
-    SPLIT_UNSERVED,
+    SPLIT_BRAIN_DOWNTIME,
     BOTH_WRITTEN._replace(number=""),  # Summaries of whole years do not have its mean.
     WRITES_LOST,
     PAGES,

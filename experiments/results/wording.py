@@ -25,8 +25,8 @@ from sengu.experiments.results.metrics import (
     PAGES,
     REQUEST_SUCCESS,
     SPLIT_BRAIN,
+    SPLIT_BRAIN_DOWNTIME,
     SPLIT_BRAIN_RISK,
-    SPLIT_UNSERVED,
     STATE_DURATIONS,
     WORST_YEAR,
     WRITES_LOST,
@@ -81,7 +81,7 @@ METRICS: Final = {
     f"{SPLIT_BRAIN.number}_with_unknown_rates": MetricText(
         "split brain, uncertain rates, s/year", hide_if_zero=True
     ),
-    **_texts_of(SPLIT_UNSERVED, BOTH_WRITTEN, SPLIT_BRAIN_RISK),
+    **_texts_of(SPLIT_BRAIN_DOWNTIME, BOTH_WRITTEN, SPLIT_BRAIN_RISK),
     "p_split_brain": MetricText("P(any split brain in a {period})"),
     **_texts_of(WRITES_LOST),
     f"{WRITES_LOST.number}_with_unknown_rates": MetricText(

@@ -71,6 +71,9 @@ _SOURCE_FIELDS: Final = (
 )
 """The fields of a source that are stored; its uptimes or its schedule are in the profile."""
 
+_RENAMED_HARMS: Final = {"down_s": "total_downtime_s", "split_unserved_s": "split_brain_downtime_s"}
+"""The current name of each harm that older tables store under another."""
+
 
 class TableMaps(NamedTuple):
     """The maps that simulate several tables at once, or spread the incidents of each table.
@@ -460,7 +463,8 @@ def _read_tables(document: dict[str, Any]) -> list[IncidentTable]:
 def _read_table(document: dict[str, Any]) -> IncidentTable:
     """Build a stored table. A harm that its version did not measure is 0."""
     stores = tuple(document["stores"])
-    to_current = np.equal.outer(document["harms"], harm_names(stores))
+    names = [_RENAMED_HARMS.get(name, name) for name in document["harms"]]
+    to_current = np.equal.outer(names, harm_names(stores))
 
     def read_harms(rows: list[list[float]]) -> Floats:
         harms: Floats = np.array(rows).reshape(-1, len(to_current)) @ to_current

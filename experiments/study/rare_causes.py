@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.results.estimates import MINUTES_PER_YEAR, HarmByCause, uptime_numbers
+from sengu.experiments.results.estimates import MINUTES_PER_YEAR, HarmByCause, availability_numbers
 from sengu.experiments.results.formatting import format_minutes, format_seconds
 from sengu.experiments.results.metrics import (
     AVAILABILITY,
@@ -88,7 +88,7 @@ def _widen_for_undersampled(summary: DesignSummary, unknown: RateUncertainty) ->
         )
         method = f"{mean.method}; {UNDERSAMPLED_CAUSES}"
         numbers[name] = replace(mean, high=high, thin=True, method=method)
-    return numbers | uptime_numbers(numbers[DOWNTIME.number])
+    return numbers | availability_numbers(numbers[DOWNTIME.number])
 
 
 def _downtime_range(summary: DesignSummary, name: str, unknown: RateUncertainty) -> Interval:

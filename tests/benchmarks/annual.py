@@ -46,12 +46,17 @@ def compare_errors(seeds: int, years: int) -> None:
             _timed(partial(estimate_year, design.spec, rates, seed)) for design in designs
         )
         risk, risk_s = _timed(two.risk)
-        figures.append((two.reduction("down_s", three).estimate, risk.estimate))
+        figures.append((two.reduction("total_downtime_s", three).estimate, risk.estimate))
         model_s += (two_s + three_s + risk_s) / seeds
     tables, years_s = _timed(lambda: sengu.run(designs, PROFILE, years=years, workers=1).tables)
-    down_s = tables.runs.pivot(index="replication", columns="design", values="total_downtime_s")
+    total_downtime_s = tables.runs.pivot(
+        index="replication", columns="design", values="total_downtime_s"
+    )
     long = tables.incidents.query(f"design == 'q2' and longest_split_s > {LONG_SPLIT_BRAIN_S}")
-    yearly = (down_s["q3"] - down_s["q2"]).to_numpy(), down_s.index.isin(long["replication"])
+    yearly = (
+        (total_downtime_s["q3"] - total_downtime_s["q2"]).to_numpy(),
+        total_downtime_s.index.isin(long["replication"]),
+    )
     for label, values, own in zip(
         ("difference", "risk"), yearly, np.transpose(figures), strict=True
     ):

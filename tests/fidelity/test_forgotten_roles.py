@@ -56,7 +56,7 @@ def simulate(forgets_role: str, scenario: str, number: int) -> dict[str, float]:
     before, trial = run(last_fault_s), run(last_fault_s + OBSERVED_S)
     events = [record.event for record in trial.world.trace.records]
     return {
-        "down_s": trial.unserved_s - before.unserved_s,
+        "down_s": trial.total_downtime_s - before.total_downtime_s,
         "writes_lost": trial.writes_lost,
         "failovers": events.count("+promoted-slave"),
     }

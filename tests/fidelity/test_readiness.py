@@ -27,7 +27,7 @@ def simulate(master: str, check: str, number: int) -> dict[str, float]:
     design = design_of(str(DATA / "design.yaml"), tuple(overrides))
     script = parse_script(design, (f"cut east-west at 10s for {CUT_S}s",))
     trial = run_trial(TrialConfig(design, script, from_seconds(10 + OBSERVED_S), 0, number))
-    quantities = {"down_s": trial.unserved_s, "writes_lost": trial.writes_lost}
+    quantities = {"down_s": trial.total_downtime_s, "writes_lost": trial.writes_lost}
     for event, column in (("not-ready", "removed_s"), ("ready", "returned_s")):
         for record in reversed(trial.world.trace.records):
             if record.event == event:

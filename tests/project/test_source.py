@@ -575,7 +575,7 @@ BAD: list[tuple[Rule, str, str]] = [
         "models/a.py",
         SPEC + "    @field_validator('q')\n    def f(a): a.quorum",
     ),
-    (find_metrics_by_name, "experiments/a.py", 'year.mean_of("down_s")'),
+    (find_metrics_by_name, "experiments/a.py", 'year.mean_of("total_downtime_s")'),
     (find_leftover_markers, "docs/a.md", "a\nTODO: b"),
     (find_leftover_markers, "sim/a.py", "x = 1  # FIXME later"),
     (find_leftover_markers, "sim/a.py", "x = 'XXX'"),

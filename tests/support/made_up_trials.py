@@ -21,7 +21,7 @@ MOVED = Placement("shop", "b")
 def outage(seconds, ends="by itself", **fields):
     """Return a trial with an outage."""
     reasons = {"outage": Cause("a timeout", key="timeout")}
-    return make_trial(unserved_s=seconds, serving=ends, reasons=reasons, **fields)
+    return make_trial(total_downtime_s=seconds, serving=ends, reasons=reasons, **fields)
 
 
 NONE = make_trial()

@@ -68,8 +68,8 @@ def build_yearly_rows(
         assumed_faults = (
             fault for fault in year.faults if fault.source.target.rpartition("@")[2] in assumed
         )
-        down_s = sum(fault.mean_of(DOWNTIME) for fault in assumed_faults)
-        rows["downtime of assumed hosts"] = format_seconds(down_s), "included above"
+        downtime_s = sum(fault.mean_of(DOWNTIME) for fault in assumed_faults)
+        rows["downtime of assumed hosts"] = format_seconds(downtime_s), "included above"
     if prices.host or prices.minute:
         hosts = prices.host * len(list_paid_hosts(design))
         total = hosts + prices.minute * year.mean_of(DOWNTIME) / 60

@@ -92,7 +92,7 @@ def outcome(trial: Trial) -> Milestones:
 
     row |= milestones(trial)
 
-    row["total_downtime_s"] = trial.unserved_s
+    row["total_downtime_s"] = trial.total_downtime_s
     if trial.world.service.failing_applications:
         row["outage_at_end"] = 1
 

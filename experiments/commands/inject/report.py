@@ -95,13 +95,13 @@ class TrialReport:
         return " ".join(sentences)
 
     def _describe_downtime(self) -> str:
-        if not self.trial.unserved_s:
+        if not self.trial.total_downtime_s:
             return "Users were never down."
 
         applications = self._affected.names
         users = f"Users of {join_words(applications)}" if applications else "Users"
         verb = "are" if is_down(self.trial.world) else "were"
-        duration = self.outlook.describe_duration(self.trial.unserved_s, is_down)
+        duration = self.outlook.describe_duration(self.trial.total_downtime_s, is_down)
         return f"{users} {verb} down {duration}."
 
     def format_events(self, *, complete: bool) -> Iterator[str]:

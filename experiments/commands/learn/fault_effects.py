@@ -62,7 +62,7 @@ class FaultEffect:
         as it is in an operator's records.
         """
         shares = {
-            length_s: sum(trial.unserved_s >= min_outage_s for trial in trials) / len(trials)
+            length_s: sum(trial.total_downtime_s >= min_outage_s for trial in trials) / len(trials)
             for length_s, trials in self.by_duration.items()
         }
         if lasts is None:
@@ -82,8 +82,8 @@ class FaultEffect:
         """
         places = [place for place in self.by_place if _mentions(record.lower(), place)]
         groups = [self.by_place[place] for place in places] or self.by_duration.values()
-        outages = [trial for trials in groups for trial in trials if trial.unserved_s > 0]
-        recovered_s = [trial.unserved_s for trial in outages if trial.serving == "by itself"]
+        outages = [trial for trials in groups for trial in trials if trial.total_downtime_s > 0]
+        recovered_s = [trial.total_downtime_s for trial in outages if trial.serving == "by itself"]
         tolerated = 0 if places else (len(outages) - 1) // 2
         fails_over = recovered_s and len(outages) - len(recovered_s) <= tolerated
         return max(recovered_s) if fails_over else None
@@ -94,14 +94,14 @@ class FaultEffect:
         if self.data_places.intersection(places):
             return False
         trials = [trial for place in places for trial in self.by_place[place]]
-        return bool(trials) and not any(trial.unserved_s for trial in trials)
+        return bool(trials) and not any(trial.total_downtime_s for trial in trials)
 
     def lasts_until_repair(self, length_s: float) -> bool:
         """Return whether most outages last as long as the fault."""
         down = [
             trial
             for trial in self.by_duration[self._find_nearest_duration_s(length_s)]
-            if trial.unserved_s > 0
+            if trial.total_downtime_s > 0
         ]
         waiting = sum(trial.serving == "after repair" for trial in down)
         return waiting > len(down) / 2

@@ -196,7 +196,8 @@ def plot_exceedance(years: Mapping[str, YearlyTotal]) -> Chart | None:
     series = []
     for index, curve in enumerate(curves):
         line = [
-            (x.locate(down_s), y.locate(share)) for down_s, share in zip(curve, shares, strict=True)
+            (x.locate(downtime_s), y.locate(share))
+            for downtime_s, share in zip(curve, shares, strict=True)
         ]
         series.append(Series(colour=choose_colour(index), lines=[line]))
     return Chart(_describe_bad_year(list(years.values())), x, y, series)

@@ -63,7 +63,7 @@ def verify_cause(finding: Finding, evaluator: FixEvaluator) -> Finding:
         after = evaluator.replay_one(
             scenario, finding.outcome.mode, choose_failover_seeds(evaluator)
         )
-        return fmean(trial.unserved_s for trial in after.trials) if after else None
+        return fmean(trial.total_downtime_s for trial in after.trials) if after else None
 
     suspected_cause = finding.outcome.reason_of(finding.harm)
     cause = verify_options(suspected_cause, design, finding.amount, harm_with)

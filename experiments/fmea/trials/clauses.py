@@ -351,7 +351,9 @@ def explain_slow_failover(outcome: FaultOutcome) -> str:
 
     recovered = [trial for trial in outcome.trials if trial.serving not in LASTING_RETURNS]
     median_s = row.down.seconds
-    typical = min(recovered or outcome.trials, key=lambda trial: abs(trial.unserved_s - median_s))
+    typical = min(
+        recovered or outcome.trials, key=lambda trial: abs(trial.total_downtime_s - median_s)
+    )
     return typical.reasons.get("outage", NO_CAUSE).summary
 
 

@@ -195,7 +195,7 @@ def fault_row(outcome: FaultOutcome | None) -> FaultRow:
         return NO_HARM
 
     outages = sorted(
-        _duration_of(trial, trial.unserved_s, trial.serving, trial.after_repair_s)
+        _duration_of(trial, trial.total_downtime_s, trial.serving, trial.after_repair_s)
         for trial in outcome.trials
     )
     usual = _median(outages)

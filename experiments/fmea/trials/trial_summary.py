@@ -70,7 +70,7 @@ class TrialSummary:
     def _measure_wait_s(self, trial: Consequences) -> float:
         """Return the outage of a trial, without a brief second one when a lost host returns."""
         is_failover = self._is_loss and trial.late_outage_s <= SLOW_S
-        return trial.before_repair_s if is_failover else trial.unserved_s
+        return trial.before_repair_s if is_failover else trial.total_downtime_s
 
     def _list_harms(self, trial: Consequences) -> list[Harm]:
         harms = []

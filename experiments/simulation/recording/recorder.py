@@ -56,7 +56,7 @@ class Incident:
     seconds_ns: dict[AvailabilityClass, int] = field(default_factory=dict)
     stages_ns: dict[Stage, int] = field(default_factory=dict)
     split_ns: dict[str, int] = field(default_factory=dict)
-    split_unserved_ns: int = 0
+    split_brain_downtime_ns: int = 0
     escalated_ns: int = 0
     was_restored: bool = False
     episode_ns: dict[str, int] = field(default_factory=dict)
@@ -66,13 +66,13 @@ class Incident:
 
     @property
     def escalated_s(self) -> float:
-        """The part of `unserved_s` that rests on the assumed repair time of an escalation."""
+        """The part of `total_downtime_s` that rests on the assumed repair time of an escalation."""
         return to_seconds(self.escalated_ns) if self.was_restored else 0.0
 
     @property
-    def unserved_s(self) -> float:
+    def total_downtime_s(self) -> float:
         """The headline downtime: seconds in which users were not served, in any class."""
-        return to_seconds(self.seconds_ns.get("down", 0) + self.split_unserved_ns)
+        return to_seconds(self.seconds_ns.get("down", 0) + self.split_brain_downtime_ns)
 
 
 class FaultCount(Entity):
@@ -465,7 +465,7 @@ class Recorder:
 
     def _add_split_unserved_time(self, unserved: bool, start_ns: int, end_ns: int) -> None:
         if self.open is not None and unserved:
-            self.open.split_unserved_ns += end_ns - start_ns
+            self.open.split_brain_downtime_ns += end_ns - start_ns
 
     def _add_escalated_time(self, is_waiting: bool, start_ns: int, end_ns: int) -> None:
         if self.open is not None and is_waiting:
@@ -493,7 +493,7 @@ class Recorder:
         return sum(store.lost_writes for store in self.world.stores.values())
 
     @property
-    def split_unserved_s(self) -> float:
+    def split_brain_downtime_s(self) -> float:
         """Seconds of split brain in which users were not served."""
         return to_seconds(self.unserved.totals_ns.get(True, 0))
 
@@ -503,13 +503,13 @@ class Recorder:
         return to_seconds(self.written.totals_ns.get(True, 0))
 
     @property
-    def unserved_s(self) -> float:
+    def total_downtime_s(self) -> float:
         """The headline downtime: seconds in which users were not served, in any class."""
-        return self.class_seconds("down") + self.split_unserved_s
+        return self.class_seconds("down") + self.split_brain_downtime_s
 
     @property
     def escalated_s(self) -> float:
-        """The part of `unserved_s` that rests on escalation, in the incidents that have ended."""
+        """The downtime that rests on escalation, in the incidents that have ended."""
         return sum((incident.escalated_s for incident in self.incidents), 0.0)
 
     def name_state_seconds(self, state: NameState) -> float:

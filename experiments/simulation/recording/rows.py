@@ -40,7 +40,7 @@ def run_row(point: Point, recorder: Recorder) -> Row:
         "horizon_s": horizon_s,
         "request_success_share": min(1.0, totals["served_s"] / horizon_s),
         **{column: recorder.class_seconds(name) for name, column in _CLASS_COLUMNS.items()},
-        "split_brain_downtime_s": recorder.split_unserved_s,
+        "split_brain_downtime_s": recorder.split_brain_downtime_s,
         "split_brain_written_s": recorder.split_written_s,
         **{column.name: totals[column.name] for column in RUNS if column.name in totals},
         "name_empty_s": recorder.name_state_seconds("empty"),
@@ -48,7 +48,7 @@ def run_row(point: Point, recorder: Recorder) -> Row:
         "name_double_s": recorder.name_state_seconds("double"),
         "recovery_debt_s": to_seconds(recorder.debt.totals_ns.get(True, 0)),
         "incidents": len(recorder.incidents),
-        "total_downtime_s": recorder.unserved_s,
+        "total_downtime_s": recorder.total_downtime_s,
         "service_year": recorder.earlier_runs + 1,
         "escalated_s": recorder.escalated_s,
         "masters": " ".join(read_masters(recorder.world)),
@@ -108,7 +108,7 @@ def _incident_row(point: Point, number: int, incident: Incident, origin_ns: int)
         "writes_lost": incident.writes_lost,
         "failovers_true": incident.failovers_true,
         "failovers_false": incident.failovers_false,
-        "total_downtime_s": incident.unserved_s,
+        "total_downtime_s": incident.total_downtime_s,
         "escalated_s": incident.escalated_s,
         "longest_split_s": to_seconds(max(incident.episode_ns.values(), default=0)),
         "longest_fault_s": incident.longest_fault_s,
@@ -122,7 +122,7 @@ def cause_rows(point: Point, recorder: Recorder) -> list[Row]:
     sums: dict[str, Row] = {}
     for incident in recorder.incidents:
         row = sums.setdefault(incident.cause, _empty_cause_row(point, incident.cause))
-        row["total_downtime_s"] += incident.unserved_s
+        row["total_downtime_s"] += incident.total_downtime_s
         row["class_down_s"] += to_seconds(incident.seconds_ns.get("down", 0))
         row["split_brain_s"] += to_seconds(incident.seconds_ns.get("split-brain", 0))
         row["incidents"] += 1

@@ -34,7 +34,7 @@ Twins = tuple[Application, ...]
 class Undecided(NamedTuple):
     """The seconds that may be downtime, and the writes that may be lost."""
 
-    down_s: float = 0.0
+    downtime_s: float = 0.0
     writes: float = 0.0
 
 
@@ -86,20 +86,20 @@ class Weights(Entity):
         self._meter.close()
         spans = [(rates, to_seconds(ns)) for rates, ns in self._meter.totals_ns.items()]
         return Undecided(
-            down_s=sum(rates.down_s * span_s for rates, span_s in spans),
+            downtime_s=sum(rates.downtime_s * span_s for rates, span_s in spans),
             writes=sum(rates.writes * span_s for rates, span_s in spans),
         )
 
     def _read_rates(self) -> Undecided:
         """Return what each second now adds to the totals."""
-        down_s = float(any(map(self._is_downtime_undecided, self._twins)))
+        downtime_s = float(any(map(self._is_downtime_undecided, self._twins)))
         if not self._twins or self._world.service.availability_class != "split-brain":
-            return Undecided(down_s)
+            return Undecided(downtime_s)
 
         stores = self._world.stores.values()
         split = {store.name for store in stores if len(store.writable_masters) > 1}
         writes = sum(_count_undecided_writes(twins, split) for twins in chain(*self._twins))
-        return Undecided(down_s, writes)
+        return Undecided(downtime_s, writes)
 
     def _is_downtime_undecided(self, groups: tuple[Twins, ...]) -> bool:
         application = groups[0][0].name

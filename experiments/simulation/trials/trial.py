@@ -169,9 +169,9 @@ class Trial:
         return min(self.recorder.writes_lost, acked)
 
     @property
-    def unserved_s(self) -> float:
+    def total_downtime_s(self) -> float:
         """The seconds of downtime in the trial, including downtime during a split brain."""
-        return self.class_seconds().get("down", 0.0) + self.recorder.split_unserved_s
+        return self.class_seconds().get("down", 0.0) + self.recorder.split_brain_downtime_s
 
     def since_start_s(self, at_ns: int) -> float:
         """Return a kernel time as seconds since the start of the script."""

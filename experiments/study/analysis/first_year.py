@@ -62,7 +62,7 @@ def describe_data_loss(year: YearlyTotal, designs: Sequence[str] = ()) -> str:
 
 def describe_first_year(year: YearlyTotal) -> str:
     """Describe the first year if it differs materially from the mean; otherwise return ""."""
-    first_s = year.first_year_down_s
+    first_s = year.first_year_downtime_s
     mean_s = year.mean_of(DOWNTIME)
     if first_s is None or not _differs_materially(first_s, mean_s):
         return ""

@@ -39,8 +39,8 @@ from sengu.experiments.results.metrics import (
     HARM,
     LONG_SPLIT_BRAIN_S,
     SPLIT_BRAIN,
+    SPLIT_BRAIN_DOWNTIME,
     SPLIT_BRAIN_RISK,
-    SPLIT_UNSERVED,
     WRITES_LOST,
     Metric,
 )
@@ -230,7 +230,7 @@ def _read_harm(
 ) -> Floats:
     """Return the harm vector of an incident. Harms known only for the year are shared pro rata."""
     harms = {name: max(0.0, row[column]) for name, column in _COLUMNS.items()}
-    harms[SPLIT_UNSERVED.harm] = row[DOWNTIME.column] - row[CLASS_DOWN.column]
+    harms[SPLIT_BRAIN_DOWNTIME.harm] = row[DOWNTIME.column] - row[CLASS_DOWN.column]
 
     split_share = row[SPLIT_BRAIN.column] / (run[SPLIT_BRAIN.column] or 1.0)
     harms[BOTH_WRITTEN.harm] = split_share * run[BOTH_WRITTEN.column]

@@ -34,8 +34,8 @@ def test_the_cost_of_a_fault_is_its_rate_times_its_duration() -> None:
     crash, switch = result.outcomes
     assert (crash.name, switch.name) == ("crash db", "switch db")
     # The host takes 2 minutes to boot.
-    assert crash.mean_of("down_s") / 60 == pytest.approx(10 * 62, rel=0.02)
-    assert switch.mean_of("down_s") / 60 == pytest.approx(120, rel=0.02)
+    assert crash.mean_of("total_downtime_s") / 60 == pytest.approx(10 * 62, rel=0.02)
+    assert switch.mean_of("total_downtime_s") / 60 == pytest.approx(120, rel=0.02)
     assert result.downtime.estimate == pytest.approx(740, rel=0.02)
     # An uptime starts when the previous fault ends.
     rates = [8766 / (876.6 + 1), 8766 / (8766 + 2)]
@@ -49,7 +49,7 @@ def test_a_rare_fault_with_a_heavy_tail_is_integrated(seed: int) -> None:
     lasts = {"law": "lognormal", "median": "2h", "log-sd": 1.6}
     year = estimate(ALONE, profile(cut=fault("cut", "site-paths", "40y", lasts)), seed)
     exact_s = 7200 * np.exp(1.6**2 / 2) / 40
-    interval = year.interval_of("down_s")
+    interval = year.interval_of("total_downtime_s")
     assert interval.estimate == pytest.approx(exact_s, rel=0.05)
     assert interval.low < exact_s * 1.01
     assert interval.high > exact_s
@@ -60,7 +60,7 @@ def test_equal_durations_in_a_small_sample_do_not_pass_for_a_constant_harm(seed:
     """Two partitions of the longest duration would give twice the downtime, as an exact figure."""
     lasts = {"law": "empirical", "values": ["1min", "2min", "3min", "30min", "30min"]}
     year = estimate(ALONE, profile(cut=fault("cut", "site-paths", "1y", lasts)), seed)
-    assert year.mean_of("down_s") == pytest.approx(66 * 60 / 5, rel=0.1)
+    assert year.mean_of("total_downtime_s") == pytest.approx(66 * 60 / 5, rel=0.1)
 
 
 def test_a_master_that_never_fails_back_matches_the_exact_chain() -> None:
@@ -73,8 +73,8 @@ def test_a_master_that_never_fails_back_matches_the_exact_chain() -> None:
         return 1 - (1 - np.exp(-0.5 * years)) / (0.5 * years)
 
     assert year.placements[("redis@b",)] == pytest.approx(share_on_b(10), rel=0.001)
-    assert year.mean_of("down_s") == pytest.approx(outages_s * share_on_b(10), rel=0.01)
-    assert year.first_year_down_s == pytest.approx(outages_s * share_on_b(1), rel=0.02)
+    assert year.mean_of("total_downtime_s") == pytest.approx(outages_s * share_on_b(10), rel=0.01)
+    assert year.first_year_downtime_s == pytest.approx(outages_s * share_on_b(1), rel=0.02)
     assert "leave redis@b as master 80 % of the time" in describe_first_year(year)
 
 
@@ -84,9 +84,9 @@ def test_overlapping_faults_match_the_exact_chain() -> None:
     design["applications"] = {"site": {"instances": ["web", "web2"], "stores": ["shop"]}}
     lasts = {"law": "exponential", "mean": "10h"}
     year = estimate(design, profile(crash=fault("down", ["web", "web2"], "100d", lasts)))
-    down_s = 36_000 + 120
-    exact_s = YEAR_S * (down_s / (down_s + 100 * 86_400)) ** 2
-    interval = year.interval_of("down_s")
+    total_downtime_s = 36_000 + 120
+    exact_s = YEAR_S * (total_downtime_s / (total_downtime_s + 100 * 86_400)) ** 2
+    interval = year.interval_of("total_downtime_s")
     assert interval.estimate == pytest.approx(exact_s, rel=0.1)
     assert interval.low < exact_s < interval.high
 
@@ -94,7 +94,7 @@ def test_overlapping_faults_match_the_exact_chain() -> None:
 def test_a_fault_of_a_share_of_a_site_counts_with_that_share() -> None:
     """A zone outage that usually spares the only database would be missed, or always count."""
     year = estimate(ALONE, profile(zone=fault("isolate", ["east"], "1y", "2h", share=0.24)))
-    assert year.mean_of("down_s") == pytest.approx(0.24 * 7200, rel=0.02)
+    assert year.mean_of("total_downtime_s") == pytest.approx(0.24 * 7200, rel=0.02)
 
 
 @pytest.mark.parametrize("seed", range(4))
@@ -105,7 +105,7 @@ def test_a_site_fault_that_is_usually_harmless_is_sampled(seed: int) -> None:
     lasts = {"law": "lognormal", "median": "2h", "log-sd": 1}
     zone, crash = fault("down", ["west"], "1y", lasts, share=0.3), fault("down", ["db"], "1y", "1h")
     year = estimate(design, profile(zone=zone, crash=crash), seed)
-    interval = year.interval_of("down_s")
+    interval = year.interval_of("total_downtime_s")
     assert interval.low < 3720 + 0.3**2 * (7200 * np.exp(0.5) + 120) < interval.high
     assert interval.high < 1.3 * interval.low
 
@@ -174,7 +174,7 @@ def test_the_first_consul_leader_does_not_lead_for_ever() -> None:
         },
     }
     year = estimate(design, profile(crash=fault("down", ["a"], "1y", "5min")), rough=True)
-    ratio = year.mean_of("down_s") / year.first_year_down_s
+    ratio = year.mean_of("total_downtime_s") / year.first_year_downtime_s
     assert ratio == pytest.approx(0.1 / (1 - np.exp(-1)), rel=0.02)
 
 
@@ -185,7 +185,9 @@ def test_the_full_estimate_does_not_depend_on_an_earlier_rough_one() -> None:
     alone = estimate(ONE_WAY, rates)
     forget_outcomes()
     assert estimate(ONE_WAY, rates, rough=True).sample_size < alone.sample_size
-    assert estimate(ONE_WAY, rates).interval_of("down_s") == alone.interval_of("down_s")
+    assert estimate(ONE_WAY, rates).interval_of("total_downtime_s") == alone.interval_of(
+        "total_downtime_s"
+    )
 
 
 @pytest.mark.usefixtures("few_trials")
@@ -202,7 +204,7 @@ def test_whole_years_are_simulated_where_the_model_fails(restart, faults, reason
     year = estimate(design, profile(fault=faults))
     assert reason in describe_method(year)
     runs = sengu.run(design, profile(fault=faults), years=year.sample_size, workers=1).tables.runs
-    assert year.mean_of("down_s") == pytest.approx(runs["total_downtime_s"].mean())
+    assert year.mean_of("total_downtime_s") == pytest.approx(runs["total_downtime_s"].mean())
 
 
 @pytest.mark.usefixtures("few_trials")
@@ -216,7 +218,9 @@ def test_checkpoints_give_the_same_estimate_as_new_worlds(monkeypatch: pytest.Mo
 
     monkeypatch.setattr(resettable, "Checkpoint", refuse)
     forget_outcomes()
-    assert estimate(ONE_WAY, rates).interval_of("down_s") == restored.interval_of("down_s")
+    assert estimate(ONE_WAY, rates).interval_of("total_downtime_s") == restored.interval_of(
+        "total_downtime_s"
+    )
 
 
 def test_the_fallback_takes_fewer_years_of_very_frequent_faults() -> None:
@@ -236,7 +240,7 @@ def test_a_rare_fault_with_memory_is_integrated() -> None:
     """The fallback would meet a fault that occurs every 50 years twice, or never."""
     flood = fault("isolate", ["db"], "1y", "5h") | {"every": "50y"}
     year = estimate(ALONE, profile(flood=flood))
-    assert year.mean_of("down_s") == pytest.approx(360, rel=0.02)
+    assert year.mean_of("total_downtime_s") == pytest.approx(360, rel=0.02)
     assert year.distribution.exceedance(3600).estimate == pytest.approx(1 / 50, rel=0.02)
 
 
@@ -314,8 +318,8 @@ def test_equal_designs_do_not_differ() -> None:
     """The sampling error of a level would hide a difference that paired incidents show."""
     rates = profile(cut=fault("cut", "site-paths", "1y", {"law": "exponential", "mean": "1h"}))
     first, second = (estimate(ALONE, rates, rough=True) for _ in range(2))
-    assert first.interval_of("down_s").high > 1.01 * first.mean_of("down_s")
-    difference = first.reduction("down_s", second)
+    assert first.interval_of("total_downtime_s").high > 1.01 * first.mean_of("total_downtime_s")
+    difference = first.reduction("total_downtime_s", second)
     assert (difference.low, difference.high) == (0, 0)
 
 
@@ -359,7 +363,7 @@ def test_needless_failovers_match_whole_years() -> None:
         summary.numbers[f"{name}_per_year"] for name in ("failovers_needless", "downtime_min")
     )
     assert needless.low < year.mean_of("needless_failovers") < needless.high
-    assert down.low < year.mean_of("down_s") / 60 < down.high
+    assert down.low < year.mean_of("total_downtime_s") / 60 < down.high
     rates = profile(pause=fault("hang", ["a", "b"], "30d", "1h"))
     assert estimate(design, rates).mean_of("needless_failovers") == 0
 
@@ -378,7 +382,7 @@ def test_the_risk_matches_the_exact_chain() -> None:
 def test_drawn_years_match_the_poisson_distribution() -> None:
     """Percentiles and missed months would not follow from the rate and the duration of a fault."""
     year = estimate(ALONE, profile(switch=fault("isolate", ["db"], "0.5y", "1h")))
-    each_s, drawn = year.mean_of("down_s") / 2, year.distribution
+    each_s, drawn = year.mean_of("total_downtime_s") / 2, year.distribution
     for p in (0.5, 0.9, 0.99):
         assert drawn.quantile(p).estimate == pytest.approx(poisson.ppf(p, 2) * each_s, rel=0.01)
     for outages in (0, 1):
@@ -418,8 +422,12 @@ def test_a_difference_is_that_of_the_two_estimates() -> None:
     """A comparison would print a difference that the two figures beside it do not have."""
     rates = profile(cut=fault("cut", "site-paths", "1y", {"law": "exponential", "mean": "1h"}))
     rough, full = (estimate(ALONE, rates, rough=is_rough) for is_rough in (True, False))
-    difference = full.reduction("down_s", rough)
-    assert difference.estimate == rough.mean_of("down_s") - full.mean_of("down_s") != 0
+    difference = full.reduction("total_downtime_s", rough)
+    assert (
+        difference.estimate
+        == rough.mean_of("total_downtime_s") - full.mean_of("total_downtime_s")
+        != 0
+    )
     assert difference.low < 0 < difference.high
 
 
@@ -429,8 +437,8 @@ def test_pairing_does_not_widen_a_difference() -> None:
     rates = profile(cut=fault("cut", "site-paths", "30d", lasts))
     manual = {key: block for key, block in ONE_WAY.items() if key != "sentinel"}
     first, second = (estimate(design, rates, rough=True) for design in (ONE_WAY, manual))
-    one, other = first.interval_of("down_s"), second.interval_of("down_s")
-    difference = second.reduction("down_s", first)
+    one, other = first.interval_of("total_downtime_s"), second.interval_of("total_downtime_s")
+    difference = second.reduction("total_downtime_s", first)
     above = np.hypot(one.high - one.estimate, other.estimate - other.low)
     below = np.hypot(one.estimate - one.low, other.high - other.estimate)
     assert 0 < difference.high - difference.estimate <= above * (1 + 1e-9)
@@ -441,7 +449,7 @@ def test_a_fault_does_not_overlap_with_itself() -> None:
     """A fault that is active a tenth of the time would cost a tenth too little."""
     year = estimate(ALONE, profile(cut=fault("cut", "site-paths", "10d", "1d")))
     assert not year.fallback
-    assert year.mean_of("down_s") == pytest.approx(YEAR_S / 11, rel=0.005)
+    assert year.mean_of("total_downtime_s") == pytest.approx(YEAR_S / 11, rel=0.005)
 
 
 def test_two_similar_response_times_do_not_end_the_sampling() -> None:
@@ -452,6 +460,8 @@ def test_two_similar_response_times_do_not_end_the_sampling() -> None:
     rates = profile(crash=fault("kill", "stores", "1y"))
     response = {"law": "lognormal", "median": "10min", "log-sd": 0.4}
     rates["people"] = {"acknowledge": response, "restart": "1min", "fix": "1min"}
-    means_s = np.array([estimate(design, rates, seed).mean_of("down_s") for seed in range(30)])
+    means_s = np.array(
+        [estimate(design, rates, seed).mean_of("total_downtime_s") for seed in range(30)]
+    )
     # The intended standard error is 4 %.
     assert np.sum(np.abs(means_s / means_s.mean() - 1) > 0.1) <= 2

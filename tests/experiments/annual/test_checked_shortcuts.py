@@ -60,7 +60,9 @@ def test_fencing_stops_the_other_stores_of_a_host() -> None:
     rates = profile(logins=fault("logins", ["mysql@d1"], "100y", "5min")) | {"people": PEOPLE}
     year = estimate(FENCED, rates, rough=True)
     assert not year.fallback
-    assert year.mean_of("down_s") > 0.01 * 30 * 60 * 0.9  # Redis waits for a manual failover.
+    assert (
+        year.mean_of("total_downtime_s") > 0.01 * 30 * 60 * 0.9
+    )  # Redis waits for a manual failover.
 
 
 def test_the_fault_table_sees_what_fencing_stops() -> None:
@@ -68,7 +70,7 @@ def test_the_fault_table_sees_what_fencing_stops() -> None:
     faults = sengu.faults(FENCED, trials=1, workers=1)
     (outcome,) = (each for each in faults.outcomes if each.fault == "logins mysql@d1")
     assert outcome.trials[0].side_effects.hosts == {"d1"}
-    assert outcome.trials[0].unserved_s > 600
+    assert outcome.trials[0].total_downtime_s > 600
 
 
 def test_only_the_parts_concerned_are_merged() -> None:
@@ -112,14 +114,14 @@ def test_a_joint_state_is_reached_by_the_fault_that_moves_only_its_part() -> Non
 
 def test_parts_are_merged_if_a_likely_joint_state_is_not_reached(monkeypatch) -> None:
     """A world that misses its state would silently stand in for it."""
-    expected = estimate(SAME_HOSTS, CRASHES_AND_FLAPS).mean_of("down_s")
+    expected = estimate(SAME_HOSTS, CRASHES_AND_FLAPS).mean_of("total_downtime_s")
     forget_outcomes()
     monkeypatch.setattr(routes, "_STEPS_PER_PART", 0)
     (coupling,) = integrate(SAME_HOSTS, CRASHES_AND_FLAPS, FULL).parts.couplings
     assert coupling.parts >= {"cache", "db"}
     year = estimate(SAME_HOSTS, CRASHES_AND_FLAPS)
     assert not year.fallback
-    assert year.mean_of("down_s") == pytest.approx(expected, rel=0.1)
+    assert year.mean_of("total_downtime_s") == pytest.approx(expected, rel=0.1)
 
 
 def test_likely_states_beyond_the_limit_need_whole_years(monkeypatch) -> None:
@@ -148,7 +150,9 @@ def test_losing_part_of_a_zone_counts_although_losing_all_of_it_is_harmless() ->
         },
     }
     year = estimate(design, profile(zone=fault("down", "sites", "10y", "4h", share=0.25)))
-    assert year.mean_of("down_s") == pytest.approx(2 / 10 * 0.25 * 0.75 * 4 * 3600, rel=0.1)
+    assert year.mean_of("total_downtime_s") == pytest.approx(
+        2 / 10 * 0.25 * 0.75 * 4 * 3600, rel=0.1
+    )
 
 
 def at_boot(on, p_fault, lasts):
@@ -181,7 +185,7 @@ def test_an_at_boot_fault_is_not_charged_with_the_harm_of_another() -> None:
     year = estimate(design, profile(power=fault("down", "sites", "1y", "1h"), boot=boot))
     for host, expected_s in {"a-idle": 0, "db": 0.5 * 10 * 3600, "z-idle": 0}.items():
         own = year.restrict_to(each for each in year.faults if each.source.name == f"boot {host}")
-        assert own.mean_of("down_s") == pytest.approx(expected_s, rel=0.05, abs=1)
+        assert own.mean_of("total_downtime_s") == pytest.approx(expected_s, rel=0.05, abs=1)
 
 
 def test_a_stored_study_keeps_its_at_boot_faults(tmp_path) -> None:

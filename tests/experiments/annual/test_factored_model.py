@@ -42,7 +42,7 @@ def test_independent_stores_add_up(count) -> None:
     year = estimate(stores(count), profile(crash=crashes(count)), rough=True)
     assert not year.fallback
     each_s = 0.5 * (7200 + 120) * (1 - share_before(0.5))
-    assert year.mean_of("down_s") == pytest.approx(count * each_s, rel=0.02)
+    assert year.mean_of("total_downtime_s") == pytest.approx(count * each_s, rel=0.02)
     assert year.sample_size < 25 * count + 32
     assert np.mean(year.distribution.totals()) == pytest.approx(count * each_s, rel=0.02)
 
@@ -53,7 +53,7 @@ def test_a_site_fault_costs_the_union_over_the_stores(count) -> None:
     moves = fault("down", [f"s{n}a" for n in range(count)], "20y", "5min")
     year = estimate(stores(count), profile(move=moves, loss=fault("down", ["w"], "1y", "2h")))
     exact_s = 7320 * (1 - share_before(count / 20))
-    interval = year.intervals_by_cause("down_s")["loss"]
+    interval = year.intervals_by_cause("total_downtime_s")["loss"]
     assert interval.estimate == pytest.approx(exact_s, rel=0.05)
     assert interval.low < exact_s < interval.high
 
@@ -81,7 +81,9 @@ def test_a_change_simulates_only_the_store_that_it_touches(monkeypatch) -> None:
     simulated: list[Incident] = []
     simulate = batches.simulate
     monkeypatch.setattr(batches, "simulate", lambda item: simulated.append(item) or simulate(item))
-    assert estimate(changed, rates, rough=True).interval_of("down_s") == alone.interval_of("down_s")
+    assert estimate(changed, rates, rough=True).interval_of(
+        "total_downtime_s"
+    ) == alone.interval_of("total_downtime_s")
     designs = {incident.setup.design.stores for incident in simulated}
     assert ("s1",) in designs
     assert not designs & {("s0",), ("s2",)}
@@ -98,7 +100,7 @@ def test_the_order_of_results_does_not_matter() -> None:
     for map_over in (map, backwards):
         forget_outcomes()
         year = estimate(stores(2), faults, rough=True, map_over=map_over)
-        intervals.append(year.interval_of("down_s"))
+        intervals.append(year.interval_of("total_downtime_s"))
     assert intervals[0] == intervals[1]
 
 
@@ -128,7 +130,7 @@ def test_many_small_stores_are_estimated() -> None:
     }
     year = estimate(design, profile(crash=fault("down", names, "10y", "1h")), rough=True)
     assert not year.fallback
-    assert year.mean_of("down_s") == pytest.approx(5.1 * (3600 + 120), rel=0.03)
+    assert year.mean_of("total_downtime_s") == pytest.approx(5.1 * (3600 + 120), rel=0.03)
 
 
 def test_a_design_past_the_limit_is_refused_before_any_work(tmp_path, monkeypatch) -> None:

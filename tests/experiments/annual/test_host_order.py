@@ -33,7 +33,7 @@ def list_figures(design):
         link=fault("cut", "site-paths", "2y", "10min"),
     )
     year = estimate(design, rates, rough=True)
-    means = map(year.interval_of, ("down_s", "split_brain_s", "writes_lost"))
+    means = map(year.interval_of, ("total_downtime_s", "split_brain_s", "writes_lost"))
     return [*means, year.risk(), year.distribution.quantile(0.95)]
 
 

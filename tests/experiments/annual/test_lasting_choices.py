@@ -93,7 +93,7 @@ def test_a_leader_is_not_put_back_behind_a_flaky_line():
     integration = Integration(design, rates, sources, 1)
     integration.run(FULL._replace(max_events=60_000, overtime=1), lambda share: None)
     assert integration.aged == {"line"}
-    assert summarise_table(integration.table(), sources, 1).mean_of("down_s") < 8
+    assert summarise_table(integration.table(), sources, 1).mean_of("total_downtime_s") < 8
 
 
 def test_two_shuffles_give_a_rough_busiest_share():

@@ -19,7 +19,7 @@ def test_rounds_match_whole_years() -> None:
     years_s = sengu.run(ALONE, rates, years=10, workers=1).tables.runs["total_downtime_s"]
     drawn_s = year.distribution.totals()
     assert not year.fallback
-    assert year.mean_of("down_s") == pytest.approx(years_s.mean(), rel=0.01)
+    assert year.mean_of("total_downtime_s") == pytest.approx(years_s.mean(), rel=0.01)
     assert drawn_s[:10] == pytest.approx(years_s.to_numpy(), rel=0.01)
 
 

@@ -40,7 +40,10 @@ def test_a_design_that_survives_every_pair_is_down_with_three_faults():
 
 def test_harmless_triples_add_nothing():
     """If this fails, every triple would count as an outage, though a fourth host serves."""
-    assert estimate(serve_from([*WEBS, "web4"]), TEN_DAYS).mean_of("down_s") < 0.01 * ALL_THREE_S
+    assert (
+        estimate(serve_from([*WEBS, "web4"]), TEN_DAYS).mean_of("total_downtime_s")
+        < 0.01 * ALL_THREE_S
+    )
 
 
 def test_the_triples_of_harmful_pairs_are_not_counted_again():
@@ -100,7 +103,7 @@ UNCERTAIN = {"law": "exponential", "mean": "1y", "low": "36.525d", "high": "10y"
 def find_range_high_s(year):
     """Omit the allowance for missed outcomes, which is large in so small a sample."""
     faults = tuple(each._replace(unseen=0 * each.unseen) for each in year.faults)
-    return replace(year, faults=faults).rate_range_of("down_s").high
+    return replace(year, faults=faults).rate_range_of("total_downtime_s").high
 
 
 @pytest.mark.parametrize(

@@ -169,5 +169,5 @@ def test_the_fault_table_is_that_of_all_hosts(mean_boot) -> None:
     for outcome in weighted:
         own, other = outcome.trials[0], expected[outcome.fault]
         assert (own.unserved, own.service) == (other.unserved, other.service), outcome.fault
-        for harm in ("unserved_s", "split_brain_s", "writes_lost"):
+        for harm in ("total_downtime_s", "split_brain_s", "writes_lost"):
             assert getattr(own, harm) == pytest.approx(getattr(other, harm), rel=0.1, abs=1)

@@ -25,7 +25,7 @@ WIDE = YearColumn(
     ranges=dict.fromkeys(HARM, "1 h 5 min to 5 h 50 min"),
     by_store={SPLIT_BRAIN: STORES, WRITES_LOST: STORES},
     risk_label="split-brain risk (over 60 s)",
-    down_s=6000.0,
+    total_downtime_s=6000.0,
     split_s=6000.0,
     written_s=660.0,
 )

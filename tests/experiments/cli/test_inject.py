@@ -44,7 +44,7 @@ def test_downtime_includes_outages_during_a_split_brain() -> None:
     users = timeline.intervals.query("kind == 'class' and state == 'down'")
     assert row["class_down_s"] == pytest.approx(trial.class_seconds()["down"])
     assert float(row["total_downtime_s"]) > float(row["class_down_s"])
-    assert row["total_downtime_s"] == pytest.approx(trial.recorder.unserved_s)
+    assert row["total_downtime_s"] == pytest.approx(trial.recorder.total_downtime_s)
     assert (
         row["total_downtime_s"] >= (users["end_s"] - users["start_s"]).sum() > row["class_down_s"]
     )

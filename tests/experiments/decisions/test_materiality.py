@@ -25,7 +25,12 @@ from tests.support.single_faults import year_with
 )
 def test_small_and_not_significant_are_distinct(before_s, after_s, judgement):
     """A real but small gain would be denied, or noise would be called a small gain."""
-    assert judge_harm(DOWNTIME, year_with(down_s=before_s), year_with(down_s=after_s)) == judgement
+    assert (
+        judge_harm(
+            DOWNTIME, year_with(total_downtime_s=before_s), year_with(total_downtime_s=after_s)
+        )
+        == judgement
+    )
 
 
 def test_the_board_and_fixes_count_the_bad_year():

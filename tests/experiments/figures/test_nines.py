@@ -90,7 +90,7 @@ def test_rough_estimates_and_upper_bounds_stay_visible() -> None:
     short.numbers[DOWNTIME.number] = Interval(900.0, 1.0, None, "", 3, 2, needed=40)
 
     texts = set(read_texts(draw(name_designs([before, after, short]))))
-    assert {"0.095 %", "up to 4.5 %", "none seen", "at most 9 %", "99.9928 % uptime"} <= texts
+    assert {"0.095 %", "up to 4.5 %", "none seen", "at most 9 %", "99.9928 % available"} <= texts
     assert {"about 50", "up to 7.7 million", "too few years", "about 40 needed"} <= texts
     assert "900 min" not in texts
 

@@ -17,11 +17,11 @@ def make_step(hosts=0, fixed_rules=()):
     return PlanStep(remedy, settings=(), example=None, fixed_rules=fixed_rules)
 
 
-def make_effect(down_s, split_brain_s=(0, 0)):
+def make_effect(total_downtime_s, split_brain_s=(0, 0)):
     """Return the effect of a change, from each harm's mean before and after it."""
     years = [
-        year_with(down_s=down, split_brain_s=split)
-        for down, split in zip(down_s, split_brain_s, strict=True)
+        year_with(total_downtime_s=down, split_brain_s=split)
+        for down, split in zip(total_downtime_s, split_brain_s, strict=True)
     ]
     return AnnualEffect(*years)
 

@@ -75,7 +75,7 @@ def test_the_worst_fatal_loss_is_shown_with_all_its_causes():
         "mysqlfailover on ops died with its host" in shown[2].cause and "Consul" in shown[2].cause
     )
     assert shown[2].heading.endswith("(part of zone).")
-    assert ("zone", "-") in list_share_rows(year_with(down_s=60), shown)
+    assert ("zone", "-") in list_share_rows(year_with(total_downtime_s=60), shown)
 
 
 def show(findings):

@@ -42,4 +42,4 @@ def test_the_annual_model_knows_each_modelled_metric() -> None:
 def test_the_harm_vector_begins_with_the_headline() -> None:
     """If this fails, code that indexes a harm vector reads the wrong harm."""
     names = [MEASURED[index] for index in (DOWN, SPLIT, LOST, LONG)]
-    assert names == ["down_s", "split_brain_s", "writes_lost", "long_split_brains"]
+    assert names == ["total_downtime_s", "split_brain_s", "writes_lost", "long_split_brains"]

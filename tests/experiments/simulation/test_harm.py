@@ -150,7 +150,7 @@ def test_the_load_balancer_removes_a_hung_instance() -> None:
         "applications: {web: {instances: [a, c], stores: [shop]}}\n"
     )
     report = TrialReport(plan_trials(design, ["hang a at 60s for 10min"])[1][0])
-    assert report.trial.unserved_s == pytest.approx(34, abs=5)
+    assert report.trial.total_downtime_s == pytest.approx(34, abs=5)
 
 
 def test_a_fault_on_a_dead_process_gets_a_hint(tmp_path: Path) -> None:

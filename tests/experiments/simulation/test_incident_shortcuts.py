@@ -61,7 +61,7 @@ def test_retries_on_a_hung_server_stop_and_resume(ending: tuple[str, ...]) -> No
     design = (ROOT / "experiments/designs/deck-mysql.yaml").read_text(encoding="utf-8")
     slow = run_faults(design, "hang mysql@db01 at 10s for 1h", *ending, until_s=4000)
     fast = run_trial(slow.config, enable)
-    assert fast.unserved_s == pytest.approx(slow.unserved_s, rel=0.01)
+    assert fast.total_downtime_s == pytest.approx(slow.total_downtime_s, rel=0.01)
     assert fast.world.kernel.events < slow.world.kernel.events / 2
 
 
@@ -69,7 +69,7 @@ def test_cached_sums_agree_with_the_naive_engine() -> None:
     """If this fails, a sum over many clients misses the change of one."""
     fast = run_faults(DESIGN, "isolate s1a at 1s for 45s", "down web7 at 5s", until_s=70)
     naive = run_trial(replace(fast.config, engine="naive"))
-    assert fast.unserved_s > 0
+    assert fast.total_downtime_s > 0
     assert fast.world.trace.records == naive.world.trace.records
     assert fast.recorder.stages.totals_ns == naive.recorder.stages.totals_ns
     assert fast.recorder.acked.total() == naive.recorder.acked.total()

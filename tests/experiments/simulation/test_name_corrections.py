@@ -49,7 +49,7 @@ def test_the_outage_ends_when_the_operator_responds(client: str, program: str) -
     """If this fails, a wrong name is an outage until its fault is repaired."""
     trial = run_attended(client, f"down {program} at 60s", FAILOVER)
     # With a stale name, the old master serves for 10 s after its return.
-    assert RESPONSE_S - 11.0 < trial.unserved_s < RESPONSE_S + 3.0
+    assert RESPONSE_S - 11.0 < trial.total_downtime_s < RESPONSE_S + 3.0
     assert count_events(trial, "corrects-name") == 1
     assert not count_events(trial, "escalated")
     assert not trial.world.processes[program].alive
@@ -61,7 +61,7 @@ def test_the_name_follows_a_failover_only_after_the_repair(lasts: str, correctio
     fault = f"down consul-template@web at 60s for {lasts}"
     trial = run_attended("consul-template", fault, FAILOVER, "down redis@r2 at 3h for 2min")
     assert count_events(trial, "corrects-name") == corrections
-    assert trial.unserved_s == pytest.approx(corrections * RESPONSE_S, abs=45.0)
+    assert trial.total_downtime_s == pytest.approx(corrections * RESPONSE_S, abs=45.0)
     audited = run_trial(replace(trial.config, engine="audit"))
     assert audited.world.trace.records == trial.world.trace.records
 

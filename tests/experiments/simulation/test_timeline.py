@@ -275,7 +275,7 @@ def test_a_lasting_outage_is_shown_to_the_end_with_its_reason(
     trial, timeline = record_timeline(order(design, fault))
     users = timeline.intervals.query("kind == 'class' and state == 'down'")
     assert users["end_s"].max() == pytest.approx(trial.end_ns / NS_PER_S)
-    assert (users["end_s"] - users["start_s"]).sum() == pytest.approx(trial.unserved_s)
+    assert (users["end_s"] - users["start_s"]).sum() == pytest.approx(trial.total_downtime_s)
     marks = set(zip(timeline.marks["lane"], timeline.marks["label"], strict=True))
     assert (CLASS_LANE, f"{second} until the end →") in marks
     assert (instance, reason) in marks

@@ -106,7 +106,9 @@ def test_a_sweep_of_a_rate_shares_its_incidents() -> None:
     study = build_varied_study(SHOP, CRASHES, points, StudyRequest(method="annual"))
     assert annual_tables.group_points(study.points) == [[0, 1]]
     often, rarely = studies.simulate_study(study, Execution()).estimates.totals.values()
-    assert often.mean_of("down_s") == pytest.approx(2 * rarely.mean_of("down_s"), rel=0.01)
+    assert often.mean_of("total_downtime_s") == pytest.approx(
+        2 * rarely.mean_of("total_downtime_s"), rel=0.01
+    )
 
 
 @pytest.mark.parametrize("option", [{"years": 100}, {"horizon": "1y"}, {"fresh_start": True}])
@@ -162,8 +164,8 @@ def test_whole_years_are_used_and_named_where_the_model_fails() -> None:
     downtime = results.summary().designs[0].numbers["downtime_min_per_year"]
     year = sengu.faults(SHOP, profile=rates, workers=1).year
     assert year.sample_size == estimator.FULL.years
-    assert year.interval_of("down_s") == downtime.scaled(60)
-    assert year.mean_of("down_s") == pytest.approx(60 * downtime.estimate)
+    assert year.interval_of("total_downtime_s") == downtime.scaled(60)
+    assert year.mean_of("total_downtime_s") == pytest.approx(60 * downtime.estimate)
     assert year.risk() == results.summary().designs[0].numbers["split_brain_risk"]
     assert year.placements == {("redis@a",): 1.0}
 

@@ -137,7 +137,7 @@ def test_old_master_returns_as_a_replica() -> None:
         }
         _, (order,) = plan_trials(design, "isolate a at 60s for 5min", until="20min")
         outcome = simulate_consequences(order, passes=False)
-        assert 25.0 < outcome.down_s < 60.0, store
+        assert 25.0 < outcome.class_down_s < 60.0, store
         assert (outcome.split_brain_s, outcome.protection) == (0.0, "after repair"), store
 
 

@@ -55,7 +55,11 @@ _UNSEEN: Final = 3.0
 _MIN_EVENTS: Final = 5
 """The usual rule for the normal approximation of a count. Fewer events decide nothing."""
 
-_HARMS: Final = {"downtime": "down_s", "split brain": "split_brain_s", "lost writes": "writes_lost"}
+_HARMS: Final = {
+    "downtime": "total_downtime_s",
+    "split brain": "split_brain_s",
+    "lost writes": "writes_lost",
+}
 _COLUMNS: Final = dict(
     zip(_HARMS, ("total_downtime_s", "split_brain_s", "writes_lost"), strict=True)
 )
@@ -330,7 +334,7 @@ def _contrast(
     major_s = _MAJOR_SHARE * np.mean(years["downtime"])
     for causes in _group_causes(profile):
         faults = (fault for fault in estimate.faults if fault.source.cause in causes)
-        interval = estimate.restrict_to(faults).interval_of("down_s")
+        interval = estimate.restrict_to(faults).interval_of("total_downtime_s")
         values = np.sum([years.get(cause, [0.0] * count) for cause in causes], axis=0)
         if max(interval.estimate, values.mean()) > major_s:
             yield " and ".join(causes), contrast(interval, values, CAP_S)

@@ -126,8 +126,10 @@ def dead_monitor(days: int = 21) -> ClosedForm:
         "monitor-dead": _fault("down", "mysqlfailover", "1y", mttr=f"{days}d"),
         "mysqld-down": _fault("down", "mysql", "1y", lasts="30min"),
     }
-    down_s = _share(days) * 1801 + (1 - _share(days)) * _MYSQL_FAILOVER_S
-    return ClosedForm(MYSQL, {"faults": faults, "people": _PEOPLE}, {"down_s": down_s})
+    total_downtime_s = _share(days) * 1801 + (1 - _share(days)) * _MYSQL_FAILOVER_S
+    return ClosedForm(
+        MYSQL, {"faults": faults, "people": _PEOPLE}, {"total_downtime_s": total_downtime_s}
+    )
 
 
 def mostly_dead_monitor() -> ClosedForm:
@@ -151,7 +153,7 @@ def slow_repairs() -> ClosedForm:
     }
     u = _share(7, 3)
     answers = {
-        "down_s": (3 * u**2 - 2 * u**3) * YEAR_S + _SENTINEL_FAILOVER_S / 3,
+        "total_downtime_s": (3 * u**2 - 2 * u**3) * YEAR_S + _SENTINEL_FAILOVER_S / 3,
         "writes_lost": u * (1 - u) ** 2 / 2 * 7 * DAY_S * WRITES_PER_S,
     }
     faults = {"hardware": _fault("down", "redis-hosts", "3y", mttr="1w")}
@@ -164,8 +166,8 @@ def unlinked_redis_replica() -> ClosedForm:
         "broken": _fault("stop-replication", "redis", "1y", mttr="14d"),
         "stop": _fault("down", "redis", "1y", lasts="1h"),
     }
-    down_s = _share(14) * 3600 + (1 - _share(14)) * _SENTINEL_FAILOVER_S
-    return ClosedForm(REDIS, {"faults": faults}, {"down_s": down_s})
+    total_downtime_s = _share(14) * 3600 + (1 - _share(14)) * _SENTINEL_FAILOVER_S
+    return ClosedForm(REDIS, {"faults": faults}, {"total_downtime_s": total_downtime_s})
 
 
 def two_stores() -> ClosedForm:
@@ -208,7 +210,7 @@ def dead_template() -> ClosedForm:
     lasts_s = 7 * DAY_S
     stale_s = _share(7, 5) * lasts_s / 2 * (1 - 2 / 3 * lasts_s / YEAR_S)
     return ClosedForm(
-        design, {"faults": faults}, {"down_s": stale_s + 335}, ("out-of-memory", "3d")
+        design, {"faults": faults}, {"total_downtime_s": stale_s + 335}, ("out-of-memory", "3d")
     )
 
 
@@ -230,8 +232,10 @@ def dead_resolver() -> ClosedForm:
         "pause": _fault("hang", ["db"], "10d", lasts="10ms"),
     }
     waited_s = 7 * DAY_S - (1 - exp(-7 * DAY_S / YEAR_S)) * YEAR_S
-    down_s = (1 - _share(7, 5)) / 5 * waited_s + 1
-    return ClosedForm(design, {"faults": faults}, {"down_s": down_s}, ("pause", "1d"))
+    total_downtime_s = (1 - _share(7, 5)) / 5 * waited_s + 1
+    return ClosedForm(
+        design, {"faults": faults}, {"total_downtime_s": total_downtime_s}, ("pause", "1d")
+    )
 
 
 def stopped_at_boot() -> ClosedForm:
@@ -269,7 +273,7 @@ def both_stuck_at_boot() -> ClosedForm:
     }
     u = 14 / (50 * 30 + 14) + 120 / (30 * DAY_S)
     return ClosedForm(
-        design, {"faults": faults}, {"down_s": u**2 * YEAR_S + 3720}, ("reboot", "14d")
+        design, {"faults": faults}, {"total_downtime_s": u**2 * YEAR_S + 3720}, ("reboot", "14d")
     )
 
 

@@ -22,7 +22,11 @@ SEEDS: Final = 8
 _MIN_COVERED: Final = 5
 """Intervals that cover 90 % of the time fall below this in one figure of 200."""
 
-_HARMS: Final = {"downtime": "down_s", "split brain": "split_brain_s", "lost writes": "writes_lost"}
+_HARMS: Final = {
+    "downtime": "total_downtime_s",
+    "split brain": "split_brain_s",
+    "lost writes": "writes_lost",
+}
 
 Estimates = Sequence[Sequence[float]]
 """The estimate, lower bound and upper bound of each seed."""

@@ -86,7 +86,7 @@ def find_difference(
 
 def _read_harms(trial: Consequences) -> dict[str, float]:
     return {
-        "downtime": trial.unserved_s,
+        "downtime": trial.total_downtime_s,
         "split brain": trial.split_brain_s,
         "lost writes": trial.writes_lost,
         "need for an operator, in %": 100.0 * (trial.service == "by a person"),

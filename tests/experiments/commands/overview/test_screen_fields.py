@@ -136,16 +136,16 @@ def test_a_step_keeps_its_purchase_and_its_precaution():
 
 
 @pytest.mark.parametrize(
-    ("down_s", "cells"),
+    ("total_downtime_s", "cells"),
     [
         (89, r"89 s \(8\d to 9\d\)"),
         (5280, r"88 min \(8\d to \d\d\)"),
         (36_000, r"10 h \(9\.\d to 10\)"),
     ],
 )
-def test_an_interval_has_the_unit_of_its_estimate(down_s, cells):
+def test_an_interval_has_the_unit_of_its_estimate(total_downtime_s, cells):
     """A reader would have to compare seconds with minutes."""
-    assert re.fullmatch(cells, write_downtime(year_with(down_s=down_s)).join())
+    assert re.fullmatch(cells, write_downtime(year_with(total_downtime_s=total_downtime_s)).join())
 
 
 def test_a_process_is_named_without_fault_syntax():

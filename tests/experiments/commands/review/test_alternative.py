@@ -20,7 +20,7 @@ PROFILE = {"faults": {"crash": {"fault": "down", "on": ["a"], "mtbf": "1y", "mtt
 def test_the_page_has_the_price_and_the_changes_of_the_alternative(tmp_path, monkeypatch):
     """A design review would give up a site without offering the choice."""
     move = ProposedChange("Put <c> at a third site", ("hosts.c.site=third",))
-    year = year_with(down_s=1140)
+    year = year_with(total_downtime_s=1140)
     alternative = Alternative(("west",), (move,), move.settings, year, added_hosts=0, added_sites=1)
     cost = SimpleNamespace(text="when <link> is cut, users are down")
     alternative = alternative._replace(costs=(cost,))

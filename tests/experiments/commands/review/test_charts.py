@@ -17,15 +17,15 @@ from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.analysis.promise import Broken, Promise
 
 
-def make_year(down_s: float, risk: float = 0.0, lost: float = 0.0) -> Any:
+def make_year(total_downtime_s: float, risk: float = 0.0, lost: float = 0.0) -> Any:
     """Return an estimate whose annual downtime is exponential with this mean."""
 
     def estimate(value: float) -> Interval:
         return Interval(value, 0.9 * value, 1.1 * value, "given", 1, 1)
 
-    totals = -down_s * np.log(np.linspace(0.00005, 1, 10_000))
+    totals = -total_downtime_s * np.log(np.linspace(0.00005, 1, 10_000))
     return SimpleNamespace(
-        interval_of=lambda harm: estimate({DOWNTIME: down_s, WRITES_LOST: lost}[harm]),
+        interval_of=lambda harm: estimate({DOWNTIME: total_downtime_s, WRITES_LOST: lost}[harm]),
         risk=lambda long_s: estimate(risk),
         distribution=SimpleNamespace(
             totals=lambda: totals, quantile=lambda p: estimate(float(np.quantile(totals, p)))

@@ -65,11 +65,11 @@ def test_every_output_prints_the_same_annual_figures(
     compared = sengu.compare([design, other], profile, workers=1).frame
     for frame in (sengu.run(design, profile, workers=1).frame, compared, swept):
         row = frame.iloc[0]
-        assert 60 * row["downtime_min_per_year"] == pytest.approx(year.mean_of("down_s"))
+        assert 60 * row["downtime_min_per_year"] == pytest.approx(year.mean_of("total_downtime_s"))
         assert row["writes_lost_per_year"] == pytest.approx(year.mean_of("writes_lost"))
         assert row["split_brain_risk_high"] == pytest.approx(year.risk().high)
     varied = sengu.sensitivity(design, profile, {"sentinel.shop.quorum": [1, 3]}, workers=1)
-    assert 60 * varied.frame["base"].item() == pytest.approx(year.mean_of("down_s"))
+    assert 60 * varied.frame["base"].item() == pytest.approx(year.mean_of("total_downtime_s"))
 
     monkeypatch.setattr(appendix, "render_downtime_figures", lambda review: ())
     options: dict[str, Any] = {"workers": 1}
@@ -98,7 +98,10 @@ def test_annual_differences_are_weighed_in_the_unit_of_their_metric(tmp_path: Pa
     worse = year.restrict_to(fault.scaled(1.01) for fault in year.faults)
     advice = recommend_by_year({"a": year, "b": worse})
     assert not advice.design
-    assert f"b has {format_seconds(0.01 * year.mean_of('down_s'))} more downtime" in advice.text
+    assert (
+        f"b has {format_seconds(0.01 * year.mean_of('total_downtime_s'))} more downtime"
+        in advice.text
+    )
 
 
 def read_row(screen: str, label: str) -> tuple[int, list[str]]:

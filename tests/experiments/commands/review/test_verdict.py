@@ -31,11 +31,13 @@ from sengu.experiments.study.analysis.model_estimates import ModelEstimates
 CRASH = IncidentSource("crash", "a", 1.0)
 
 
-def make_year(down_s: float, lost: float, lost_error: float = 0.0) -> YearlyTotal:
+def make_year(total_downtime_s: float, lost: float, lost_error: float = 0.0) -> YearlyTotal:
     """Return an estimate whose downtime is exact."""
-    harms = np.array([coefficients_of(harm, ("db",)) for harm in ("down_s", "writes_lost")])
+    harms = np.array(
+        [coefficients_of(harm, ("db",)) for harm in ("total_downtime_s", "writes_lost")]
+    )
     mean = np.zeros(harms.shape[1])
-    mean[harms.argmax(axis=1)] = down_s, lost
+    mean[harms.argmax(axis=1)] = total_downtime_s, lost
     errors = np.zeros((REPLICATES, len(mean)))
     errors[:, harms[1].argmax()] = np.resize([lost_error, -lost_error], REPLICATES)
     return YearlyTotal((YearlyFault(CRASH, ("db",), mean, errors, 0 * mean),), sample_size=100)

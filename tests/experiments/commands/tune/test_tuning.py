@@ -207,7 +207,7 @@ def test_the_estimate_agrees_with_simulated_years() -> None:
     today = sengu.tune("patroni-haproxy", profile=often, vary="fall", workers=1).choices["today"]
     (years,) = sengu.run("patroni-haproxy", often, years=150, workers=1).summary().designs
     simulated = years.numbers["downtime_min_per_year"]
-    assert simulated.low < today.mean_of("down_s") / 60 < simulated.high
+    assert simulated.low < today.mean_of("total_downtime_s") / 60 < simulated.high
 
 
 def test_uncertain_rates_get_a_second_range() -> None:
@@ -232,7 +232,7 @@ def test_lost_writes_are_weighed_as_in_the_steps() -> None:
     def measure(**means: float) -> Measured:
         return Measured(values=(), waits_s=(1.0,), **vars(year_with(**means)))
 
-    today = measure(down_s=600, writes_lost=1000)
+    today = measure(total_downtime_s=600, writes_lost=1000)
     goal = TuningGoal(today)
-    assert goal.is_better(measure(down_s=100, writes_lost=2000), today)
-    assert not goal.is_better(measure(down_s=100, writes_lost=20_000), today)
+    assert goal.is_better(measure(total_downtime_s=100, writes_lost=2000), today)
+    assert not goal.is_better(measure(total_downtime_s=100, writes_lost=20_000), today)

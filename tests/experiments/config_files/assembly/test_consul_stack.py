@@ -84,7 +84,7 @@ def test_the_draft_and_the_baseline_agree_in_a_partition() -> None:
     is_long = []
     for design in (sengu.parse_design(text), sengu.design(BASELINE)):
         trials = sengu.inject(design, PARTITION, until="15min", trials=6).milestones
-        is_long.append([unserved_s > 600 for unserved_s in trials["total_downtime_s"]])
+        is_long.append([total_downtime_s > 600 for total_downtime_s in trials["total_downtime_s"]])
     assert is_long[0] == is_long[1]
     assert {*is_long[0]} == {True, False}
 

@@ -15,7 +15,7 @@ from tests.support.single_faults import make_trial
 SITES = ("east", "west")
 SECTIONS = {"a": "redis", "b": "redis", "web": "applications"}
 FAULTS = [*map(lose_host, SECTIONS), *map(lose_site, SITES), Fault("isolate", "host", ("c",))]
-LASTING = make_trial(unserved_s=300, serving="after repair", unserved=UnservedUsers(1.0))
+LASTING = make_trial(total_downtime_s=300, serving="after repair", unserved=UnservedUsers(1.0))
 
 
 def change_of(name, **fields):

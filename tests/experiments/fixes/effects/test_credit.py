@@ -39,19 +39,19 @@ NOTHING_LEFT = Residual((), Survival(TWO_SITES.spec), ())
 STEPS = tuple(PlanStep(Remedy(ProposedChange(text, ())), (), None) for text in "ABC")
 
 
-def year_of(noise=1, **down_s):
+def year_of(noise=1, **total_downtime_s):
     """Return an estimate with the downtime of each cause, known to ``noise`` percent."""
     faults = []
-    for cause, seconds in down_s.items():
-        (fault,) = year_with(down_s=seconds).faults
+    for cause, seconds in total_downtime_s.items():
+        (fault,) = year_with(total_downtime_s=seconds).faults
         source = IncidentSource(cause, "a", 1.0)
         faults.append(fault._replace(source=source, errors=noise * fault.errors))
     return YearlyTotal(tuple(faults), sample_size=1000)
 
 
-def pauses(down_s, target="a", *, is_severe=True):
+def pauses(total_downtime_s, target="a", *, is_severe=True):
     source = IncidentSource("pause", target, 1.0)
-    return HarmGroup(source, "outage", is_severe, down_s, (), (target,))
+    return HarmGroup(source, "outage", is_severe, total_downtime_s, (), (target,))
 
 
 def wait(seconds, serving="by itself", failover_s=None):

@@ -23,7 +23,7 @@ def make_year(**downtimes_s):
     """Return a year in which each named fault causes some downtime."""
 
     def restrict_to(faults):
-        return year_with(down_s=sum(downtimes_s[fault.name] for fault in faults))
+        return year_with(total_downtime_s=sum(downtimes_s[fault.name] for fault in faults))
 
     faults = [SimpleNamespace(name=name) for name in downtimes_s]
     return SimpleNamespace(faults=faults, restrict_to=restrict_to)
@@ -100,7 +100,7 @@ def test_a_new_site_pays_its_price_and_its_own_harm(
 )
 def test_a_pass_pays_for_its_new_steps(steps, after_s, is_worth):
     """Steps would be advised although the year does not improve, or by less than they cost."""
-    effect = AnnualEffect(year_with(down_s=100), year_with(down_s=after_s))
+    effect = AnnualEffect(year_with(total_downtime_s=100), year_with(total_downtime_s=after_s))
     assert is_worth_making(steps, effect, original_s=1000) == is_worth
 
 
@@ -109,8 +109,8 @@ def test_a_pass_pays_for_its_new_steps(steps, after_s, is_worth):
 )
 def test_a_single_later_step_gets_its_annual_cost(monkeypatch, new_steps, has_cost):
     """A step that trades downtime for split brain would hide that, or be blamed for another's."""
-    before = year_with(down_s=100, split_brain_s=1000)
-    effect = AnnualEffect(before, year_with(down_s=300))
+    before = year_with(total_downtime_s=100, split_brain_s=1000)
+    effect = AnnualEffect(before, year_with(total_downtime_s=300))
     monkeypatch.setattr(confirmation, "estimate_effect", lambda *_: effect)
     search = SimpleNamespace(
         evaluator=None,

@@ -48,10 +48,12 @@ def make_pass(changes, *, without_s, sampled_without_s=100, design=SHOP):
     def measure(other, base=(), numbers=None):
         return np.array([[100 if other == settings else sampled_without_s, 0.0, 0.0]])
 
-    without = year_with(down_s=without_s)
+    without = year_with(total_downtime_s=without_s)
     evaluator.estimate_years = lambda *_, rough: [without]
     evaluator.confirm = lambda *_: AnnualEffect(without, without)
-    sample = SimpleNamespace(settings=settings, measure=measure, year=year_with(down_s=100))
+    sample = SimpleNamespace(
+        settings=settings, measure=measure, year=year_with(total_downtime_s=100)
+    )
     return StepSearch(
         evaluator, sample, [], SearchHistory(original_s=1000, samples=[sample])
     ), steps
@@ -109,27 +111,27 @@ def test_a_dropped_timer_does_not_return_as_a_required_step():
     ("after", "count", "text"),
     [
         (
-            {"down_s": 63, "writes_lost": 15_000},
+            {"total_downtime_s": 63, "writes_lost": 15_000},
             2,
             "Steps 1 and 2 need no purchase, and cut the downtime to 63 s.",
         ),
         (
-            {"down_s": 63, "writes_lost": 22_000},
+            {"total_downtime_s": 63, "writes_lost": 22_000},
             3,
             "Steps 1 to 3 need no purchase, and cut the downtime to 63 s, "
             "but raise the lost writes to 22,000.",
         ),
         (
-            {"down_s": 720, "writes_lost": 500},
+            {"total_downtime_s": 720, "writes_lost": 500},
             1,
             "Step 1 needs no purchase, and cuts the lost writes to 500.",
         ),
-        ({"down_s": 900, "writes_lost": 15_000}, 1, None),
+        ({"total_downtime_s": 900, "writes_lost": 15_000}, 1, None),
     ],
 )
 def test_the_free_steps_name_each_harm_that_clearly_changes(after, count, text):
     """The line would hide a rise, print noise, or praise steps that gain nothing."""
-    effect = AnnualEffect(year_with(down_s=720, writes_lost=15_000), year_with(**after))
+    effect = AnnualEffect(year_with(total_downtime_s=720, writes_lost=15_000), year_with(**after))
     described = describe_effect(effect, count)
     assert (described and described.text) == text
 

@@ -136,10 +136,10 @@ def test_only_the_fix_of_an_error_needs_no_gain():
     """A useless step would be recommended, or the only fix would be dropped."""
     step = step_with("a=1")
     fix = step._replace(fixed_rules=("a-rule",))
-    before = year_with(down_s=600)
+    before = year_with(total_downtime_s=600)
     assert is_worth_making([fix], AnnualEffect(before, before), 600)
     assert not is_worth_making([step, fix], AnnualEffect(before, before), 600)
-    assert not is_worth_making([fix], AnnualEffect(before, year_with(down_s=900)), 600)
+    assert not is_worth_making([fix], AnnualEffect(before, year_with(total_downtime_s=900)), 600)
 
 
 def test_remaining_errors_take_one_line():

@@ -25,7 +25,7 @@ def test_the_sample_has_the_harm_of_the_year_and_every_placement():
     """Thresholds would meet harms of another scale, or the second failover would not count."""
     design = sengu.design(SLOW)
     evaluator = FixEvaluator(design, map, profile=HOST_CRASHES)
-    year = year_with(down_s=40)
+    year = year_with(total_downtime_s=40)
     sample = FaultSample(evaluator, year)
 
     assert sample.measure(()).sum() == pytest.approx(weigh_year(year))

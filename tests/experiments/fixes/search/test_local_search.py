@@ -176,6 +176,6 @@ def test_a_slow_failover_gets_a_step(timeout, added_s, expected):
 def test_a_later_pass_buys_at_the_original_price(purchase):
     """The better the design, the more hardware the advice would buy."""
     step = PlanStep(Remedy(ProposedChange("", ()), **{purchase: 1}), (), None)
-    effect = AnnualEffect(year_with(down_s=80), year_with(down_s=40))
+    effect = AnnualEffect(year_with(total_downtime_s=80), year_with(total_downtime_s=40))
     assert is_worth_making([step], effect, original_s=80)
     assert not is_worth_making([step], effect, original_s=1000)

@@ -83,10 +83,14 @@ def plan_with(*settings, effect=None):
 
 def test_a_harm_that_rises_is_a_cost():
     """A trade-off would pass as a plain gain."""
-    effect = AnnualEffect(year_with(down_s=120, split_brain_s=900), year_with(down_s=300))
+    effect = AnnualEffect(
+        year_with(total_downtime_s=120, split_brain_s=900), year_with(total_downtime_s=300)
+    )
     text = render_text(format_changes(plan_with("a=1", effect=effect)))
     assert "Cost: per year, downtime rises from 2 min to 5 min." in text
-    brief = AnnualEffect(year_with(down_s=900, split_brain_s=29), year_with(split_brain_s=55))
+    brief = AnnualEffect(
+        year_with(total_downtime_s=900, split_brain_s=29), year_with(split_brain_s=55)
+    )
     assert brief.cost == "split brain rises from 29 s to 55 s"
 
 

@@ -27,7 +27,9 @@ COLUMNS = ("median", "worst", "split", "lost", "recovery", "operator")
 
 
 def outage(seconds, ends="by itself", share=1.0, lost=0):
-    return make_trial(unserved_s=seconds, serving=ends, unserved=UnservedUsers(share), lost=lost)
+    return make_trial(
+        total_downtime_s=seconds, serving=ends, unserved=UnservedUsers(share), lost=lost
+    )
 
 
 def outages(*times_s):
@@ -162,7 +164,7 @@ def test_a_check_fails_only_for_a_worse_fault_above_its_limit(before, now, reaso
         (loss(200), loss(290), None),
         (loss(200), loss(310), "lost writes"),
         (HARMLESS, outage(80, lost=500), "outage"),
-        (HARMLESS, replace(split(80), unserved_s=80, serving="by itself"), "split brain"),
+        (HARMLESS, replace(split(80), total_downtime_s=80, serving="by itself"), "split brain"),
     ],
 )
 def test_only_a_large_growth_is_a_cost(before, after, harm):

@@ -20,7 +20,7 @@ UNPROTECTED = make_trial(protection="by a person")
 
 
 def outage(seconds, ends="by itself"):
-    return make_trial(unserved_s=seconds, serving=ends, unserved=UnservedUsers(1.0))
+    return make_trial(total_downtime_s=seconds, serving=ends, unserved=UnservedUsers(1.0))
 
 
 def regression_of(fault, before=HARMLESS, after=HARMLESS, **fields):

@@ -72,7 +72,7 @@ def test_the_costliest_source_leads_with_its_share_and_frequency():
         assert (first.per_year, second.per_year) == pytest.approx((1, 0.1), rel=0.01)
         assert first.annual.share_of("outage") == pytest.approx(10 / 11, abs=0.02)
         explained_s = first.annual.amounts["outage"] + second.annual.amounts["outage"]
-        assert explained_s == pytest.approx(year.mean_of("down_s"), rel=0.01)
+        assert explained_s == pytest.approx(year.mean_of("total_downtime_s"), rel=0.01)
 
 
 def test_faults_with_one_cause_are_one_finding_with_a_share_for_each():
@@ -102,7 +102,9 @@ def test_findings_are_ranked_by_the_share_of_all_their_faults():
     first, second = analysis.findings[:2]
     assert first.cause == "no instance of web is running."
     assert first.annual.share_of("outage") < second.annual.share_of("outage")
-    means_s = [fault.mean_of("down_s") for fault in year.faults if fault.source.target == "w"]
+    means_s = [
+        fault.mean_of("total_downtime_s") for fault in year.faults if fault.source.target == "w"
+    ]
     assert first.amounts["outage"] == pytest.approx(sum(means_s), rel=0.01)
 
 

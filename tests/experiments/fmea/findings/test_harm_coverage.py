@@ -192,7 +192,7 @@ def explain_crash_without_db1():
     placements = {("mysql@db1", "mysql@db2", "mysql@db3"): 0.3, ("mysql@db2", "mysql@db3"): 0.7}
 
     source = IncidentSource("crash", "mysql@db2", per_year=1 / 3)
-    row = IncidentRow(source, 0.2, to_vector({"down_s": 900.0}, ()), lasts_s=None)
+    row = IncidentRow(source, 0.2, to_vector({"total_downtime_s": 900.0}, ()), lasts_s=None)
     group = HarmGroup(source, "outage", True, 180.0, rows=[row], targets=("mysql@db2",))
 
     evaluator = FixEvaluator(GALERA, map, profile=profile)

@@ -81,7 +81,7 @@ def test_a_stale_arp_entry_is_a_flaw():
 def test_only_a_traced_detection_is_excused(kind, is_excused):
     """Every outage of under a minute would be said to be unavoidable."""
     reasons = {"outage": Cause("clients wait", key="wait", kind=kind)}
-    trial = make_trial(unserved_s=30, serving="by itself", reasons=reasons)
+    trial = make_trial(total_downtime_s=30, serving="by itself", reasons=reasons)
     finding = judge_outage(make_outcome("down db", trial), LONE)
 
     assert not finding.is_flaw

@@ -22,7 +22,10 @@ def test_each_share_is_rounded_by_itself():
 
 def test_the_main_source_of_each_harm_has_a_row():
     """All lost writes would come from "other faults", or the page would have other rows."""
-    outages = {f"cut{n}": {"down_s": down_s} for n, down_s in enumerate((40, 25, 20, 10, 5))}
+    outages = {
+        f"cut{n}": {"total_downtime_s": total_downtime_s}
+        for n, total_downtime_s in enumerate((40, 25, 20, 10, 5))
+    }
     year = year_of(**outages, restart={"writes_lost": 50})
     assert (rows := list_share_rows(year)) == [
         ("Where it comes from", "downtime", "lost writes"),
@@ -39,14 +42,21 @@ def test_the_main_source_of_each_harm_has_a_row():
 def test_the_other_faults_are_not_the_largest_row():
     """Most of the downtime would come from faults that the table does not name."""
     times_s = (16, 14, 13, 12, 11, 10, 9, 8, 7)
-    year = year_of(**{f"cut{n}": {"down_s": down_s} for n, down_s in enumerate(times_s)})
+    year = year_of(
+        **{
+            f"cut{n}": {"total_downtime_s": total_downtime_s}
+            for n, total_downtime_s in enumerate(times_s)
+        }
+    )
     assert list_share_rows(year)[-2:] == [("cut6", "9 %"), ("all other faults", "15 %")]
 
 
 def test_the_bars_of_each_design_add_up_to_its_downtime():
     """A cause that only one design has would be missing from the comparison."""
-    many = year_of(**{f"cut{n}": {"down_s": 10 - n} for n in range(6)})
-    bars = list_source_bars([many, year_of(own={"down_s": 40}, cut5={"down_s": 3})])
+    many = year_of(**{f"cut{n}": {"total_downtime_s": 10 - n} for n in range(6)})
+    bars = list_source_bars(
+        [many, year_of(own={"total_downtime_s": 40}, cut5={"total_downtime_s": 3})]
+    )
     seconds = [[int(bar.text.split()[0]) for bar in cells["downtime"]] for cells in bars.values()]
     assert next(iter(bars)) == "own" and [*map(sum, zip(*seconds, strict=True))] == [45, 43]
 

@@ -29,7 +29,7 @@ def random_consequences(draw: random.Random) -> Consequences:
     serving, one_master, protection = draw.choices(RETURNS, weights=(3, 3, 1, 1), k=3)
     times = [0.2, 1.0, 9.0, 27.0, 33.0, 80.0, 100.0, 960.0, 1830.0, 2400.0]
     return Consequences(
-        unserved_s=0.0 if serving == "never gone" else draw.choice(times),
+        total_downtime_s=0.0 if serving == "never gone" else draw.choice(times),
         split_brain_s=0.0 if one_master == "never gone" else draw.choice(times),
         writes_lost=draw.choice([0.0, 0.0, 0.4, 3.0, 900.0, 90_542.0]),
         serving=serving,

@@ -36,7 +36,7 @@ HANG = Fault("hang", "process", ("redis", "a"))
 
 def outage(seconds, ends="by itself", kind="", **fields):
     reasons = {"outage": CAUSE._replace(kind=kind)}
-    return make_trial(unserved_s=seconds, serving=ends, reasons=reasons, **fields)
+    return make_trial(total_downtime_s=seconds, serving=ends, reasons=reasons, **fields)
 
 
 def split(seconds, ends="by itself", lost=0):
