@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from sengu.experiments.commands.overview.guessed_rates import qualify_rates
 from sengu.experiments.fmea.tables.annual_rows import format_rate_range, write_downtime
 from sengu.experiments.fmea.verdict.verdict import is_partly_invented
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import write_probability
 from sengu.experiments.results.metrics import DOWNTIME
+from sengu.experiments.study.analysis.guessed_rates import qualify_rates
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal

@@ -16,7 +16,6 @@ from sengu.experiments.api.planning import StudyRequest, build_study, describe_u
 from sengu.experiments.api.year_table import read_year, year_table
 from sengu.experiments.commands.overview import brief_remarks
 from sengu.experiments.commands.overview.brief_chain import format_chain
-from sengu.experiments.commands.overview.guessed_rates import describe_guessed_rates
 from sengu.experiments.commands.overview.violations import format_headlines
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fixes.text.brief_changes import format_advice
@@ -36,6 +35,7 @@ from sengu.experiments.study.analysis.assumed_rates import (
     describe_profile_guess,
     describe_profile_mismatch,
 )
+from sengu.experiments.study.analysis.guessed_rates import describe_guessed_rates
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal

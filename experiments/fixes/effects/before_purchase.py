@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
     from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 
-_SHOWN_HARMS: Final = (DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST)
+SHOWN_HARMS: Final = (DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST)
 """The annual rows of the outcome table, which have the present figures."""
 
 
@@ -65,9 +65,9 @@ def describe_effect(effect: AnnualEffect, step_count: int) -> BeforePurchase | N
     """Return the clear changes that ``step_count`` steps make; None if no harm falls."""
     falls = []
     rises = []
-    for harm in _SHOWN_HARMS:
-        judgement = _judge(harm, effect)
-        figure = f"the {harm.name} to {_format_harm(effect.after, harm)}"
+    for harm in SHOWN_HARMS:
+        judgement = judge_change(harm, effect)
+        figure = f"the {harm.name} to {format_harm(effect.after, harm)}"
         if judgement == "better":
             falls.append(figure)
         elif judgement == "worse":
@@ -78,7 +78,8 @@ def describe_effect(effect: AnnualEffect, step_count: int) -> BeforePurchase | N
     return BeforePurchase(step_count=step_count, falls=tuple(falls), rises=tuple(rises))
 
 
-def _judge(harm: Metric, effect: AnnualEffect) -> str:
+def judge_change(harm: Metric, effect: AnnualEffect) -> str:
+    """Return "better" or "worse" if a harm clearly changes; otherwise another word."""
     if harm != SPLIT_BRAIN_RISK:
         return judge_harm(harm, effect.before, effect.after)
     if harm in effect.better:
@@ -86,7 +87,8 @@ def _judge(harm: Metric, effect: AnnualEffect) -> str:
     return "worse" if harm in effect.worse else "unknown"
 
 
-def _format_harm(year: YearlyTotal, harm: Metric) -> str:
+def format_harm(year: YearlyTotal, harm: Metric) -> str:
+    """Format an annual figure without its interval; a risk that was never seen as its bound."""
     if harm == DOWNTIME:
         return write_downtime(year).estimate
     if harm == SPLIT_BRAIN_RISK:
