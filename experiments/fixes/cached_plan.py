@@ -8,7 +8,6 @@ from typing import Final, cast
 
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.annual.harm import MEASURED
-from sengu.experiments.api.cache_keys import describe_arguments
 from sengu.experiments.api.stages import expect_stages, show_stage
 from sengu.experiments.cache.memoize import cached
 from sengu.experiments.config_files.base.instructions import Step
@@ -39,8 +38,9 @@ from sengu.experiments.fixes.steps.costs import assign_final_costs
 from sengu.experiments.fixes.steps.details import examine_steps
 from sengu.experiments.fixes.steps.step import PlanStep, PlanSteps, get_settings, list_placements
 from sengu.experiments.fixes.steps.vetoes import Veto
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.regressions import Regression
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
 from sengu.experiments.fmea.trials.consequences import Consequences
 from sengu.experiments.fmea.trials.failure_modes import FailureMode
@@ -90,7 +90,9 @@ def recall_plan(
         plan,
         steps=_restore_lines(evaluator, plan.steps),
         effect=estimate_effect(evaluator, plan.settings) if year else None,
-        residual=_replace_design(plan.residual, evaluator.require(Scenario(plan.settings))),
+        residual=_replace_design(
+            plan.residual, evaluator.variants.require(Scenario(plan.settings))
+        ),
     )
     on_plan(replace(plan, residual=None))
     return plan
@@ -118,14 +120,12 @@ def recall_alternative(
 def _make_key(
     evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal | None, ignored: object
 ) -> object:
-    """Describe the evaluator's public attributes, and what identifies the findings and the year.
+    """Describe the evaluator's arguments, and what identifies the findings and the year.
 
     The last argument is a callback, or the plan, which follows from the others.
     """
-    options = {name: value for name, value in vars(evaluator).items() if not name.startswith("_")}
-    options["profile"] = evaluator.profile
     return (
-        describe_arguments(options, ignored=("map_over", "rates")),
+        evaluator.describe(),
         [(each.harm, each.outcome, each.placement, each.per_year) for each in findings],
         [(each.reason, each.blamed) for each in findings[:SHOWN]],
         [float(year.mean_of(harm)) for harm in MEASURED] if year else None,
@@ -209,7 +209,7 @@ def _restore_lines(evaluator: FixEvaluator, steps: PlanSteps) -> PlanSteps:
     restored = []
     for index, step in enumerate(steps):
         earlier = ChangedEvaluator(evaluator, get_settings(steps[:index]))
-        restored.append(_replace_lines(step, earlier.list_steps(step.remedy.change)))
+        restored.append(_replace_lines(step, earlier.variants.list_steps(step.remedy.change)))
     return tuple(restored)
 
 

@@ -38,7 +38,8 @@ from sengu.experiments.fixes.steps.ordering import sort_steps
 from sengu.experiments.fixes.steps.step import PlanSteps, get_settings
 from sengu.experiments.fixes.steps.vetoes import Veto, select_vetoes
 from sengu.experiments.fmea.differences.annual_effect import AnnualEffect, weigh_year
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Settings
 from sengu.experiments.fmea.findings.finding import Finding
 from sengu.models.base.changes import combine
 from sengu.models.base.system import ProposedChange

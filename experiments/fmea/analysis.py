@@ -70,7 +70,11 @@ def estimate_baseline(
 
     seed = evaluator.seeds.start
     return estimate_year(
-        design, evaluator.profile, seed, on_progress=on_progress, map_over=evaluator.map_over
+        design,
+        evaluator.profile,
+        seed,
+        on_progress=on_progress,
+        map_over=evaluator.workers.map_over,
     )
 
 
@@ -88,7 +92,7 @@ def analyse(
 
     rated: list[Finding] = []
     if year:
-        evaluator.reuse_baseline(year)
+        evaluator.years.reuse_baseline(year)
         explanations = _explain_groups(year, groups, loss, evaluator, on_progress)
         explanations = _replay_incidents(explanations, year, evaluator)
         rated = merge_causes(explanations, evaluator)

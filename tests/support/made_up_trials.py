@@ -48,5 +48,5 @@ def judge(trials, moved=None, design=TWO):
 def build_evaluator(design=TWO, profile=HOST_CRASHES):
     """Return an evaluator that adds no trial to a fault that has one."""
     evaluator = FixEvaluator(design, map, profile=profile, has_fixed_trials=True)
-    evaluator.seeds = range(1)
+    evaluator.trials.seeds = range(1)
     return evaluator

@@ -13,7 +13,8 @@ from sengu.experiments.fmea.analysis import (
     estimate_baseline,
     find_weaknesses,
 )
-from sengu.experiments.fmea.differences.evaluator import BASELINE, FixEvaluator
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import BASELINE
 from sengu.experiments.fmea.findings.ranking import rank_findings
 from sengu.experiments.fmea.findings.weaknesses import list_weaknesses
 from sengu.experiments.fmea.tables.outcome_rows import DesignTrials
@@ -63,7 +64,7 @@ def rank_weaknesses(design, profile, outcomes, moved=None):
 def analyse_under(design: sengu.Design, profile: ProfileSpec) -> tuple[Analysis, YearlyTotal]:
     """Return the analysis of a design under a profile, without fixes, and its annual estimate."""
     evaluator = FixEvaluator(design, map, profile=profile)
-    table = evaluator.replay(BASELINE, possible_faults(design.spec, REPAIRED_NS, profile))
+    table = evaluator.trials.replay(BASELINE, possible_faults(design.spec, REPAIRED_NS, profile))
     outcomes, year = sort_worst_first(table.values()), estimate_baseline(evaluator)
     assert year is not None
     return analyse(evaluator, outcomes, find_weaknesses(evaluator, outcomes), year), year
@@ -81,6 +82,6 @@ def year_with(**means: float) -> YearlyTotal:
 def outcome_rows(design: sengu.Design, verdict: DesignVerdict) -> dict[str, str]:
     """Return the cell of each row of a verdict's outcome table, with no further trials."""
     evaluator = FixEvaluator(design, map, profile=HOST_CRASHES, has_fixed_trials=True)
-    evaluator.seeds = range(1)
+    evaluator.trials.seeds = range(1)
     table = tabulate_outcomes({"": DesignTrials(evaluator, verdict.survival)})
     return {line.label: line.texts[0] for line in table.lines}

@@ -14,7 +14,8 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 from sengu.experiments.fixes.assessment import assess_faults
 from sengu.experiments.fmea.differences.changes import Change
 from sengu.experiments.fmea.differences.counterparts import match_faults
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
 from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.experiments.fmea.findings.ranking import rank_findings
@@ -187,7 +188,9 @@ class FaultTable:
 
         for (mode, placement), design in harmful.items():
             scenario = Scenario((), placement)
-            outcomes = [evaluator.replay_one(scenario, mode) for evaluator, _ in self._judged]
+            outcomes = [
+                evaluator.trials.replay_one(scenario, mode) for evaluator, _ in self._judged
+            ]
             current, before = (*outcomes, None)[:2]
             shown = self._select_trials(outcomes, placement)
             cells = [

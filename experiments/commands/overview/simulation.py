@@ -214,7 +214,7 @@ class FirstLook:
             emit(*new_parts)
 
         evaluator = faults._evaluator
-        with evaluator.use_workers(self._workers):
+        with evaluator.workers.start(self._workers):
             assessment = self._assess(evaluator, report)
             show(report.format_answer(assessment))
 
@@ -248,7 +248,7 @@ class FirstLook:
                     self._design.spec,
                     self._profile.spec,
                     on_progress=progress,
-                    map_over=evaluator.map_over,
+                    map_over=evaluator.workers.map_over,
                 )
 
         try:

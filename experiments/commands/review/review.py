@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
+from contextlib import ExitStack
 from dataclasses import dataclass, field, replace
 from itertools import product
 from pathlib import Path
@@ -186,7 +187,7 @@ def run_review(
     first_profile = plan.study.points[0].profile_name
     designs = {}
     for name, survey in surveys.items():
-        with survey.evaluator.use_workers(execution.workers):
+        with survey.evaluator.workers.start(execution.workers):
             designs[name] = _review_design(plan, name, survey, annual[name, first_profile], subject)
     findings = designs[subject].findings[:SHOWN]
 
@@ -216,7 +217,7 @@ def add_changes(review: Review, execution: Execution) -> Review:
     year = review.annual[review.subject, review.first_profile]
     subject = review.designs[review.subject]
 
-    with evaluator.use_workers(execution.workers, execution.dask):
+    with evaluator.workers.start(execution.workers, execution.dask):
         changes = plan_changes(evaluator, subject.findings, year, with_details=False)
         changes = add_details(evaluator, subject.findings, year, changes, with_examples=False)
         changed = _estimate_fixes(review.plan, evaluator, changes)
@@ -234,11 +235,12 @@ def _tabulate(
     execution: Execution,
 ) -> OutcomeTable:
     """Return the outcome table of the unchanged designs, with the examples of the findings."""
-    with worker_map(execution.workers, execution.dask) as map_over, show_phase("table"):
+    with ExitStack() as stack, show_phase("table"):
+        map_over = stack.enter_context(worker_map(execution.workers, execution.dask))
         columns = {}
         for name, survey in surveys.items():
             evaluator = survey.evaluator.fork()
-            evaluator.map_over = map_over
+            stack.enter_context(evaluator.workers.borrow(map_over))
             columns[name] = DesignTrials(evaluator, designs[name].verdict.survival)
         return tabulate_outcomes(columns, list_example_cases(designs[subject].findings))
 
@@ -261,7 +263,7 @@ def _survey_faults(plan: PagePlan, name: str, execution: Execution) -> _FaultSur
     outcomes = single_faults(design.spec, TRIALS, plan.study.seed, execution, profile)
 
     evaluator = FixEvaluator(design, map, outcomes, profile=profile)
-    with evaluator.use_workers(execution.workers):
+    with evaluator.workers.start(execution.workers):
         verdict = assess_faults(evaluator).verdict
 
     if not verdict.is_sound:  # The annual estimate may still find a flaw.
@@ -346,7 +348,9 @@ def _estimate_fixes(
     # The evaluator estimates changes under the first profile only.
     profiles = list(_collect_profiles(plan))
     first_profile, *other_profiles = profiles
-    annual = _estimate_years(specs, other_profiles, plan, evaluator.map_over, evaluator.design.spec)
+    annual = _estimate_years(
+        specs, other_profiles, plan, evaluator.workers.map_over, evaluator.design.spec
+    )
 
     changed = {}
     for number, (settings, spec) in enumerate(specs.items(), 1):

@@ -5,7 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from sengu.experiments.fixes.candidates.changes import undoes
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.trial_cache import TrialCache
+from sengu.experiments.fmea.differences.variants import Scenario, Settings, Variants
+from sengu.experiments.fmea.differences.year_cache import YearCache
 from sengu.experiments.fmea.trials.failure_modes import FailureMode
 from sengu.experiments.fmea.trials.fault import Fault
 from sengu.experiments.fmea.trials.survey import FaultOutcome
@@ -15,37 +18,41 @@ from sengu.models.base.changes import merge_settings
 from sengu.models.base.system import ProposedChange
 
 
-class ChangedEvaluator(FixEvaluator):
-    """Simulates changes on top of ``settings``. It shares the trials of the original evaluator."""
+class _ChangedVariants(Variants):
+    """The variants of a design with ``settings``; the original variants build them."""
 
-    def __init__(self, original: FixEvaluator, settings: Settings) -> None:
+    def __init__(self, original: Variants, settings: Settings) -> None:
         design = original.apply(settings)
         profile = original.profile_for(design.spec)
-        super().__init__(design, original.map_over, lasts_ns=original.lasts_ns, profile=profile)
-        self.settings = settings
-        self.seeds = original.seeds
-        self._table_seeds = original.seeds[:1] if settings else original.seeds
+        super().__init__(design, original.workers, original.lasts_ns, profile)
         self._original = original
+        self._settings = settings
 
-    def add(self, settings: Settings) -> Settings:
-        """Return the overrides of the original design that include further ones."""
-        return merge_settings(*self.settings, *settings, identify=read_path)
-
-    def is_undone_by(self, change: ProposedChange) -> bool:
-        """Return whether a change takes back one of those made."""
-        return undoes(change, self.settings)
-
-    def _translate(self, scenario: Scenario) -> Scenario:
-        return scenario._replace(settings=self.add(scenario.settings))
+    def translate(self, scenario: Scenario) -> Scenario:
+        """Return the same scenario of the original design."""
+        settings = merge_settings(*self._settings, *scenario.settings, identify=read_path)
+        return scenario._replace(settings=settings)
 
     def build(self, scenario: Scenario) -> DesignSpec | None:
-        return self._original.build(self._translate(scenario))
+        return self._original.build(self.translate(scenario))
 
     def preload(self, scenarios: Sequence[Scenario]) -> None:
-        self._original.preload([self._translate(scenario) for scenario in scenarios])
+        self._original.preload([self.translate(scenario) for scenario in scenarios])
 
     def faults(self, scenario: Scenario) -> dict[Fault, FailureMode]:
-        return self._original.faults(self._translate(scenario))
+        return self._original.faults(self.translate(scenario))
+
+
+class _ChangedTrials(TrialCache):
+    """The trials of `_ChangedVariants`; the original cache simulates and keeps them."""
+
+    def __init__(
+        self, original: TrialCache, variants: _ChangedVariants, table_seeds: range
+    ) -> None:
+        super().__init__(variants, original.seeds)
+        self._table_seeds = table_seeds
+        self._original = original
+        self._translate = variants.translate
 
     def replay(
         self, scenario: Scenario, modes: Iterable[FailureMode], seeds: range | None = None
@@ -55,8 +62,31 @@ class ChangedEvaluator(FixEvaluator):
     def prefetch(self, scenarios: Iterable[Scenario], mode: FailureMode, seeds: range) -> None:
         self._original.prefetch(map(self._translate, scenarios), mode, seeds)
 
-    def _is_race(self, outcome: FaultOutcome | None) -> bool:
-        return self._original._is_race(outcome)
+    def is_race(self, outcome: FaultOutcome | None) -> bool:
+        return self._original.is_race(outcome)
+
+
+class ChangedEvaluator(FixEvaluator):
+    """Simulates changes on top of ``settings``. It shares the trials of the original evaluator."""
+
+    def __init__(self, original: FixEvaluator, settings: Settings) -> None:
+        variants = _ChangedVariants(original.variants, settings)
+        table_seeds = original.seeds[:1] if settings else original.seeds
+        self.settings = settings
+        self.table = ()
+        self.has_fixed_trials = False
+        self.workers = original.workers
+        self.variants = variants
+        self.trials = _ChangedTrials(original.trials, variants, table_seeds)
+        self.years = YearCache(variants, original.seeds.start)
+
+    def add(self, settings: Settings) -> Settings:
+        """Return the overrides of the original design that include further ones."""
+        return merge_settings(*self.settings, *settings, identify=read_path)
+
+    def is_undone_by(self, change: ProposedChange) -> bool:
+        """Return whether a change takes back one of those made."""
+        return undoes(change, self.settings)
 
 
 def merge_changes(changes: Iterable[ProposedChange]) -> Settings:

@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.candidates.changes import candidate_fixes, proposed_changes, undoes
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario, Settings
 from sengu.experiments.fmea.differences.violations import list_violations
 from sengu.models.base.spec.cache import cache_per_design
 
@@ -68,7 +69,7 @@ def count_errors(design: DesignSpec) -> Counter[CheckError]:
 
 def adds_error(evaluator: FixEvaluator, change: ProposedChange) -> bool:
     """Return whether a change gives a design an error that it does not have."""
-    changed = evaluator.build(Scenario(change.settings))
+    changed = evaluator.variants.build(Scenario(change.settings))
     return changed is not None and bool(count_errors(changed) - count_errors(evaluator.design.spec))
 
 
@@ -80,11 +81,11 @@ def list_error_fixes(evaluator: FixEvaluator) -> list[ErrorFix]:
         return []
 
     changes = [*proposed_changes(design, only_for_errors=True), *candidate_fixes(design, ())]
-    evaluator.preload([Scenario(change.settings) for change in changes])
+    evaluator.variants.preload([Scenario(change.settings) for change in changes])
 
     fixes = []
     for change in changes:
-        changed = evaluator.build(Scenario(change.settings))
+        changed = evaluator.variants.build(Scenario(change.settings))
         if changed is not None and count_errors(changed) < errors:
             removed = errors - count_errors(changed)
             fixes.append(ErrorFix(change, tuple(removed)))

@@ -17,7 +17,8 @@ from sengu.experiments.fixes.candidates.changes import (
     may_mitigate,
     select_involved,
 )
-from sengu.experiments.fmea.differences.evaluator import BASELINE, FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import BASELINE, Scenario, Settings
 from sengu.experiments.fmea.trials.clauses import list_stores_by_master
 from sengu.experiments.fmea.trials.fault import lose_host
 from sengu.experiments.fmea.trials.trial_summary import Harm, TrialSummary
@@ -40,11 +41,11 @@ Changes = tuple["ProposedChange", ...]
 def list_fatal_deaths(evaluator: FixEvaluator, settings: Settings = ()) -> list[FailureMode]:
     """Return the losses of masters' hosts that usually keep users down, with some overrides."""
     scenario = Scenario(settings)
-    faults = evaluator.faults(scenario)
-    masters = list_stores_by_master(evaluator.require(scenario))
+    faults = evaluator.variants.faults(scenario)
+    masters = list_stores_by_master(evaluator.variants.require(scenario))
     deaths = filter(None, (faults.get(lose_host(host)) for host in masters))
 
-    outcomes = evaluator.replay(scenario, deaths, evaluator.seeds[:1])
+    outcomes = evaluator.trials.replay(scenario, deaths, evaluator.seeds[:1])
     return [mode for mode, outcome in outcomes.items() if _stays_down(outcome)]
 
 
@@ -54,11 +55,11 @@ def list_likely_fatal_losses(evaluator: FixEvaluator) -> list[FailureMode]:
     rates = evaluator.rates
     losses = [
         mode
-        for fault, mode in evaluator.faults(BASELINE).items()
+        for fault, mode in evaluator.variants.faults(BASELINE).items()
         if fault.is_loss and rates.per_year(fault) and (has_sites or fault.host)
     ]
 
-    outcomes = evaluator.replay(BASELINE, losses, evaluator.seeds[:1])
+    outcomes = evaluator.trials.replay(BASELINE, losses, evaluator.seeds[:1])
     fatal = [mode for mode, outcome in outcomes.items() if _stays_down(outcome)]
     return sorted(fatal, key=lambda mode: -rates.per_year(mode.fault))[:MAX_LOSSES]
 
@@ -71,7 +72,9 @@ def find_first_failovers(evaluator: FixEvaluator, losses: Iterable[FailureMode])
         for change in completed[len(changes) : -1]:
             # A change may alter the cause, and yet be no part of the cure.
             fewer = tuple(other for other in completed if other != change)
-            after = evaluator.replay_one(Scenario(merge_changes(fewer)), loss, evaluator.seeds[:1])
+            after = evaluator.trials.replay_one(
+                Scenario(merge_changes(fewer)), loss, evaluator.seeds[:1]
+            )
             if after and not _stays_down(after):
                 completed = fewer
         changes = completed or changes
@@ -81,13 +84,13 @@ def find_first_failovers(evaluator: FixEvaluator, losses: Iterable[FailureMode])
 def _complete(evaluator: FixEvaluator, made: Changes, death: FailureMode, depth: int) -> Changes:
     """Extend some changes by at most ``depth`` more until they end an outage; empty if none do."""
     current = ChangedEvaluator(evaluator, merge_changes(made))
-    before = current.replay_one(BASELINE, death, evaluator.seeds[:1])
+    before = current.trials.replay_one(BASELINE, death, evaluator.seeds[:1])
     if before is None or not _stays_down(before):
         return made
 
     uncovering = []
     for change in _list_candidates(current, before):
-        after = current.replay_one(Scenario(change.settings), death, evaluator.seeds[:1])
+        after = current.trials.replay_one(Scenario(change.settings), death, evaluator.seeds[:1])
         if after is None:
             continue
         if not _stays_down(after):

@@ -16,7 +16,8 @@ from sengu.experiments.fixes.candidates.changes import (
     may_mitigate,
     proposed_changes,
 )
-from sengu.experiments.fmea.differences.evaluator import BASELINE, FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import BASELINE, Scenario
 from sengu.experiments.fmea.trials.fault import Fault
 from sengu.experiments.fmea.trials.fault_row import fault_row
 from sengu.models.base.changes import combine
@@ -59,7 +60,7 @@ def list_redundant_variants(
     sites: Sequence[str] = (),
 ) -> Iterator[ProposedChange]:
     """Yield the change if it makes no host and none of ``sites`` fatal; else its safe variants."""
-    changed_design = evaluator.build(Scenario(change.settings))
+    changed_design = evaluator.variants.build(Scenario(change.settings))
     if changed_design is None:
         return
 
@@ -73,7 +74,7 @@ def list_redundant_variants(
     critical_targets = [loss.target for loss in fatal_losses]
     for restorer in islice(_propose_restorers(changed_design, fatal_losses), MAX_RESTORERS):
         extended = combine(change, restorer)
-        if not helps(extended) or not evaluator.build(Scenario(extended.settings)):
+        if not helps(extended) or not evaluator.variants.build(Scenario(extended.settings)):
             continue
         if not find_new_fatal_losses(evaluator, extended, critical_targets):
             yield extended
@@ -83,13 +84,13 @@ def find_new_fatal_losses(
     evaluator: FixEvaluator, change: ProposedChange, targets: Container[str]
 ) -> list[Fault]:
     """Return the losses of some targets that only the changed design does not survive."""
-    table = evaluator.faults(BASELINE).items()
+    table = evaluator.variants.faults(BASELINE).items()
     losses = [mode for fault, mode in table if fault.is_loss and fault.target in targets]
 
-    after = evaluator.replay(Scenario(change.settings), losses, evaluator.seeds[:1])
+    after = evaluator.trials.replay(Scenario(change.settings), losses, evaluator.seeds[:1])
     fatal = [mode for mode, outcome in after.items() if not fault_row(outcome).worst.is_brief]
 
-    before = evaluator.replay(BASELINE, fatal)
+    before = evaluator.trials.replay(BASELINE, fatal)
     return [mode.fault for mode, outcome in before.items() if fault_row(outcome).down.is_brief]
 
 

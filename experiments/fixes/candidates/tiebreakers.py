@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.differences.violations import count_violations
 from sengu.models.base.changes import (
     describe_location,
@@ -43,7 +44,7 @@ def lacks_vote(evaluator: FixEvaluator, change: ProposedChange) -> bool:
     """Return whether a valid change buys a third site, and yet leaves a majority at one site."""
     if not change.adds_site:
         return False
-    changed = evaluator.require(Scenario(change.settings))
+    changed = evaluator.variants.require(Scenario(change.settings))
     return len(changed.sites) > 2 and count_majorities(changed) > 0
 
 

@@ -6,8 +6,10 @@ from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
 from sengu.experiments.fmea.differences.changes import is_reduced
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.regressions import Regression
+from sengu.experiments.fmea.differences.screening import screen_change
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.findings.finding import Finding
 from sengu.experiments.fmea.trials.placements import INITIAL
 from sengu.experiments.simulation.maps import count_local_workers
@@ -22,7 +24,9 @@ def replay_worst(
 ) -> FaultOutcome | None:
     """Replay a finding's worst trial with some overrides; None if they are invalid."""
     seeds = range(finding.seed, finding.seed + 1)
-    return evaluator.replay_one(Scenario(settings, finding.placement), finding.outcome.mode, seeds)
+    return evaluator.trials.replay_one(
+        Scenario(settings, finding.placement), finding.outcome.mode, seeds
+    )
 
 
 def prefetch_worst(
@@ -31,17 +35,17 @@ def prefetch_worst(
     """Yield some changes, and prefetch `replay_worst` for two of them per worker."""
     changes = list(changes)
     seeds = range(finding.seed, finding.seed + 1)
-    size = 2 * count_local_workers(evaluator.map_over)
+    size = 2 * count_local_workers(evaluator.workers.map_over)
     for first in range(0, len(changes), size):
         group = changes[first : first + size]
         scenarios = [Scenario(change.settings, finding.placement) for change in group]
-        evaluator.prefetch(scenarios, finding.outcome.mode, seeds)
+        evaluator.trials.prefetch(scenarios, finding.outcome.mode, seeds)
         yield from group
 
 
 def reduces(finding: Finding, evaluator: FixEvaluator, settings: tuple[str, ...]) -> bool:
     """Return whether some overrides reduce the harm of a finding over all its trials."""
-    after = evaluator.replay_one(Scenario(settings, finding.placement), finding.outcome.mode)
+    after = evaluator.trials.replay_one(Scenario(settings, finding.placement), finding.outcome.mode)
     return after is not None and is_reduced(finding.outcome, after, finding.harm)
 
 
@@ -51,7 +55,7 @@ def list_regressions(
     """Return the faults that a change against a finding makes worse, the worst first."""
     regressions = {}
     for placement in dict.fromkeys((INITIAL, finding.placement)):
-        for regression in evaluator.regressions(change, placement):
+        for regression in screen_change(evaluator.trials, change, placement):
             regressions[regression.mode] = regression
     return tuple(sorted(regressions.values(), key=lambda regression: regression.priority))
 
@@ -77,8 +81,8 @@ def list_moves(
 
     # A regression names only its worst harm, which may come on top of the finding's.
     with_other_harm = [mode for mode, cost in similar_costs.items() if cost.harm != finding.harm]
-    unchanged = evaluator.replay(Scenario((), finding.placement), with_other_harm)
-    changed = evaluator.replay(Scenario(change.settings, finding.placement), similar_costs)
+    unchanged = evaluator.trials.replay(Scenario((), finding.placement), with_other_harm)
+    changed = evaluator.trials.replay(Scenario(change.settings, finding.placement), similar_costs)
 
     moves = []
     for mode, after in changed.items():

@@ -14,7 +14,8 @@ from sengu.experiments.fixes.candidates.changes import (
 )
 from sengu.experiments.fixes.causes.finding_trials import replay_worst
 from sengu.experiments.fmea.differences.changes import is_reduced
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.differences.violations import count_violations
 from sengu.experiments.fmea.findings.finding import Finding
 from sengu.models.base.override import parse_override
@@ -105,7 +106,7 @@ def _cures_violation(evaluator: FixEvaluator, change: ProposedChange) -> bool:
     if not violations:
         return False
 
-    changed = evaluator.build(Scenario(change.settings))
+    changed = evaluator.variants.build(Scenario(change.settings))
     if changed is None:
         return False
 

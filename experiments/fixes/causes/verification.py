@@ -18,7 +18,8 @@ from sengu.experiments.fixes.causes.finding_trials import (
 from sengu.experiments.fixes.causes.suspects import (
     list_candidates,
 )
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.findings.finding import Finding
 from sengu.experiments.fmea.findings.finding_builder import describe_harm
 from sengu.experiments.fmea.trials.fault import Fault, lose_host
@@ -60,7 +61,7 @@ def verify_cause(finding: Finding, evaluator: FixEvaluator) -> Finding:
 
     def mean_wait_with(settings: tuple[str, ...]) -> float | None:
         scenario = Scenario(settings, finding.placement)
-        after = evaluator.replay_one(
+        after = evaluator.trials.replay_one(
             scenario, finding.outcome.mode, choose_failover_seeds(evaluator)
         )
         return fmean(trial.total_downtime_s for trial in after.trials) if after else None
@@ -102,7 +103,7 @@ def _isolate_wait(
     Beside a store that is blocked for longer, no timer of this one would shorten the outage.
     """
     scenario = Scenario((), finding.placement)
-    design = evaluator.require(scenario)
+    design = evaluator.variants.require(scenario)
     servers = [each for each in design.programs() if each.system.stores_data]
     master = next((each for each in servers if each.group == store and not each.copies), None)
     if master is None:
@@ -110,8 +111,8 @@ def _isolate_wait(
 
     # The host may also run the other store's master.
     faults = lose_host(master.host), Fault("hang", "process", (master.process, master.host))
-    for mode in filter(None, map(evaluator.faults(scenario).get, faults)):
-        outcome = evaluator.replay(scenario, [mode], evaluator.seeds[:1])[mode]
+    for mode in filter(None, map(evaluator.variants.faults(scenario).get, faults)):
+        outcome = evaluator.trials.replay(scenario, [mode], evaluator.seeds[:1])[mode]
         wait = describe_harm(outcome, "outage", evaluator.design.spec, finding.placement)
         if not wait.reason.factors and wait.reason.mechanism == cause.mechanism:
             return wait

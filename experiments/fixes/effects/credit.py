@@ -28,7 +28,8 @@ if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.fixes.search.sample import Sample
     from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
-    from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Settings
+    from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+    from sengu.experiments.fmea.differences.variants import Settings
     from sengu.experiments.fmea.findings.finding import Finding
     from sengu.models.base.system import ProposedChange
 

@@ -12,7 +12,8 @@ from itertools import islice
 from typing import TYPE_CHECKING
 
 from sengu.experiments.fmea.analysis import find_weaknesses, judge_design
-from sengu.experiments.fmea.differences.evaluator import BASELINE, FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import BASELINE, Scenario, Settings
 from sengu.experiments.fmea.findings.finding_builder import describe_harm
 from sengu.experiments.fmea.findings.weaknesses import MAX_PLACEMENTS, list_weaknesses
 from sengu.experiments.fmea.incidents.harm_groups import METRIC_OF_HARM
@@ -52,7 +53,7 @@ def find_final_survival(
 ) -> Survival:
     """Judge the design with some overrides, given their ``costs`` and the original ``findings``."""
     scenario = Scenario(settings)
-    design = evaluator.require(scenario)
+    design = evaluator.variants.require(scenario)
     opening = _find_opening_survival(evaluator, findings)
 
     tables = _screen_faults(evaluator, settings)
@@ -67,7 +68,7 @@ def find_final_survival(
 
     # A fault of the opening verdict counts even if sound designs share what is left of its harm.
     outcomes = {placement: list(table.values()) for placement, table in tables.items()}
-    profile = evaluator.profile_for(design)
+    profile = evaluator.variants.profile_for(design)
     weaknesses = list_weaknesses(design, profile, outcomes[INITIAL], outcomes)
     flaws = [*remaining, *(weakness for weakness in weaknesses if weakness.is_flaw)]
 
@@ -115,14 +116,14 @@ def _find_new_harms(evaluator: FixEvaluator, fatal: FatalFault, opening: Surviva
     unchanged = Scenario((), fatal.placement)
 
     # Only the steps create this placement, so compare it with all that there were.
-    if evaluator.build(unchanged) is None:
+    if evaluator.variants.build(unchanged) is None:
         for earlier in (*opening.fatal_faults, *opening.limits):
             if earlier.fault == fatal.fault:
                 harms -= _name_fatal_harms(earlier.outcome)
         return harms
 
     # A few trials can miss a harm that was always possible.
-    before = evaluator.replay_one(unchanged, fatal.outcome.mode, evaluator.seeds[:1])
+    before = evaluator.trials.replay_one(unchanged, fatal.outcome.mode, evaluator.seeds[:1])
     if before is None:
         return harms
 
@@ -142,15 +143,19 @@ def _name_fatal_harms(outcome: FaultOutcome) -> set[HarmKind]:
 
 def _find_opening_survival(evaluator: FixEvaluator, findings: Sequence[Finding]) -> Survival:
     """Return the verdict on the unchanged design, from the trials that the evaluator has cached."""
-    outcomes = list(evaluator.replay(BASELINE, _list_table_faults(evaluator, BASELINE)).values())
+    outcomes = list(
+        evaluator.trials.replay(BASELINE, _list_table_faults(evaluator, BASELINE)).values()
+    )
     weaknesses = find_weaknesses(evaluator, outcomes)
     rated = [finding for finding in findings if finding.annual]
     return judge_design(evaluator, outcomes, weaknesses, rated).survival
 
 
 def _list_table_faults(evaluator: FixEvaluator, scenario: Scenario) -> Sequence[FailureMode]:
-    design = evaluator.require(scenario)
-    return possible_faults(design, evaluator.lasts_ns, evaluator.profile_for(design))
+    design = evaluator.variants.require(scenario)
+    return possible_faults(
+        design, evaluator.variants.lasts_ns, evaluator.variants.profile_for(design)
+    )
 
 
 def _screen_faults(evaluator: FixEvaluator, settings: Settings) -> _Tables:
@@ -172,7 +177,7 @@ def _screen_placement(
     evaluator: FixEvaluator, scenario: Scenario
 ) -> dict[FailureMode, FaultOutcome]:
     """Simulate the faults that a verdict tries in a placement."""
-    design = evaluator.build(scenario)
+    design = evaluator.variants.build(scenario)
     if design is None:
         return {}
 
@@ -180,9 +185,9 @@ def _screen_placement(
     if is_initial:
         modes = _list_table_faults(evaluator, scenario)
     else:
-        faults = evaluator.faults(scenario)
+        faults = evaluator.variants.faults(scenario)
         modes = [mode for fault, mode in faults.items() if fault.depends_on_placement]
-    table = evaluator.replay(scenario, modes, evaluator.seeds[:1])
+    table = evaluator.trials.replay(scenario, modes, evaluator.seeds[:1])
 
     suspects = []
     for mode, outcome in table.items():
@@ -190,7 +195,7 @@ def _screen_placement(
         is_named = is_slow_loss or bool(_name_fatal_harms(outcome))
         if is_named or (is_initial and _may_race(outcome, design)):
             suspects.append(mode)
-    return table | evaluator.replay(scenario, suspects)
+    return table | evaluator.trials.replay(scenario, suspects)
 
 
 def _may_race(outcome: FaultOutcome, design: DesignSpec) -> bool:
@@ -207,14 +212,16 @@ def _replay_fatal(
 ) -> Iterator[tuple[Placement, FaultOutcome]]:
     """Yield the trials of a fatal fault of the unchanged design, wherever the steps move it."""
     placements = [fatal.placement]
-    if evaluator.build(Scenario(settings, fatal.placement)) is None:  # The replica has moved.
+    if (
+        evaluator.variants.build(Scenario(settings, fatal.placement)) is None
+    ):  # The replica has moved.
         placements = [other for other in reached if other.store in fatal.placement.moves]
 
     for placement in placements:
         scenario = Scenario(settings, placement)
         modes = [fatal.outcome.mode, *_follow_programs(evaluator, scenario, fatal)]
 
-        for outcome in evaluator.replay(scenario, modes).values():
+        for outcome in evaluator.trials.replay(scenario, modes).values():
             yield placement, outcome
 
 
@@ -222,7 +229,7 @@ def _follow_programs(
     evaluator: FixEvaluator, scenario: Scenario, fatal: FatalFault
 ) -> list[FailureMode]:
     """Return the same fault on the hosts to which the programs of its target have moved."""
-    design = evaluator.build(scenario)
+    design = evaluator.variants.build(scenario)
     if design is None:
         return []
 
@@ -241,7 +248,9 @@ def _follow_programs(
         if group in moved_groups and (process, host) not in before:
             names = (process, host) if fault.sort == "process" else (host,)
             counterparts.append(fault._replace(names=names))
-    return [mode for other, mode in evaluator.faults(scenario).items() if other in counterparts]
+    return [
+        mode for other, mode in evaluator.variants.faults(scenario).items() if other in counterparts
+    ]
 
 
 def _locate_programs(design: DesignSpec) -> dict[tuple[str, str], tuple[str, str]]:

@@ -14,8 +14,9 @@ from sengu.experiments.fixes.effects.error_line import describe_errors
 from sengu.experiments.fixes.effects.final_survival import find_final_survival
 from sengu.experiments.fixes.effects.rises import AnnualRise, find_rises
 from sengu.experiments.fixes.steps.costs import replay_costs
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.regressions import Regression
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.incidents.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.trials.failure_modes import QUICK_RESTART
 from sengu.experiments.fmea.trials.fault_row import PERSON, fault_row
@@ -245,8 +246,8 @@ def find_residual(
 def _find_costs(evaluator: FixEvaluator, steps: Sequence[PlanStep]) -> tuple[RemainingCost, ...]:
     """Return the costs that the later steps leave, each under the last step that has it."""
     settings = steps[-1].settings
-    design = evaluator.require(Scenario(settings))
-    rates = FaultRates(design, evaluator.profile_for(design))
+    design = evaluator.variants.require(Scenario(settings))
+    rates = FaultRates(design, evaluator.variants.profile_for(design))
     costs: dict[FailureMode, RemainingCost] = {}
     for number, step in reversed([*enumerate(steps, 1)]):
         for cost in replay_costs(evaluator, step, settings, rates):

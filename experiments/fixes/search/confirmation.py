@@ -11,13 +11,14 @@ from sengu.experiments.fixes.search.forward_pass import StepSearch
 from sengu.experiments.fixes.search.race import MIN_GAIN_S
 from sengu.experiments.fixes.steps.step import PlanStep, PlanSteps, get_settings, list_new_steps
 from sengu.experiments.fmea.differences.annual_effect import AnnualEffect, price_hosts_s, weigh_year
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Settings
 
 
 def estimate_effect(evaluator: FixEvaluator, settings: Settings) -> AnnualEffect:
     """Return the annual estimates without and with some overrides, and show the progress."""
     with show_phase("annual estimate of the changes") as set_share:
-        return evaluator.confirm(settings, set_share)
+        return evaluator.years.confirm(settings, set_share)
 
 
 def confirm_first(

@@ -15,7 +15,7 @@ from sengu.experiments.fixes.steps.dependencies import list_lasting_harms, list_
 from sengu.experiments.fixes.steps.step import PlanStep, PlanSteps, append_restated
 from sengu.experiments.fixes.steps.vetoes import Veto
 from sengu.experiments.fmea.differences.annual_effect import HOST_GAIN_S, AnnualEffect, Objection
-from sengu.experiments.fmea.differences.evaluator import Settings
+from sengu.experiments.fmea.differences.variants import Settings
 from sengu.models.base.system import ChangeKind
 
 
@@ -71,7 +71,7 @@ def _find_objection(search: StepSearch, step: PlanStep, without: Settings) -> Ob
     required_s = max(MIN_GAIN_S, step.purchases * search.history.host_price_s)
     large_gain_s = required_s + HOST_GAIN_S
 
-    (rough_year,) = search.evaluator.estimate_years(without, rough=True)
+    (rough_year,) = search.evaluator.years.estimate(without, rough=True)
     effect = AnnualEffect(before=rough_year, after=year)
     if effect.better and effect.net_gain_s >= large_gain_s:
         return ""

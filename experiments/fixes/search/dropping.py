@@ -22,8 +22,10 @@ from sengu.experiments.fixes.steps.step import (
     list_placements,
 )
 from sengu.experiments.fixes.steps.vetoes import find_veto
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.remedy import Remedy
+from sengu.experiments.fmea.differences.screening import list_worse_faults
+from sengu.experiments.fmea.differences.variants import Scenario, Settings
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.changes import combine
 from sengu.models.base.system import ProposedChange
@@ -101,7 +103,7 @@ def find_shortfall_s(
     left_s = float(harms_s.sum())
 
     # Staying takes less than entering, so that sampling error does not drop a step at once.
-    design = search.evaluator.require(Scenario(without))
+    design = search.evaluator.variants.require(Scenario(without))
     avoidable_s = float(select_avoidable(newest, design, harms_s).sum())
     required_s = purchases * search.history.host_price_s
     if purchases >= 0:
@@ -138,7 +140,7 @@ def _can_drop(search: StepSearch, step: PlanStep, settings: Settings, *, without
 
     # The drop is checked like a step that leads from one design to the other.
     for placement in list_placements(search.findings):
-        costs = evaluator.list_worse_faults(without, settings, placement)
+        costs = list_worse_faults(evaluator.trials, without, settings, placement)
         remedy = Remedy(step.remedy.change, regressions=tuple(costs))
         if find_veto(evaluator, PlanStep(remedy, without, example=None), gain_s=-worth_s):
             return False
@@ -158,9 +160,9 @@ def omit_step(evaluator: FixEvaluator, steps: PlanSteps, index: int) -> Remainde
     settings = get_settings(steps[:index])
     for previous, step in pairwise(steps[index:]):
         changed = ChangedEvaluator(evaluator, settings)
-        old_design = evaluator.require(Scenario(previous.settings))
+        old_design = evaluator.variants.require(Scenario(previous.settings))
         change = choose_hosts_again(step.remedy.change, old_design, changed.design.spec)
-        if changed.build(Scenario(change.settings)) is None:
+        if changed.variants.build(Scenario(change.settings)) is None:
             return None
 
         changes.append(change)

@@ -17,7 +17,8 @@ from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.search.incident_sample import IncidentSample
 from sengu.experiments.fixes.search.sample import Sample
 from sengu.experiments.fmea.differences.annual_effect import weigh_year
-from sengu.experiments.fmea.differences.evaluator import BASELINE, FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import BASELINE, Scenario, Settings
 from sengu.experiments.fmea.findings.weaknesses import screen_placements
 from sengu.experiments.fmea.incidents.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.trials.placements import INITIAL, Placement
@@ -79,7 +80,7 @@ class FaultSample(Sample):
         annual_s = weigh_year(year.restrict_to(faults)) if year and faults else 0.0
         if total_s and annual_s:
             self._per_year *= annual_s / total_s
-        self.exposures_s = self._per_year * to_seconds(evaluator.lasts_ns)
+        self.exposures_s = self._per_year * to_seconds(evaluator.variants.lasts_ns)
 
     def _simulate(
         self, requests: Mapping[Settings, list[int]], base: Settings
@@ -91,11 +92,13 @@ class FaultSample(Sample):
                 numbers_of[Scenario(settings, case.placement)][case.mode] = number
 
         evaluator = self._evaluator
-        evaluator.preload(list(numbers_of))
+        evaluator.variants.preload(list(numbers_of))
 
         harms = {}
         for scenario, number_of in numbers_of.items():
-            for mode, outcome in evaluator.replay(scenario, number_of, evaluator.seeds[:1]).items():
+            for mode, outcome in evaluator.trials.replay(
+                scenario, number_of, evaluator.seeds[:1]
+            ).items():
                 harms[scenario.settings, number_of[mode]] = _weigh(outcome.trials[0])
         return harms.items()
 
@@ -105,7 +108,7 @@ def _list_rated_faults(evaluator: FixEvaluator) -> Iterator[RatedFault]:
     rates = evaluator.rates
     all_placements = [INITIAL, *screen_placements(evaluator)]
 
-    for fault, mode in evaluator.faults(BASELINE).items():
+    for fault, mode in evaluator.variants.faults(BASELINE).items():
         placements = all_placements if fault.depends_on_placement else [INITIAL]
         per_year = rates.per_year(fault) / len(placements)
         if per_year:

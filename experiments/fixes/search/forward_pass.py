@@ -18,7 +18,8 @@ from sengu.experiments.fixes.search.sample import Sample
 from sengu.experiments.fixes.steps.step import PlanSteps, check_step, get_settings
 from sengu.experiments.fixes.steps.vetoes import Veto, find_veto
 from sengu.experiments.fmea.differences.annual_effect import price_hosts_s
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Settings
 from sengu.experiments.fmea.findings.finding import Finding
 from sengu.models.base.system import ProposedChange
 

@@ -29,7 +29,8 @@ from sengu.experiments.annual.setup import Setup
 from sengu.experiments.annual.sources import IncidentSource, list_sources
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fixes.search.sample import Sample
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario, Settings
 from sengu.experiments.fmea.trials.placements import Placement, locate_masters
 from sengu.experiments.spec.parts import SHARED, DesignParts
 from sengu.experiments.spec.profile import ProfileSpec
@@ -133,7 +134,7 @@ class IncidentSample(Sample):
 
     def __init__(self, evaluator: FixEvaluator, year: YearlyTotal, settings: Settings = ()) -> None:
         super().__init__(year, settings)
-        self._design = evaluator.require(Scenario(settings))
+        self._design = evaluator.variants.require(Scenario(settings))
         self._evaluator = evaluator
         self._sources: dict[_Layout, dict[str, IncidentSource]] = {}
         self._originals = {fault.name: fault.source for fault in year.faults}
@@ -187,24 +188,24 @@ class IncidentSample(Sample):
 
         self._uses.update(incident.setup for incident in incidents.values())
         jobs = [self._share_world(incident) for incident in incidents.values()]
-        harms = self._evaluator.map_over(_simulate, jobs)
+        harms = self._evaluator.workers.map_over(_simulate, jobs)
         return zip(incidents, harms, strict=True)
 
     def _load(self, scenarios: Sequence[Scenario]) -> None:
         """Load some designs, and the sources of each of their layouts."""
         evaluator = self._evaluator
-        evaluator.preload(scenarios)
+        evaluator.variants.preload(scenarios)
 
         points: dict[_Layout, tuple[DesignSpec, ProfileSpec]] = {}
         for scenario in dict.fromkeys(scenarios):
-            design = evaluator.build(scenario)
+            design = evaluator.variants.build(scenario)
             if design is None:
                 continue
             layout = _read_layout(scenario.settings, design)
             if layout not in self._sources:
-                points.setdefault(layout, (design, evaluator.profile_for(design)))
+                points.setdefault(layout, (design, evaluator.variants.profile_for(design)))
 
-        map_over = evaluator.map_over if evaluator.can_load_in_workers else map
+        map_over = evaluator.workers.map_over if evaluator.variants.can_load_in_workers else map
         sources = map_over(_name_sources, points.values())
         self._sources.update(zip(points, sources, strict=True))
 
@@ -217,8 +218,8 @@ class IncidentSample(Sample):
         if settings == base or not numbers:
             return numbers
 
-        design = self._evaluator.build(Scenario(settings))
-        base_design = self._evaluator.build(Scenario(base))
+        design = self._evaluator.variants.build(Scenario(settings))
+        base_design = self._evaluator.variants.build(Scenario(base))
         assert design is not None and base_design is not None
         parts = DesignParts(design)
         changed_parts = parts.changed_from(base_design) | {SHARED}
@@ -232,7 +233,7 @@ class IncidentSample(Sample):
     def _make_incident(self, settings: Settings, case: Case) -> Incident | None:
         """Return a case in a changed design; None if that is invalid, or lacks its target."""
         evaluator = self._evaluator
-        design = evaluator.build(Scenario(settings, case.placement))
+        design = evaluator.variants.build(Scenario(settings, case.placement))
         if design is None:
             return None
 
@@ -240,7 +241,7 @@ class IncidentSample(Sample):
         if not all(name in sources for name in case.sources):
             return None
 
-        setup = Setup(design, evaluator.profile_for(design), evaluator.seeds.start)
+        setup = Setup(design, evaluator.variants.profile_for(design), evaluator.seeds.start)
         first = self._spare_new_hosts(case.first, sources[case.first.source])
         return Incident(setup, frozenset(), History(0), first, case.second)
 

@@ -22,7 +22,7 @@ from sengu.experiments.fixes.candidates.redundancy import (
 from sengu.experiments.fixes.candidates.tiebreakers import lacks_vote
 from sengu.experiments.fixes.search.incident_sample import draw_systematically
 from sengu.experiments.fixes.search.sample import Sample
-from sengu.experiments.fmea.differences.evaluator import Scenario, Settings
+from sengu.experiments.fmea.differences.variants import Scenario, Settings
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.models.base.system import ProposedChange
 
@@ -174,7 +174,7 @@ class Race:
             if numbers and not evaluator.is_undone_by(change):
                 untried[change] = numbers
 
-        evaluator.preload([Scenario(change.settings) for change in untried])
+        evaluator.variants.preload([Scenario(change.settings) for change in untried])
         cases_of = {change: untried[change] for change in untried if self._is_allowed(change)}
 
         requests = {evaluator.add(change.settings): numbers for change, numbers in cases_of.items()}
@@ -223,7 +223,7 @@ class Race:
     def _is_allowed(self, change: ProposedChange) -> bool:
         if self._evaluator.is_undone_by(change):
             return False
-        return self._evaluator.build(Scenario(change.settings)) is not None
+        return self._evaluator.variants.build(Scenario(change.settings)) is not None
 
     def _complete(self, finalist: Finalist) -> Iterator[Finalist]:
         """Yield the forms of a change that add no single point of failure."""

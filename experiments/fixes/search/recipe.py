@@ -31,7 +31,8 @@ from sengu.experiments.fixes.candidates.redundancy import (
     preserve_redundancy,
 )
 from sengu.experiments.fixes.candidates.tiebreakers import count_majorities, list_monitor_moves
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario, Settings
 from sengu.experiments.spec.catalogue import read_path
 from sengu.models.base.changes import list_new_hosts
 from sengu.models.base.system import ChangeKind, ProposedChange
@@ -125,7 +126,7 @@ def _complete(evaluator: FixEvaluator, recipe: Recipe, may_spread: _Filter) -> R
             return False
         if adds_second_site(current.design.spec, change):
             return False
-        return current.build(Scenario(change.settings)) is not None
+        return current.variants.build(Scenario(change.settings)) is not None
 
     while not recipe.options:
         spread = _find_spread(current, lambda change: may_spread(change) and is_allowed(change))
@@ -151,7 +152,7 @@ def _find_spread(evaluator: ChangedEvaluator, is_allowed: _Filter) -> ProposedCh
     for change in (*proposed_changes(design), *list_monitor_moves(design)):
         if change.against != "outage" or not is_allowed(change):
             continue
-        changed = evaluator.require(Scenario(change.settings))
+        changed = evaluator.variants.require(Scenario(change.settings))
         left = _count_weak_parts(changed)
 
         # With a single site left, no site counts as weak, but nothing is spread.

@@ -21,7 +21,7 @@ from sengu.experiments.fixes.search.required_steps import add_required_steps
 from sengu.experiments.fixes.search.sample import Sample
 from sengu.experiments.fixes.steps.step import PlanSteps, get_settings
 from sengu.experiments.fmea.differences.annual_effect import weigh_year
-from sengu.experiments.fmea.differences.evaluator import Scenario, Settings
+from sengu.experiments.fmea.differences.variants import Scenario, Settings
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.study.annual_study import estimate_year
 
@@ -34,7 +34,7 @@ def sample_recipe(search: StepSearch, recipe: Recipe) -> Recipe:
     evaluator = search.evaluator
     first = search.sample
     gains_s = (first.measure(()) - first.measure(recipe.settings)).clip(min=0)
-    design = evaluator.require(Scenario(recipe.settings))
+    design = evaluator.variants.require(Scenario(recipe.settings))
 
     # Single faults miss some gains, such as a supervisor's. The recipe's own year may show them.
     may_gain = gains_s.sum() >= MIN_GAIN_S or not first.has_overlaps
@@ -46,11 +46,11 @@ def sample_recipe(search: StepSearch, recipe: Recipe) -> Recipe:
     # No figure of that year is printed, so a rough estimate will do.
     year = estimate_year(
         design,
-        evaluator.profile_for(design),
+        evaluator.variants.profile_for(design),
         evaluator.seeds.start,
         rough=True,
         relative_to=first.year,
-        map_over=evaluator.map_over,
+        map_over=evaluator.workers.map_over,
     )
     sample = draw_sample(evaluator, year, recipe.settings)
     if sample.cases:

@@ -34,7 +34,8 @@ from sengu.experiments.fixes.steps.fatal_losses import is_cured, replay_losses
 from sengu.experiments.fixes.steps.step import PlanStep, PlanSteps, check_step
 from sengu.experiments.fixes.steps.vetoes import find_veto
 from sengu.experiments.fmea.differences.annual_effect import HOST_GAIN_S
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario, Settings
 from sengu.experiments.fmea.trials.clauses import hosts_of_masters
 from sengu.experiments.fmea.trials.failure_modes import FailureMode
 from sengu.experiments.fmea.trials.fault import lose_host, lose_site
@@ -73,7 +74,9 @@ def end_constant_split(search: StepSearch) -> PlanSteps:
     evaluator = search.apply(())
     design = evaluator.design.spec
     for change in (*candidate_fixes(design, ("split brain",)), *guessed_fixes(design)):
-        changed = None if change.changes_topology else evaluator.build(Scenario(change.settings))
+        changed = (
+            None if change.changes_topology else evaluator.variants.build(Scenario(change.settings))
+        )
         if changed is None or splits_without_faults(changed):
             continue
 
@@ -85,8 +88,8 @@ def end_constant_split(search: StepSearch) -> PlanSteps:
 
 def is_needed(evaluator: FixEvaluator, settings: Settings, *, without: Settings) -> bool:
     """Return whether a design has one more error, or a far slower failover, ``without`` a step."""
-    errors = count_errors(evaluator.require(Scenario(settings)))
-    if count_errors(evaluator.require(Scenario(without))) - errors:
+    errors = count_errors(evaluator.variants.require(Scenario(settings)))
+    if count_errors(evaluator.variants.require(Scenario(without))) - errors:
         return True
 
     slow_failovers = _list_slow_failovers(evaluator, without)
@@ -158,7 +161,7 @@ def _removes_slow_trials(evaluator: ChangedEvaluator, upgrade: ProposedChange) -
     losses = [lose_host(host) for host in upgrade.struck]
     losses += [lose_site(hosts[host].site) for host in upgrade.struck]
 
-    modes = evaluator.faults(Scenario())
+    modes = evaluator.variants.faults(Scenario())
     for mode in filter(None, map(modes.get, losses)):
         slow_trials = _count_slow_trials(evaluator, (), mode)
         if (
@@ -172,7 +175,7 @@ def _removes_slow_trials(evaluator: ChangedEvaluator, upgrade: ProposedChange) -
 def _count_slow_trials(evaluator: FixEvaluator, settings: Settings, loss: FailureMode) -> int:
     """Count the slow or fatal trials of a loss, among enough to show a rare defect."""
     seeds = range(evaluator.seeds.start, evaluator.seeds.start + CLEAN_TRIALS)
-    outcome = evaluator.replay_one(Scenario(settings), loss, seeds)
+    outcome = evaluator.trials.replay_one(Scenario(settings), loss, seeds)
     if outcome is None:
         return CLEAN_TRIALS
     return sum(trial.before_repair_s > SLOW_S for trial in outcome.trials)
@@ -180,11 +183,11 @@ def _count_slow_trials(evaluator: FixEvaluator, settings: Settings, loss: Failur
 
 def _list_slow_failovers(evaluator: FixEvaluator, settings: Settings) -> list[Failover]:
     scenario = Scenario(settings)
-    design = evaluator.require(scenario)
+    design = evaluator.variants.require(scenario)
     deaths = {lose_host(host) for host in hosts_of_masters(design)}
-    modes = [mode for fault, mode in evaluator.faults(scenario).items() if fault in deaths]
+    modes = [mode for fault, mode in evaluator.variants.faults(scenario).items() if fault in deaths]
 
-    failovers = list_failovers(design, evaluator.replay(scenario, modes).values())
+    failovers = list_failovers(design, evaluator.trials.replay(scenario, modes).values())
     return [failover for failover in failovers if failover.typical.seconds > MAX_FAILOVER_S]
 
 
@@ -197,11 +200,13 @@ def _list_shortening(evaluator: ChangedEvaluator, failover: Failover) -> Iterato
     seeds = range(seed, seed + 1)
 
     changes = _list_settings(evaluator, failover.fault.target)
-    evaluator.prefetch([Scenario(change.settings) for change in changes], outcome.mode, seeds)
+    evaluator.trials.prefetch(
+        [Scenario(change.settings) for change in changes], outcome.mode, seeds
+    )
 
     shorter_s = {}
     for change in changes:
-        after = evaluator.replay_one(Scenario(change.settings), outcome.mode, seeds)
+        after = evaluator.trials.replay_one(Scenario(change.settings), outcome.mode, seeds)
         if after and after.trials[0].before_repair_s < NEARLY * median_s:
             shorter_s[change] = after.trials[0].before_repair_s
 
@@ -232,7 +237,7 @@ def _select_free(
 
 
 def _is_halved(evaluator: FixEvaluator, failover: Failover, settings: Settings) -> bool:
-    after = evaluator.replay_one(Scenario(settings), failover.outcome.mode)
+    after = evaluator.trials.replay_one(Scenario(settings), failover.outcome.mode)
     if after is None:
         return False
 

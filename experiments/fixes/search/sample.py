@@ -12,7 +12,7 @@ from sengu.experiments.annual.harm import WEIGHTS_S, Floats
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
-    from sengu.experiments.fmea.differences.evaluator import Settings
+    from sengu.experiments.fmea.differences.variants import Settings
 
 
 class SampleCase(Protocol):

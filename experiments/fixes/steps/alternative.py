@@ -13,8 +13,9 @@ from sengu.experiments.fixes.steps.costs import list_final_costs
 from sengu.experiments.fixes.steps.fatal_losses import is_cured, replay_losses
 from sengu.experiments.fixes.steps.ordering import sort_steps
 from sengu.experiments.fixes.steps.step import PlanSteps, count_purchases, get_settings, make_steps
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.regressions import Regression
+from sengu.experiments.fmea.differences.variants import Scenario, Settings
 from sengu.experiments.fmea.trials.placements import INITIAL, Placement
 from sengu.experiments.fmea.verdict.failovers import choose_failover_seeds
 from sengu.experiments.fmea.verdict.survival import FatalLosses
@@ -84,7 +85,7 @@ def find_alternative(
                 return None
 
         costs = list_final_costs(evaluator, settings, placements)
-        year = evaluator.confirm(settings, set_share).after
+        year = evaluator.years.confirm(settings, set_share).after
 
     ordered = sort_steps(evaluator, make_steps(evaluator, changes))
     purchases = count_purchases(evaluator, settings)
@@ -106,7 +107,7 @@ def _can_add(
     made = merge_changes(changes)
     if change.changes_topology or set(change.settings) <= set(made) or undoes(change, made):
         return False
-    return evaluator.build(Scenario(merge_changes([*changes, change]))) is not None
+    return evaluator.variants.build(Scenario(merge_changes([*changes, change]))) is not None
 
 
 def _cures_site(

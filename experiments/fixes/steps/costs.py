@@ -13,8 +13,10 @@ from typing import Final
 
 from sengu.experiments.fixes.steps.step import PlanStep, PlanSteps, get_settings
 from sengu.experiments.fmea.differences.changes import is_reduced, worsened_harm
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.regressions import Regression, find_regression
+from sengu.experiments.fmea.differences.screening import list_worse_faults
+from sengu.experiments.fmea.differences.variants import Scenario, Settings
 from sengu.experiments.fmea.trials.failure_modes import FailureMode
 from sengu.experiments.fmea.trials.fault_row import fault_row
 from sengu.experiments.fmea.trials.placements import Placement
@@ -31,7 +33,7 @@ def list_final_costs(
     """Return the single faults that are worse with some overrides than without; the worst first."""
     costs: list[Regression] = []
     for placement in placements:
-        costs += evaluator.list_worse_faults(settings, (), placement)
+        costs += list_worse_faults(evaluator.trials, settings, (), placement)
 
     by_fault: dict[FailureMode, Regression] = {}
     for cost in sorted(costs, key=lambda cost: cost.priority):
@@ -61,7 +63,9 @@ def _find_origin(evaluator: FixEvaluator, steps: PlanSteps, cost: Regression) ->
     seeds = evaluator.seeds if needs_all_seeds else evaluator.seeds[:1]
 
     def has_cost(step: PlanStep) -> bool:
-        outcome = evaluator.replay_one(Scenario(step.settings, cost.placement), cost.mode, seeds)
+        outcome = evaluator.trials.replay_one(
+            Scenario(step.settings, cost.placement), cost.mode, seeds
+        )
         return outcome is not None and _appears_in(cost, outcome)
 
     return bisect_left(steps, True, hi=len(steps) - 1, key=has_cost)
@@ -75,13 +79,15 @@ def replay_cost(
     An intermittent cost is tried until it appears, at most `CLEAN_TRIALS` times.
     """
     scenario = Scenario(settings, cost.placement)
-    outcome = evaluator.replay_one(scenario, cost.mode)
+    outcome = evaluator.trials.replay_one(scenario, cost.mode)
     if outcome is None or not _is_intermittent(cost):
         return outcome
 
     while len(outcome.trials) < CLEAN_TRIALS and not _appears_in(cost, outcome):
         unused_seeds = range(outcome.seeds.stop, outcome.first_seed + CLEAN_TRIALS)
-        batch = evaluator.replay(scenario, [cost.mode], unused_seeds[:BATCH_SEEDS])[cost.mode]
+        batch = evaluator.trials.replay(scenario, [cost.mode], unused_seeds[:BATCH_SEEDS])[
+            cost.mode
+        ]
         all_trials = outcome.trials + batch.trials
         outcome = replace(batch, first_seed=outcome.first_seed, trials=all_trials)
     return outcome
@@ -102,11 +108,11 @@ def replay_costs(
         if cost in step.remedy.main_costs:
             after = replay_cost(evaluator, settings, cost)
         else:
-            after = evaluator.replay_one(scenario, cost.mode)
+            after = evaluator.trials.replay_one(scenario, cost.mode)
         if after is None:
             continue
 
-        design = evaluator.require(scenario)
+        design = evaluator.variants.require(scenario)
         remaining = find_regression(cost.before, after, cost.placement, design, rates)
         if remaining:
             yield remaining

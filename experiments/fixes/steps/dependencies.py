@@ -9,7 +9,8 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fixes.steps.step import PlanSteps, get_settings
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario, Settings
 from sengu.experiments.fmea.verdict.survival import select_lasting_trials
 
 if TYPE_CHECKING:
@@ -74,11 +75,11 @@ def list_new_fatal_losses(
 def list_lasting_harms(evaluator: FixEvaluator, settings: Settings) -> list[LastingHarm]:
     """Return the lasting harms of one trial of each loss and partition."""
     scenario = Scenario(settings)
-    faults = evaluator.faults(scenario).items()
+    faults = evaluator.variants.faults(scenario).items()
     modes = [mode for fault, mode in faults if fault.depends_on_placement]
 
     harms = []
-    for mode, outcome in evaluator.replay(scenario, modes, evaluator.seeds[:1]).items():
+    for mode, outcome in evaluator.trials.replay(scenario, modes, evaluator.seeds[:1]).items():
         harms += [LastingHarm(mode.fault, harm) for harm in select_lasting_trials(outcome)]
     return harms
 
@@ -92,7 +93,7 @@ def _list_added_harms(
         if lasting in known:
             continue
 
-        mode = evaluator.faults(Scenario(after))[lasting.fault]
+        mode = evaluator.variants.faults(Scenario(after))[lasting.fault]
         old_count = _count_trials(evaluator, before, mode, lasting.harm)
         new_count = _count_trials(evaluator, after, mode, lasting.harm)
         if new_count - old_count >= min(_MIN_NEW_TRIALS, len(evaluator.seeds)):
@@ -103,6 +104,6 @@ def _count_trials(
     evaluator: FixEvaluator, settings: Settings, mode: FailureMode, harm: HarmKind
 ) -> int:
     """Count the trials of a fault in which a harm lasts; 0 if the design lacks its target."""
-    outcome = evaluator.replay_one(Scenario(settings), mode)
+    outcome = evaluator.trials.replay_one(Scenario(settings), mode)
     lasting = select_lasting_trials(outcome).get(harm) if outcome else None
     return len(lasting.trials) if lasting else 0

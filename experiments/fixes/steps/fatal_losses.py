@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from itertools import islice
 
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario, Settings
 from sengu.experiments.fmea.findings.weaknesses import MAX_PLACEMENTS
 from sengu.experiments.fmea.trials.fault_row import fault_row
 from sengu.experiments.fmea.trials.placements import INITIAL, reached_placements
@@ -22,19 +23,21 @@ def replay_losses(
     placements = [INITIAL]
     for placement in islice(placements, 1 + MAX_PLACEMENTS):
         scenario = Scenario(settings, placement)
-        losses = [mode for fault, mode in evaluator.faults(scenario).items() if fault.is_loss]
-        table = evaluator.replay(scenario, losses, first_seed)
+        losses = [
+            mode for fault, mode in evaluator.variants.faults(scenario).items() if fault.is_loss
+        ]
+        table = evaluator.trials.replay(scenario, losses, first_seed)
         placements += [new for new in reached_placements(table.values()) if new not in placements]
 
         site_losses = [mode for mode in losses if mode.fault.sort == "site"]
-        table |= evaluator.replay(scenario, site_losses, site_seeds or first_seed)
+        table |= evaluator.trials.replay(scenario, site_losses, site_seeds or first_seed)
         tables[placement] = list(table.values())
 
-    return judge_losses(evaluator.require(Scenario(settings)), tables)
+    return judge_losses(evaluator.variants.require(Scenario(settings)), tables)
 
 
 def is_cured(evaluator: FixEvaluator, settings: Settings, loss: FatalFault) -> bool:
     """Return whether other overrides end the harm of a fatal loss, in one trial."""
     scenario = Scenario(settings, loss.placement)
-    after = evaluator.replay_one(scenario, loss.outcome.mode, evaluator.seeds[:1])
+    after = evaluator.trials.replay_one(scenario, loss.outcome.mode, evaluator.seeds[:1])
     return after is not None and not fault_row(after).is_lasting

@@ -8,7 +8,8 @@ from itertools import product
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.candidates.subjects import split_subjects
 from sengu.experiments.fixes.steps.step import PlanStep, PlanSteps, count_purchases, restate_step
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario, Settings
 from sengu.experiments.spec.overrides import read_override
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ChangeKind, ProposedChange
@@ -37,7 +38,7 @@ def sort_steps(evaluator: FixEvaluator, steps: PlanSteps) -> PlanSteps:
 def _split_steps(evaluator: FixEvaluator, steps: PlanSteps) -> Iterator[PlanStep]:
     before: Settings = ()
     for step in steps:
-        design = evaluator.require(Scenario(before))
+        design = evaluator.variants.require(Scenario(before))
         for change in split_subjects(step.remedy.change, design):
             yield step._replace(remedy=step.remedy._replace(change=change))
         before = step.settings
@@ -69,7 +70,7 @@ def _choose_next(evaluator: ChangedEvaluator, changes: Sequence[ProposedChange])
             break
 
         builds_on_another = any(_overlap(change, earlier) for earlier in changes[:index])
-        if builds_on_another or evaluator.build(Scenario(change.settings)) is None:
+        if builds_on_another or evaluator.variants.build(Scenario(change.settings)) is None:
             continue
 
         buys = max(count_purchases(evaluator, change.settings)) > 0

@@ -11,8 +11,10 @@ from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.candidates.changes import omit_applied
 from sengu.experiments.fixes.causes.finding_trials import list_moves, list_regressions, replay_worst
 from sengu.experiments.fmea.differences.changes import measure_alike
-from sengu.experiments.fmea.differences.evaluator import BASELINE, FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.remedy import Remedy
+from sengu.experiments.fmea.differences.screening import screen_change
+from sengu.experiments.fmea.differences.variants import BASELINE, Scenario, Settings
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
 from sengu.experiments.fmea.findings.finding_builder import describe_harm
 from sengu.experiments.fmea.incidents.harm_groups import METRIC_OF_HARM
@@ -107,7 +109,7 @@ def list_new_steps(steps: PlanSteps, *, earlier: PlanSteps) -> list[PlanStep]:
 def count_purchases(evaluator: FixEvaluator, settings: Settings) -> Purchases:
     """Count the hosts and sites that some valid overrides add to the evaluator's design."""
     design = evaluator.design.spec
-    changed = evaluator.require(Scenario(settings))
+    changed = evaluator.variants.require(Scenario(settings))
     hosts = len(list_paid_hosts(changed)) - len(list_paid_hosts(design))
     return Purchases(hosts=hosts, sites=len(changed.sites) - len(design.sites))
 
@@ -118,7 +120,7 @@ def make_step(evaluator: ChangedEvaluator, change: ProposedChange) -> PlanStep:
     purchases = count_purchases(evaluator, change.settings)
     remedy = Remedy(
         change=change,
-        steps=evaluator.list_steps(change),
+        steps=evaluator.variants.list_steps(change),
         added_hosts=purchases.hosts,
         added_sites=purchases.sites,
     )
@@ -167,7 +169,7 @@ def check_step(
     if example:
         costs = list_regressions(example.before, evaluator, change)
     else:
-        costs = tuple(evaluator.regressions(change))
+        costs = tuple(screen_change(evaluator.trials, change))
 
     remedy = step.remedy._replace(regressions=costs, worst_cost=costs[0] if costs else None)
     if example and change.changes_topology and _only_moves(evaluator, change, example.before):
@@ -186,7 +188,7 @@ def list_placements(findings: Sequence[Finding]) -> list[Placement]:
 def _only_moves(evaluator: FixEvaluator, change: ProposedChange, finding: Finding) -> bool:
     """Return whether a change moves the harm of a finding to another target."""
     mode = finding.outcome.mode
-    all_trials = evaluator.replay(Scenario((), finding.placement), [mode])[mode]
+    all_trials = evaluator.trials.replay(Scenario((), finding.placement), [mode])[mode]
     return bool(list_moves(finding._replace(outcome=all_trials), evaluator, change))
 
 
@@ -227,7 +229,7 @@ def _find_example(
     harm = max(METRIC_OF_HARM, key=best.measure_gain_s)
 
     mode = best.before.mode
-    has_own_duration = len(mode.faults) == 1 and mode.lasts_ns != evaluator.lasts_ns
+    has_own_duration = len(mode.faults) == 1 and mode.lasts_ns != evaluator.variants.lasts_ns
     finding = describe_harm(
         best.before, harm, evaluator.design.spec, best.placement, with_duration=has_own_duration
     )
@@ -251,8 +253,8 @@ def _replay_findings(
 def _replay_table(evaluator: FixEvaluator, change: ProposedChange) -> Iterator[_Trial]:
     """Yield one trial of each single fault."""
     seeds = evaluator.seeds[:1]
-    before = evaluator.replay(BASELINE, evaluator.faults(BASELINE).values(), seeds)
-    after = evaluator.replay(Scenario(change.settings), before, seeds)
+    before = evaluator.trials.replay(BASELINE, evaluator.variants.faults(BASELINE).values(), seeds)
+    after = evaluator.trials.replay(Scenario(change.settings), before, seeds)
 
     for mode in after:
         per_year = evaluator.rates.per_year(mode.fault)

@@ -7,9 +7,10 @@ from typing import NamedTuple
 
 from sengu.experiments.fixes.steps.step import PlanStep
 from sengu.experiments.fmea.differences.annual_effect import HOST_GAIN_S, Objection
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.regressions import Regression
 from sengu.experiments.fmea.differences.remedy import Remedy
+from sengu.experiments.fmea.differences.variants import Scenario, Settings
 from sengu.experiments.fmea.trials.fault_row import fault_row
 from sengu.experiments.fmea.trials.rates import FaultRates
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
@@ -46,7 +47,7 @@ def find_veto(evaluator: FixEvaluator, step: PlanStep, gain_s: float) -> Veto | 
     if remedy.objection or worst:
         return Veto(remedy.change, cost=worst, objection=remedy.objection)
 
-    splits_always = splits_without_faults(evaluator.require(Scenario(step.settings)))
+    splits_always = splits_without_faults(evaluator.variants.require(Scenario(step.settings)))
     if splits_always and not splits_without_faults(evaluator.design.spec):
         return Veto(remedy.change)
     return None
@@ -64,8 +65,8 @@ def omit_rated_costs(evaluator: FixEvaluator, step: PlanStep, settings: Settings
 
     A fault that was already fatal is left to the annual estimate, if it has a rate.
     """
-    design = evaluator.require(Scenario(settings))
-    rates = FaultRates(design, evaluator.profile_for(design))
+    design = evaluator.variants.require(Scenario(settings))
+    rates = FaultRates(design, evaluator.variants.profile_for(design))
     costs = []
     for cost in step.remedy.regressions:
         was_fatal = fault_row(cost.before).is_lasting

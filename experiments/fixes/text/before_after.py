@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.progress import show_phase
-from sengu.experiments.fmea.differences.evaluator import Scenario
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.tables.outcome_rows import (
     DesignTrials,
     complete_rows,
@@ -178,7 +178,7 @@ class BeforeAfter:
         # Stage 0 is the unchanged design, which blames no step.
         stages = [(), *(step.settings for step in plan.steps)]
         for number, settings in enumerate(stages):
-            if self._evaluator.build(Scenario(settings, effect.placement)):
+            if self._evaluator.variants.build(Scenario(settings, effect.placement)):
                 return effect._replace(step=number)
         return effect
 

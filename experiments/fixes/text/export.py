@@ -32,7 +32,7 @@ def export_steps(evaluator: FixEvaluator, plan: Plan, faults: Sequence[str]) -> 
             "costs": [*remedy.costs],
             "warning": remedy.warning,
             "set": [*step.settings],
-            "apply": [line.to_json() for line in evaluator.list_steps(plan.merge(number))],
+            "apply": [line.to_json() for line in evaluator.variants.list_steps(plan.merge(number))],
             "annual": estimate_effect(evaluator, step.settings).to_json() if plan.effect else None,
         }
         if plan.residual and number == len(plan.steps):

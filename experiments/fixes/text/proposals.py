@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.api.designs import apply_change
 from sengu.experiments.fixes.effects.error_line import describe_errors
 from sengu.experiments.fmea.differences.annual_effect import OBJECTIONS
-from sengu.experiments.fmea.differences.evaluator import Settings
 from sengu.experiments.fmea.differences.regressions import list_costs
+from sengu.experiments.fmea.differences.variants import Settings
 from sengu.experiments.fmea.tables.annual_rows import write_downtime
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.spec.draft_location import DRAFT_NAME, suggest_directory

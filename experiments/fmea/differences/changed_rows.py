@@ -17,7 +17,8 @@ from sengu.experiments.fmea.differences.changes import (
     sort_changes,
 )
 from sengu.experiments.fmea.differences.counterparts import Counterparts, match_faults
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.trials.clauses import hosts_of_masters
 from sengu.experiments.fmea.trials.fault import lose_host
 from sengu.experiments.fmea.trials.placements import INITIAL, Placement
@@ -37,14 +38,14 @@ class TriedDesign(NamedTuple):
     def survey_initial(self) -> SurveyedDesign:
         """Return the usual trials of each fault, with the masters as designed."""
         modes = [outcome.mode for outcome in self.outcomes.select(INITIAL)]
-        return self.outcomes.design, self.evaluator.replay(Scenario(), modes).values()
+        return self.outcomes.design, self.evaluator.trials.replay(Scenario(), modes).values()
 
     def screen(self, placement: Placement) -> SurveyedDesign:
         """Return one trial of each loss and partition after a failover."""
         scenario = Scenario((), placement)
-        faults = self.evaluator.faults(scenario)
+        faults = self.evaluator.variants.faults(scenario)
         modes = [mode for fault, mode in faults.items() if fault.depends_on_placement]
-        screened = self.evaluator.replay(scenario, modes, self.evaluator.seeds[:1])
+        screened = self.evaluator.trials.replay(scenario, modes, self.evaluator.seeds[:1])
         return self.outcomes.design, screened.values()
 
     def has_many_trials(self, outcome: FaultOutcome | None, placement: Placement) -> bool:
@@ -56,7 +57,7 @@ class TriedDesign(NamedTuple):
         """Return a row with the usual trials."""
         if outcome is None:
             return None
-        return self.evaluator.replay_one(Scenario((), placement), outcome.mode)
+        return self.evaluator.trials.replay_one(Scenario((), placement), outcome.mode)
 
 
 def find_changed_rows(*, before: TriedDesign, now: TriedDesign) -> list[Change]:
@@ -69,7 +70,7 @@ def find_changed_rows(*, before: TriedDesign, now: TriedDesign) -> list[Change]:
             continue
 
         old_placement = counterparts.place(placement)
-        if before.evaluator.build(Scenario((), old_placement)):
+        if before.evaluator.variants.build(Scenario((), old_placement)):
             changes += _compare_moved(before, old_placement, now, placement)
         else:
             changes += _compare_new_placement(before, now, placement)

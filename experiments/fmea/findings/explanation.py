@@ -82,7 +82,7 @@ def _build_from_trial(annual: AnnualShare, example: Example, evaluator: FixEvalu
     if harm == "lost writes" and is_split_loss:
         harm = "split brain"  # It includes the writes that it loses.
 
-    has_own_duration = mode.lasts_ns not in (0, evaluator.lasts_ns)
+    has_own_duration = mode.lasts_ns not in (0, evaluator.variants.lasts_ns)
     with_duration = has_own_duration and len(mode.faults) == 1
     finding = describe_harm(outcome, harm, design, example.placement, with_duration=with_duration)
 

@@ -10,7 +10,8 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.findings.explanation import Explanation, build_explanation
 from sengu.experiments.fmea.findings.ranking import covers, explains, is_example_for
 from sengu.experiments.fmea.incidents.harm_groups import (
@@ -175,7 +176,7 @@ def _replay_all_seeds(explanation: Explanation, evaluator: FixEvaluator) -> Expl
     """Return an explanation whose example is simulated with every seed."""
     example = explanation.example
     mode = example.outcome.mode
-    outcomes = evaluator.replay(Scenario((), example.placement), [mode])
+    outcomes = evaluator.trials.replay(Scenario((), example.placement), [mode])
 
     replayed = example._replace(outcome=outcomes[mode])
     return build_explanation(explanation.annual, replayed, evaluator)

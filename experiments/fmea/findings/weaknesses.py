@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.decisions.materiality import MANY_WRITES
 from sengu.experiments.fmea.differences.changes import worsened_harm
-from sengu.experiments.fmea.differences.evaluator import BASELINE, FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import BASELINE, Scenario
 from sengu.experiments.fmea.findings.finding import BRIEF_OUTAGE, Finding
 from sengu.experiments.fmea.findings.finding_builder import describe_harm
 from sengu.experiments.fmea.findings.harm_rules import weaknesses_of
@@ -60,8 +61,10 @@ def screen_placements(evaluator: FixEvaluator) -> dict[Placement, dict[FailureMo
         if program.copies
     }
 
-    deaths = [evaluator.faults(BASELINE)[lose_host(host)] for host in hosts_of_masters(design)]
-    queue = reached_placements(evaluator.replay(BASELINE, deaths).values())
+    deaths = [
+        evaluator.variants.faults(BASELINE)[lose_host(host)] for host in hosts_of_masters(design)
+    ]
+    queue = reached_placements(evaluator.trials.replay(BASELINE, deaths).values())
 
     # Breadth first: the loop also visits the placements that it adds to the queue.
     tables: dict[Placement, dict[FailureMode, FaultOutcome]] = {}
@@ -73,12 +76,14 @@ def screen_placements(evaluator: FixEvaluator) -> dict[Placement, dict[FailureMo
         scenario = Scenario((), placement)
         signature = (placement.store, host_signature(design, placement.host))
         modes = [
-            mode for mode in evaluator.faults(scenario).values() if mode.fault.depends_on_placement
+            mode
+            for mode in evaluator.variants.faults(scenario).values()
+            if mode.fault.depends_on_placement
         ]
         if signature in seen:
             modes = [mode for mode in modes if mode.fault == lose_host(placement.host)]
 
-        screened = evaluator.replay(scenario, modes, evaluator.seeds[:1])
+        screened = evaluator.trials.replay(scenario, modes, evaluator.seeds[:1])
         queue += [new for new in reached_placements(screened.values()) if new not in queue]
         if screened and signature not in seen:
             seen.add(signature)
@@ -108,10 +113,10 @@ def survey_placements(evaluator: FixEvaluator) -> Tables:
 
         # Use all seeds for the fatal faults that are worse than in the initial placement.
         fatal = _list_fatal(screened)
-        initial = evaluator.replay(BASELINE, fatal)
+        initial = evaluator.trials.replay(BASELINE, fatal)
         worse = [mode for mode in fatal if worsened_harm(initial.get(mode), screened[mode])]
         if worse:
-            tables[placement] = list(evaluator.replay(scenario, worse).values())
+            tables[placement] = list(evaluator.trials.replay(scenario, worse).values())
 
         temporary = placement._replace(is_temporary=True)
         if temporary.settings(design) != placement.settings(design):
@@ -132,8 +137,8 @@ def _survey_temporary(
     ]
 
     scenario = Scenario((), placement)
-    screened = evaluator.replay(scenario, losses, evaluator.seeds[:1])
-    return list(evaluator.replay(scenario, _list_fatal(screened)).values())
+    screened = evaluator.trials.replay(scenario, losses, evaluator.seeds[:1])
+    return list(evaluator.trials.replay(scenario, _list_fatal(screened)).values())
 
 
 def _list_fatal(outcomes: Mapping[FailureMode, FaultOutcome]) -> list[FailureMode]:

@@ -6,7 +6,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import islice
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.incidents.extents import find_lost_application
 from sengu.experiments.fmea.incidents.harm_groups import SEVERE, HarmGroup
 from sengu.experiments.fmea.trials.consequences import LONG_S
@@ -183,7 +184,7 @@ def _run(
         mode = build_overlap(build_failure_mode(design, attempt.absent, lasts_ns=None), mode)
     mode = mode._replace(operators=attempt.operators)
 
-    return evaluator.replay_one(Scenario((), attempt.placement), mode, seeds)
+    return evaluator.trials.replay_one(Scenario((), attempt.placement), mode, seeds)
 
 
 def _shows_harm(outcome: FaultOutcome, group: HarmGroup, row: IncidentRow) -> bool:
@@ -256,7 +257,7 @@ def _simplify(
 
     # Try the table's duration.
     if outcome.mode.lasts_ns:
-        usual = _run(attempt, evaluator, seeds, lasts_ns=evaluator.lasts_ns)
+        usual = _run(attempt, evaluator, seeds, lasts_ns=evaluator.variants.lasts_ns)
         if usual and _has_similar_harm(usual, outcome, harm):
             has_same_cause = usual.reason_of(harm).mechanism == mechanism
             return usual if has_same_cause else outcome

@@ -71,7 +71,11 @@ class IncidentCauses:
         sources = list(years.model.sources)
         try:
             year, incidents = recall_incidents(
-                evaluator.design.spec, evaluator.profile, sources, years.seed, evaluator.map_over
+                evaluator.design.spec,
+                evaluator.profile,
+                sources,
+                years.seed,
+                evaluator.workers.map_over,
             )
         except NotIntegrable:  # The estimate of a study may have had another sample.
             return [], []

@@ -6,7 +6,8 @@ from collections.abc import Iterator, Mapping
 from itertools import islice, product
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.incidents.examples import (
     MAX_ATTEMPTS,
     OPERATORS,
@@ -66,7 +67,9 @@ def find_pair_example(
     fallback = None
     for operators, attempt in product(operator_choices, attempts):
         mode = build_overlap(attempt.first, attempt.second)._replace(operators=operators)
-        outcome = evaluator.replay_one(Scenario((), attempt.placement), mode, evaluator.seeds[:1])
+        outcome = evaluator.trials.replay_one(
+            Scenario((), attempt.placement), mode, evaluator.seeds[:1]
+        )
         if outcome is None:
             continue
 
@@ -98,7 +101,7 @@ def _needs_both_faults(
     for single in (attempt.first, attempt.second):
         runs_on_ns = overlap.end_ns - single.end_ns
         mode = single._replace(operators=overlap.operators, runs_on_ns=runs_on_ns)
-        alone = evaluator.replay_one(scenario, mode, outcome.seeds)
+        alone = evaluator.trials.replay_one(scenario, mode, outcome.seeds)
         if alone is None:
             continue
 

@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.annual_table import MAX_STORES
 from sengu.experiments.fmea.differences.counterparts import match_faults
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario, Settings
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
 from sengu.experiments.fmea.tables.outcome_cell import Cell
 from sengu.experiments.fmea.trials.clauses import list_stores_by_master
@@ -41,7 +42,7 @@ class DesignTrials:
     ) -> None:
         self.evaluator = evaluator
         self.design = survival.design
-        self.rates = FaultRates(self.design, evaluator.profile_for(self.design))
+        self.rates = FaultRates(self.design, evaluator.variants.profile_for(self.design))
         self._settings = settings
 
         self.outcomes = defaultdict[Fault, dict[Placement, "FaultOutcome"]](dict)
@@ -81,8 +82,8 @@ class DesignTrials:
             return True
 
         scenario = Scenario(self._settings, placement)
-        mode = self.evaluator.faults(scenario).get(fault)
-        outcome = self.evaluator.replay_one(scenario, mode) if mode else None
+        mode = self.evaluator.variants.faults(scenario).get(fault)
+        outcome = self.evaluator.trials.replay_one(scenario, mode) if mode else None
         if outcome:
             self.outcomes[fault][placement] = outcome
         return outcome is not None

@@ -151,7 +151,7 @@ def tabulate_outcomes(
 
 def describe_duration(trials: DesignTrials) -> str:
     """Return the time until the repair of each fault."""
-    return format_seconds(to_seconds(trials.evaluator.lasts_ns))
+    return format_seconds(to_seconds(trials.evaluator.variants.lasts_ns))
 
 
 def _select_rows(

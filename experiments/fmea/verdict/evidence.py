@@ -10,7 +10,8 @@ from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario, Settings
 from sengu.experiments.fmea.findings.weaknesses import MAX_PLACEMENTS, Tables, screen_placements
 from sengu.experiments.fmea.trials.fault import lose_host
 from sengu.experiments.fmea.trials.placements import INITIAL, Placement, reached_placements
@@ -53,7 +54,7 @@ def extend_trials(
     start = evaluator.seeds.start
     for stop in stages[: stages.index(seeds.stop) + 1]:
         short = [mode for mode, outcome in extended.items() if outcome.seeds.stop < stop]
-        for mode, further in evaluator.replay(scenario, short, range(start, stop)).items():
+        for mode, further in evaluator.trials.replay(scenario, short, range(start, stop)).items():
             earlier = extended[mode].trials[: start - evaluator.seeds.start]
             trials = earlier + further.trials
             extended[mode] = replace(further, first_seed=evaluator.seeds.start, trials=trials)
@@ -96,9 +97,9 @@ def collect_evidence(
     losses = [outcome for outcome in outcomes if outcome.mode.fault.is_loss]
     for placement in reached_placements(losses)[:MAX_PLACEMENTS]:
         scenario = Scenario((), placement)
-        death = evaluator.faults(scenario).get(lose_host(placement.host))
+        death = evaluator.variants.faults(scenario).get(lose_host(placement.host))
         if death and placement not in tables:
-            tables[placement] = evaluator.replay(scenario, [death])
+            tables[placement] = evaluator.trials.replay(scenario, [death])
 
     return add_trials(evaluator, (), {key: list(table.values()) for key, table in tables.items()})
 
@@ -128,7 +129,7 @@ def _extend_initial(
     losses = {outcome.mode: outcome for outcome in outcomes if outcome.mode.is_loss}
     losses |= extend_trials(evaluator, scenario, losses.values(), evaluator.seeds)
 
-    failovers = list_failovers(evaluator.require(scenario), losses.values())
+    failovers = list_failovers(evaluator.variants.require(scenario), losses.values())
     deaths = [failover.outcome for failover in failovers]
     losses |= extend_trials(evaluator, scenario, deaths, choose_failover_seeds(evaluator))
 

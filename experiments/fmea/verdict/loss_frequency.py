@@ -11,7 +11,8 @@ from collections import defaultdict
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario, Settings
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario, Settings
 from sengu.experiments.fmea.trials.failure_modes import build_failure_mode
 from sengu.experiments.fmea.trials.fault import Fault, lose_host
 from sengu.experiments.fmea.trials.placements import INITIAL, Placement, locate_masters
@@ -48,7 +49,7 @@ def estimate_loss_rate(
     estimate of the design with these ``settings``, and says where its masters are; without it, they
     are as designed. Returns 0 if the rate is unknown.
     """
-    design = evaluator.require(Scenario(settings))
+    design = evaluator.variants.require(Scenario(settings))
     rates = FaultRates(design, evaluator.profile).list_losses(loss)
     hosts = frozenset(loss.list_hosts(design))
 
@@ -141,12 +142,12 @@ class _CutSets:
 
     def _try_loss(self, hosts: _Hosts) -> bool:
         evaluator = self._evaluator
-        design = evaluator.require(Scenario(self._scenario.settings))
+        design = evaluator.variants.require(Scenario(self._scenario.settings))
 
         # The table may already have a trial of the whole loss.
         is_whole = hosts == self._loss.list_hosts(design)
         faults = [self._loss] if is_whole else [lose_host(host) for host in sorted(hosts)]
-        mode = build_failure_mode(design, faults, evaluator.lasts_ns)
+        mode = build_failure_mode(design, faults, evaluator.variants.lasts_ns)
 
-        outcome = evaluator.replay_one(self._scenario, mode, evaluator.seeds[:1])
+        outcome = evaluator.trials.replay_one(self._scenario, mode, evaluator.seeds[:1])
         return outcome is not None and self._has_outcome(outcome)

@@ -22,7 +22,8 @@ import sengu
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fmea.differences.annual_effect import weigh_year
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.findings.weaknesses import MAX_PLACEMENTS
 from sengu.experiments.fmea.trials.placements import INITIAL, reached_placements
 from sengu.experiments.fmea.verdict.survival import judge_losses
@@ -73,8 +74,10 @@ def list_fatal_losses(design: Design) -> list[str]:
     placements = [INITIAL]
     for placement in islice(placements, 1 + MAX_PLACEMENTS):
         scenario = Scenario((), placement)
-        losses = [mode for fault, mode in evaluator.faults(scenario).items() if fault.is_loss]
-        outcomes = list(evaluator.replay(scenario, losses, LOSS_SEEDS).values())
+        losses = [
+            mode for fault, mode in evaluator.variants.faults(scenario).items() if fault.is_loss
+        ]
+        outcomes = list(evaluator.trials.replay(scenario, losses, LOSS_SEEDS).values())
         tables[placement] = outcomes
         placements += [new for new in reached_placements(outcomes) if new not in placements]
 

@@ -94,6 +94,8 @@ def test_the_search_treats_a_full_list_like_its_selector(
 
     def name_sources(on: object) -> set[str]:
         evaluator = FixEvaluator(SHOP, map, profile=make_profile(kind, on))
-        return {source.name for source in list_sources(changed, evaluator.profile_for(changed))}
+        return {
+            source.name for source in list_sources(changed, evaluator.variants.profile_for(changed))
+        }
 
     assert name_sources(targets) == name_sources(selector)

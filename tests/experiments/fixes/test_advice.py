@@ -14,7 +14,8 @@ from sengu.experiments.fixes.candidates.changes import (
     select_involved,
 )
 from sengu.experiments.fixes.causes.suspects import list_candidates
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.models.base.changes import combine
 from sengu.models.mysqlfailover import system as mysqlfailover
@@ -153,7 +154,7 @@ def test_a_proposal_is_a_valid_design(design, settings, text):
     """An invalid proposal would be skipped silently, and its finding would have no fix."""
     design = Design.of(design, settings)
     (change,) = (change for change in candidate_fixes(design.spec, ()) if text in change.text)
-    assert FixEvaluator(design, map).build(Scenario(change.settings))
+    assert FixEvaluator(design, map).variants.build(Scenario(change.settings))
 
 
 @pytest.mark.parametrize("use", ["client: redis-py", "reads: {rate: 80/s}"])
@@ -188,11 +189,11 @@ def test_a_single_instance_is_one_root_cause():
 def test_estimates_may_finish_in_any_order(monkeypatch):
     """With several workers, a fix would be judged by the annual figures of another."""
     monkeypatch.setattr(
-        "sengu.experiments.fmea.differences.evaluator.estimate_year",
+        "sengu.experiments.fmea.differences.year_cache.estimate_year",
         lambda design, *_, **__: design,
     )
     evaluator = FixEvaluator(SENTINEL, lambda work, jobs: [*map(work, reversed(jobs))][::-1])
-    assert evaluator.estimate_years((), ("sentinel.shop.quorum=3",))[0] is SENTINEL.spec
+    assert evaluator.years.estimate((), ("sentinel.shop.quorum=3",))[0] is SENTINEL.spec
 
 
 def test_a_client_partition_does_not_hide_a_mistake():

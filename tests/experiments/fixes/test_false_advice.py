@@ -86,7 +86,7 @@ def test_a_check_that_replicas_pass_is_the_cause_and_the_fix(store, check, fault
     assert finding.cause.startswith("HAProxy's check also passes on servers that reject writes")
     assert f"check: {check}" in finding.cause
     fix = find_fix(finding, evaluator, "haproxy.lb.listen.db.check")
-    assert line in "\n".join(format_steps(evaluator.list_steps(fix)))
+    assert line in "\n".join(format_steps(evaluator.variants.list_steps(fix)))
 
 
 def test_galera_has_no_master():

@@ -11,7 +11,8 @@ from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.candidates.tiebreakers import list_monitor_moves
 from sengu.experiments.fixes.search.recipe import build_recipe, name_change, omit_parts
 from sengu.experiments.fmea.differences.annual_effect import AnnualEffect, weigh_year
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.differences.violations import count_violations
 from sengu.experiments.study.annual_study import estimate_year
 from tests.support.paths import ROOT
@@ -85,7 +86,7 @@ def test_a_new_site_gets_a_vote_on_an_existing_host(programs):
     (change,) = build_recipe(evaluator).spread
     assert change.settings == ("hosts.c.site=third-site",)
     assert "majority-at-one-site" not in count_violations(
-        evaluator.build(Scenario(change.settings))
+        evaluator.variants.build(Scenario(change.settings))
     )
 
 

@@ -23,7 +23,7 @@ def test_a_moved_process_keeps_its_rate():
     """A move would seem to end the crashes of a process."""
     profile = sengu.parse_profile(RATES)
     evaluator = FixEvaluator(sengu.parse_design(MONITOR), map, profile=profile.spec)
-    (year,) = evaluator.estimate_years(("mysqlfailover.monitor.host=ops",), rough=True)
+    (year,) = evaluator.years.estimate(("mysqlfailover.monitor.host=ops",), rough=True)
 
     rates = {fault.name: fault.source.per_year for fault in year.faults}
     assert rates["monitor-crash monitor@ops"] == pytest.approx(1)

@@ -26,8 +26,9 @@ from sengu.experiments.fixes.text.proposals import (
     describe_unfixed,
 )
 from sengu.experiments.fmea.differences.annual_effect import weigh_year
-from sengu.experiments.fmea.differences.evaluator import BASELINE, FixEvaluator
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.remedy import Remedy
+from sengu.experiments.fmea.differences.variants import BASELINE
 from sengu.experiments.fmea.findings.finding_builder import describe_harm
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study.annual_study import estimate_year
@@ -163,8 +164,10 @@ def test_a_brief_split_brain_of_another_store_earns_no_credit():
     """Ending 10 s of split brain in Redis would pass for a fix of MySQL's lasting one."""
     design = Design.of(ROOT / "notebooks/baseline.yaml")
     evaluator = FixEvaluator(design, map)
-    (mode,) = (mode for mode in evaluator.faults(BASELINE).values() if mode.name == "down east")
-    outcome = evaluator.replay_one(BASELINE, mode)
+    (mode,) = (
+        mode for mode in evaluator.variants.faults(BASELINE).values() if mode.name == "down east"
+    )
+    outcome = evaluator.trials.replay_one(BASELINE, mode)
     finding = describe_harm(outcome, "split brain", design.spec, BASELINE.placement)
     redis = "redis.cache.min-replicas-to-write=1", "redis.cache.replicas=[web02, consul02]"
     plan = Plan((PlanStep(Remedy(SETTING), redis, None),))

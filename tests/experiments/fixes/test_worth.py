@@ -9,7 +9,9 @@ from sengu.experiments.fixes.candidates.changes import proposed_changes
 from sengu.experiments.fixes.causes.finding_trials import list_moves
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.text.report import format_changes
-from sengu.experiments.fmea.differences.evaluator import BASELINE, FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.screening import screen_change
+from sengu.experiments.fmea.differences.variants import BASELINE, Scenario
 from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.experiments.fmea.tables.findings_text import format_findings
 from sengu.experiments.fmea.verdict.verdict import design_verdict
@@ -72,7 +74,7 @@ def test_a_cost_that_depends_on_timing_is_found():
     """Starting read-only would seem free, although a master that restarts quickly stays so."""
     change = ProposedChange("Start read-only", ("mysql.db.read-only=yes",))
     evaluator = FixEvaluator(MYSQL, map, survey(MYSQL, "down db2", trials=8))
-    costs = {cost.fault: cost for cost in evaluator.regressions(change)}
+    costs = {cost.fault: cost for cost in screen_change(evaluator.trials, change)}
     assert costs["quick-restart mysql@db1"].is_serious
     assert costs["quick-restart mysql@db1"].effect.endswith(" of 8 trials")
 
@@ -81,7 +83,7 @@ def test_the_read_only_start_makes_a_clean_restart_fatal():
     """The costs would suggest that only some restarts need an operator, but all clean ones do."""
     change = ProposedChange("Start read-only", ("mysql.db.read-only=yes",))
     evaluator = FixEvaluator(MYSQL, map, survey(MYSQL, "down db2", trials=8))
-    cost, *_ = (cost for cost in evaluator.regressions(change) if "restart" in cost.fault)
+    cost, *_ = (cost for cost in screen_change(evaluator.trials, change) if "restart" in cost.fault)
 
     assert cost.is_serious
     assert cost.mode.orders == ("down mysql@db1 at 60s for 5s",)
@@ -127,8 +129,10 @@ sentinel: {one: [a, b, app], two: {processes: {t1: c, t2: d, t3: app}}}
 applications: {web: {instances: [app], stores: [one, two]}}
 """)
     evaluator, (one, two) = FixEvaluator(design, map), modes_of(design, "down a", "down c")
-    before = evaluator.replay(BASELINE, [one, two])
-    after = evaluator.replay(Scenario(("sentinel.one.down-after-milliseconds=5s",)), [one, two])
+    before = evaluator.trials.replay(BASELINE, [one, two])
+    after = evaluator.trials.replay(
+        Scenario(("sentinel.one.down-after-milliseconds=5s",)), [one, two]
+    )
     assert after[two].trials[0] is before[two].trials[0]
     assert after[one].down_worst_s < before[one].down_worst_s / 2
 

@@ -32,7 +32,8 @@ from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.commands.faults.search.story import cause_of
 from sengu.experiments.commands.faults.search.window import find_window
 from sengu.experiments.fixes.causes.attribution import verify_options
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.tables.replay_commands import design_arguments
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.spec.catalogue import split_overrides
@@ -118,7 +119,7 @@ def _verify_cause(
     """Remove any setting that does not affect a chain's harm from the explanation of its cause."""
 
     def measure_harm(settings: tuple[str, ...]) -> float | None:
-        design = evaluator.build(Scenario(settings))
+        design = evaluator.variants.build(Scenario(settings))
         if design is None:
             return None
 

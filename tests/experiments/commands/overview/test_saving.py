@@ -16,7 +16,7 @@ from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.steps.step import PlanStep
 from sengu.experiments.fixes.text.proposals import choose_file, list_saved_settings
-from sengu.experiments.fmea.differences.evaluator import Scenario
+from sengu.experiments.fmea.differences.variants import Scenario
 from tests.support.few_trials import one_trial_each
 
 DESIGN = """\
@@ -52,7 +52,7 @@ def test_the_printed_command_saves_the_estimated_design(inputs, source, capsys, 
 
     def record_plan(evaluator, *arguments, **options):
         plan = plan_changes(evaluator, *arguments, **options)
-        results.append((plan.settings, evaluator.require(Scenario(plan.settings))))
+        results.append((plan.settings, evaluator.variants.require(Scenario(plan.settings))))
         return plan
 
     monkeypatch.setattr(simulation, "plan_changes", record_plan)

@@ -22,7 +22,8 @@ from sengu.experiments.decisions.recommendation import recommend
 from sengu.experiments.decisions.recommendation_reasons import WEIGHTS
 from sengu.experiments.fmea.differences.annual_effect import recommend_by_year
 from sengu.experiments.fmea.differences.counterparts import MatchedFault
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.trials.fault_row import NO_HARM
 from sengu.experiments.fmea.verdict.verdict import DesignVerdict, design_verdict
@@ -136,7 +137,7 @@ def test_the_losses_that_a_design_survives(sites: str, sentinels: str, survived:
         "applications": {"web": ["a", "b", "c"]},
     })  # fmt: skip
     modes = [mode for mode in possible_faults(design.spec, REPAIRED_NS) if mode.fault.is_loss]
-    outcomes = [*FixEvaluator(design, map).replay(Scenario(()), modes, range(1)).values()]
+    outcomes = [*FixEvaluator(design, map).trials.replay(Scenario(()), modes, range(1)).values()]
     verdict = design_verdict(design.spec, outcomes, [])
     assert DesignReview(design.spec, outcomes, [], verdict, None).survived_losses == survived
 

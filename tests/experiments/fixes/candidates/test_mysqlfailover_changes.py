@@ -7,7 +7,8 @@ import pytest
 from sengu.experiments.api.designs import Design
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.fixes.candidates.changes import proposed_changes
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario
 
 TICKETS = Design.of(Path(__file__).parents[1] / "designs/tickets.yaml")
 MONITOR = "mysqlfailover.monitor"
@@ -71,9 +72,9 @@ def test_a_crashed_master_is_replaced_before_it_returns():
 
     def count_failovers(settings):
         scenario = Scenario(settings)
-        modes = evaluator.faults(scenario).values()
+        modes = evaluator.variants.faults(scenario).values()
         crash = next(mode for mode in modes if mode.name == "kill mysql@db1")
-        trials = evaluator.replay_one(scenario, crash).trials
+        trials = evaluator.trials.replay_one(scenario, crash).trials
         return sum(trial.failover_s is not None for trial in trials)
 
     assert count_failovers(change.actions[0].settings) == 0

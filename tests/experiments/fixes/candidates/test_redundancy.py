@@ -34,6 +34,7 @@ class GivenEvaluator:
 
     def __init__(self, fatal):
         self.fatal = fatal
+        self.variants = self.trials = self
         programs = [SimpleNamespace(host=host, place=(key,)) for host, key in SECTIONS.items()]
         self.design = SimpleNamespace(spec=SimpleNamespace(sites=SITES, programs=lambda: programs))
 

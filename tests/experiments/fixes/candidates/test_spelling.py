@@ -12,7 +12,8 @@ from sengu.experiments.fixes.candidates.changes import (
     guessed_fixes,
     proposed_changes,
 )
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.trials.placements import Placement
 from sengu.experiments.spec.overrides import read_value
 from sengu.experiments.spec.shipped import shipped
@@ -47,7 +48,7 @@ def build(design, names="plain"):
 def list_valid(design):
     evaluator = FixEvaluator(design, map)
     changes = proposed_changes(design.spec)
-    return [evaluator.build(Scenario(change.settings)) is not None for change in changes]
+    return [evaluator.variants.build(Scenario(change.settings)) is not None for change in changes]
 
 
 @pytest.mark.parametrize("names", ["dotted", "numeric"])
@@ -60,7 +61,7 @@ def test_names_invalidate_no_candidate(design, names):
 def test_a_master_can_move_to_a_numbered_host():
     """The faults after a failover would not be examined."""
     evaluator = FixEvaluator(build("sentinel", "numeric"), map)
-    assert evaluator.require(Scenario((), Placement("db", "1"))).redis["db"].master == "1"
+    assert evaluator.variants.require(Scenario((), Placement("db", "1"))).redis["db"].master == "1"
 
 
 @pytest.mark.parametrize(
@@ -93,7 +94,7 @@ def test_a_fix_replaces_an_override_of_the_user(own, fix):
     """The very setting that causes a finding would have no fix."""
     design = build("sentinel")
     evaluator = FixEvaluator(Design.of(design, [own]), map)
-    assert evaluator.build(Scenario((fix,))) == Design.of(design, [fix]).spec
+    assert evaluator.variants.build(Scenario((fix,))) == Design.of(design, [fix]).spec
 
 
 def test_the_last_spelling_wins_in_python():

@@ -10,7 +10,8 @@ from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.assembly.reading import parse_configs
 from sengu.experiments.config_files.base.instructions import format_steps
 from sengu.experiments.fixes.candidates.changes import candidate_fixes, proposed_changes
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.spec.configs.drafts.build import draft_yaml
 from sengu.models.base.system import ProposedChange
 from tests.support.short_trials import downtime_s, parse_design, run_faults
@@ -116,4 +117,4 @@ def test_each_proposed_change_is_valid(name: str) -> None:
     """A useful change would be dropped silently because the resulting design is invalid."""
     evaluator = FixEvaluator(Design.of(name), map)
     for change in proposed_changes(evaluator.design.spec):
-        assert evaluator.build(Scenario(change.settings)), change.text
+        assert evaluator.variants.build(Scenario(change.settings)), change.text

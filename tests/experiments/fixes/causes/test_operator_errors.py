@@ -9,7 +9,8 @@ from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.base.instructions import format_steps
 from sengu.experiments.fixes.candidates.changes import candidate_fixes
 from sengu.experiments.fixes.causes.verification import verify_cause
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.experiments.fmea.verdict.verdict import design_verdict
 from sengu.models.base.system import ProposedChange
@@ -130,9 +131,9 @@ def test_fencing_is_the_companion_of_automatic_failover() -> None:
     (fence,) = find_fixes(Design.of(NO_RECOVERY, recovery.settings), "Fence")
     (hang,) = modes_of(NO_RECOVERY, "hang a")
 
-    assert evaluator.replay_one(Scenario(recovery.settings), hang).down_worst_s > 60
+    assert evaluator.trials.replay_one(Scenario(recovery.settings), hang).down_worst_s > 60
     both = Scenario((*recovery.settings, *fence.settings))
-    assert evaluator.replay_one(both, hang).down_worst_s < 60
+    assert evaluator.trials.replay_one(both, hang).down_worst_s < 60
 
 
 @pytest.mark.parametrize(

@@ -16,8 +16,9 @@ from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.steps.costs import CLEAN_TRIALS, find_completion, replay_cost
 from sengu.experiments.fixes.steps.step import PlanStep, check_step
 from sengu.experiments.fixes.text.report import format_changes
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.remedy import Remedy
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.models.base.system import ProposedChange
 from tests.support.paths import ROOT
 
@@ -99,7 +100,7 @@ def test_an_intermittent_cost_needs_many_clean_trials(evaluator, guard):
     mixed = replace(cost.outcome, trials=(cost.outcome.trials[0], cost.before.trials[1]))
     cost = cost._replace(outcome=mixed)
     assert replay_cost(evaluator, (GUARD, REPLICA), cost).seeds == range(CLEAN_TRIALS)
-    assert len(evaluator.replay_one(Scenario((GUARD,)), cost.mode, range(3)).trials) == 3
+    assert len(evaluator.trials.replay_one(Scenario((GUARD,)), cost.mode, range(3)).trials) == 3
 
 
 def test_a_cost_that_returns_is_not_removed(evaluator, guard):
@@ -122,7 +123,7 @@ def test_a_step_states_its_danger(label, danger):
     """Only `--all` would say what the step does to a healthy system."""
     design = Design.of(ROOT / "notebooks/baseline.yaml")
     (change,) = (each for each in proposed_changes(design.spec) if each.edits == (label,))
-    assert describe_risks(FixEvaluator(design, map).list_steps(change)).count(danger) == 1
+    assert describe_risks(FixEvaluator(design, map).variants.list_steps(change)).count(danger) == 1
 
 
 def test_both_client_timeouts_are_one_change():

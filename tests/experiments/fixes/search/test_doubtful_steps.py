@@ -41,7 +41,7 @@ TIMER = ProposedChange(
 def make_pass(changes, *, without_s, sampled_without_s=100, design=SHOP):
     """Return a pass and its steps. With all steps, a year and its sample have 100 s of downtime."""
     evaluator = FixEvaluator(design, map)
-    evaluator.seeds = range(1)
+    evaluator.trials.seeds = range(1)
     steps = make_steps(evaluator, changes)
     settings = get_settings(steps)
 
@@ -49,8 +49,8 @@ def make_pass(changes, *, without_s, sampled_without_s=100, design=SHOP):
         return np.array([[100 if other == settings else sampled_without_s, 0.0, 0.0]])
 
     without = year_with(total_downtime_s=without_s)
-    evaluator.estimate_years = lambda *_, rough: [without]
-    evaluator.confirm = lambda *_: AnnualEffect(without, without)
+    evaluator.years.estimate = lambda *_, rough: [without]
+    evaluator.years.confirm = lambda *_: AnnualEffect(without, without)
     sample = SimpleNamespace(
         settings=settings, measure=measure, year=year_with(total_downtime_s=100)
     )
@@ -82,7 +82,7 @@ def test_only_a_large_gain_needs_no_significance(without_s, is_kept, monkeypatch
 def test_a_step_that_makes_no_loss_fatal_needs_no_estimate():
     """Each safeguard would cost another annual estimate."""
     search, steps = make_pass([SITE, GUARD], without_s=100)
-    search.evaluator.estimate_years = lambda *_, rough: pytest.fail("estimated")
+    search.evaluator.years.estimate = lambda *_, rough: pytest.fail("estimated")
     assert drop_doubtful_step(search, steps) is None
 
 
@@ -140,7 +140,7 @@ def test_the_free_steps_name_each_harm_that_clearly_changes(after, count, text):
 def test_only_steps_before_a_purchase_get_an_estimate(changes):
     """A plan would wait for a year that says nothing new."""
     evaluator = FixEvaluator(SHOP, map)
-    evaluator.confirm = lambda *_: pytest.fail("estimated")
+    evaluator.years.confirm = lambda *_: pytest.fail("estimated")
     assert estimate_before_purchase(evaluator, make_steps(evaluator, changes)) is None
 
 

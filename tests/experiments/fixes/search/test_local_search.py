@@ -59,7 +59,7 @@ def restate(search, steps):
 def make_search(*samples, overrides=()):
     """Return the last of some passes, with one trial of each fault."""
     evaluator = FixEvaluator(Design.of(SHOP, overrides), map)
-    evaluator.seeds = range(1)
+    evaluator.trials.seeds = range(1)
     history = SearchHistory(original_s=1000, samples=list(samples))
     return StepSearch(evaluator, samples[-1], [], history)
 
@@ -77,7 +77,7 @@ def no_costs(monkeypatch):
         return PlanStep(Remedy(change), evaluator.add(change.settings), None)
 
     monkeypatch.setattr("sengu.experiments.fixes.search.forward_pass.check_step", check_step)
-    monkeypatch.setattr(FixEvaluator, "list_worse_faults", lambda *_: [])
+    monkeypatch.setattr(dropping, "list_worse_faults", lambda *_: [])
 
 
 @pytest.mark.parametrize(

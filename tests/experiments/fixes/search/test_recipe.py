@@ -51,7 +51,7 @@ def make_search(design, downtime_s=lambda settings: 100, trials=1, profile=None)
     cases = [Case(INITIAL, Injection("crash a", None, (), 0))]
     sample = SimpleNamespace(settings=(), cases=cases, measure=measure, has_overlaps=True)
     evaluator = FixEvaluator(design, map, profile=profile)
-    evaluator.seeds = range(trials)
+    evaluator.trials.seeds = range(trials)
     return StepSearch(evaluator, sample, [], SearchHistory(original_s=1000, samples=[sample]))
 
 

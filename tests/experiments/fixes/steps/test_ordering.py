@@ -94,7 +94,7 @@ def test_actions_that_a_system_proposes_together_stay_one_step():
 def test_a_step_that_is_unsafe_alone_is_marked(changes, marks):
     """A user would run for days with a fatal loss of the only replica."""
     evaluator = FixEvaluator(ONE_SITE, map)
-    evaluator.seeds = range(2)
+    evaluator.trials.seeds = range(2)
     steps = mark_dependencies(evaluator, make_steps(evaluator, changes))
     assert [step.completed_by for step in steps] == marks
 
@@ -102,7 +102,7 @@ def test_a_step_that_is_unsafe_alone_is_marked(changes, marks):
 def test_the_details_keep_the_mark_of_the_first_screen():
     """`needs.step` in JSON would contradict the screen, or name the wrong cost."""
     evaluator = FixEvaluator(ONE_SITE, map)
-    evaluator.seeds = range(2)
+    evaluator.trials.seeds = range(2)
     marked = mark_dependencies(evaluator, make_steps(evaluator, (GUARD, REPLICA)))
     first, _ = examine_steps(evaluator, marked, [])
     assert first.completed_by == 2

@@ -15,8 +15,9 @@ from sengu.experiments.fixes.steps.step import PlanStep
 from sengu.experiments.fixes.text.proposals import Proposal, describe_steps, format_command
 from sengu.experiments.fixes.text.report import format_changes
 from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.remedy import Remedy
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.differences.violations import count_violations
 from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.experiments.fmea.tables.replay_commands import design_arguments
@@ -130,7 +131,7 @@ applications: {web: {instances: [w1, w2], stores: [one, two]}}
     outcomes = survey(design, "down east")
     evaluator = FixEvaluator(design, map, outcomes)
     settings = build_recipe(evaluator).settings
-    changed = evaluator.build(Scenario(settings))
+    changed = evaluator.variants.build(Scenario(settings))
     assert "majority-at-one-site" not in count_violations(changed)
     assert len(changed.sites) == 3
-    assert evaluator.replay_one(Scenario(settings), outcomes[0].mode).service == "by itself"
+    assert evaluator.trials.replay_one(Scenario(settings), outcomes[0].mode).service == "by itself"

@@ -2,6 +2,7 @@
 
 import sengu
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.screening import list_worse_faults
 from sengu.experiments.fmea.trials.placements import Placement, list_exposed_masters
 
 DESIGN = sengu.parse_design("""
@@ -21,5 +22,5 @@ def test_only_a_master_that_shares_its_host_is_exposed():
 
 def test_fencing_a_crashed_master_can_take_down_the_application():
     """The advice would omit that a crash of mysqld now stops the only web server."""
-    costs = FixEvaluator(DESIGN, map).list_worse_faults(FENCING, (), Placement("db", "h2"))
+    costs = list_worse_faults(FixEvaluator(DESIGN, map).trials, FENCING, (), Placement("db", "h2"))
     assert "kill mysql@h2" in {cost.fault for cost in costs if cost.is_serious}

@@ -16,6 +16,7 @@ from sengu.experiments.fixes.causes.verification import (
     verify_causes,
 )
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.screening import screen_change
 from sengu.experiments.fmea.findings.finding import SHOWN
 from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.experiments.fmea.findings.weaknesses import survey_placements
@@ -393,7 +394,7 @@ def test_a_change_that_gives_up_redundancy_is_not_offered_alone():
     """min-replicas-to-write with one replica stops all writes when either host dies."""
     evaluator = FixEvaluator(REDIS, map)
     change = ProposedChange("Require a replica", ("redis.shop.min-replicas-to-write=1",))
-    serious = {cost.fault for cost in evaluator.regressions(change) if cost.is_serious}
+    serious = {cost.fault for cost in screen_change(evaluator.trials, change) if cost.is_serious}
     assert {"down a", "down b"} <= serious
     assert ", and add a replica of shop " in preserve_redundancy(evaluator, change).text
     assert preserve_redundancy(evaluator, change, helps=lambda change: False) is None

@@ -8,7 +8,8 @@ import pytest
 
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator, Scenario
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.findings.weaknesses import screen_placements
 from sengu.experiments.fmea.trials import placements
 from sengu.experiments.fmea.trials.clauses import hosts_of_masters
@@ -107,7 +108,7 @@ applications: {shop: {instances: [web1, web2], stores: {orders: consul}}}
 
 
 def place(design, store, host):
-    return FixEvaluator(design, map).require(Scenario((), Placement(store, host)))
+    return FixEvaluator(design, map).variants.require(Scenario((), Placement(store, host)))
 
 
 @pytest.mark.parametrize(
@@ -149,7 +150,7 @@ def test_a_placement_that_cannot_be_built_is_reported(monkeypatch):
     """A bug in a placement's overrides would silently remove findings."""
     monkeypatch.setattr(placements, "_restart_monitors", lambda design, store, master: ["no.key=1"])
     with pytest.warns(UserWarning, match="no single fault was tried with db2 as master"):
-        FixEvaluator(THREE_SERVERS, map).build(Scenario((), Placement("orders", "db2")))
+        FixEvaluator(THREE_SERVERS, map).variants.build(Scenario((), Placement("orders", "db2")))
 
 
 def test_a_second_failover_is_followed_past_an_equal_host():

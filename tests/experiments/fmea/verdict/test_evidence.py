@@ -7,7 +7,8 @@ import pytest
 import sengu
 from sengu.experiments.fixes.text.before_after import BeforeAfter
 from sengu.experiments.fmea.analysis import judge_design
-from sengu.experiments.fmea.differences.evaluator import BASELINE, FixEvaluator
+from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.fmea.differences.variants import BASELINE
 from sengu.experiments.fmea.verdict.evidence import extend_trials, extend_varying
 from tests.support.single_faults import HOST_CRASHES, make_trial, survey
 
@@ -70,7 +71,7 @@ def test_trials_stop_at_thirty_only_if_clearly_fatal(fatal_seeds, expected, monk
 
     few = make_outcome(range(8))
     evaluator = FixEvaluator(OLD_SENTINEL, map, [few])
-    monkeypatch.setattr(evaluator, "replay", replay)
+    monkeypatch.setattr(evaluator.trials, "replay", replay)
 
     (extended,) = extend_varying(evaluator, BASELINE, [few]).values()
     assert len(extended.trials) == expected
