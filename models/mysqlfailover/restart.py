@@ -1,8 +1,10 @@
 """How operators restart mysqlfailover: with SIGKILL, and then once with ``--force``.
 
 SIGTERM makes a detached daemon stop the replicas (``shutdown.py``). After either signal the tool
-may stay registered, so it would start in ``fail`` mode without ``--force``. The advice and the
-runbooks both take their text from here, and `MysqlFailover.kill_for_restart` simulates it.
+may stay registered, so it would start in ``fail`` mode without ``--force``. SIGKILL leaves the pid
+file, and ``--daemon=start`` exits if it finds one (``start`` in ``common/daemon.py`` of 1.6.5). The
+advice and the runbooks both take their text from here, and `MysqlFailover.kill_for_restart`
+simulates it.
 """
 
 from __future__ import annotations
@@ -14,8 +16,10 @@ if TYPE_CHECKING:
 
 SIGNAL: Final = "SIGKILL"
 FORCE: Final = "--force"
+_PID_FILE: Final = "--pidfile, or else failover_daemon.pid in the directory where it was started"
 INSTRUCTION: Final = (
-    f"end it with {SIGNAL}, and start it once with {FORCE} and the current master as --master"
+    f"end it with {SIGNAL}, delete any pid file ({_PID_FILE}), and start it once with {FORCE} and "
+    "the current master as --master"
 )
 
 _UNIT: Final = "mysqlfailover"
@@ -27,16 +31,18 @@ def list_stop_commands(host: str, spec: MysqlFailoverSpec, new_roles: str = "") 
     ``new_roles`` says how the command line must change after a change of master.
     """
     # Stopping the unit in the same session cancels the supervisor's restart.
-    kill = f"ssh {host} 'systemctl kill {_UNIT} --signal={SIGNAL}; systemctl stop {_UNIT}'"
+    commands = [f"ssh {host} 'systemctl kill {_UNIT} --signal={SIGNAL}; systemctl stop {_UNIT}'"]
     if spec.is_detached:
-        kill += "   # then delete its --pidfile, unless the unit has PIDFile="
+        commands.append(f"ssh {host} rm -f PID_FILE   # its {_PID_FILE}")
 
     edits = []
     if not spec.force:
         edits.append(f"add {FORCE}")
     if new_roles:
         edits.append(new_roles)
-    return (kill, _edit_unit(host, "; ".join(edits))) if edits else (kill,)
+    if edits:
+        commands.append(_edit_unit(host, "; ".join(edits)))
+    return tuple(commands)
 
 
 def start_command(host: str) -> str:

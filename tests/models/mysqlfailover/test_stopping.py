@@ -110,6 +110,17 @@ def test_a_runbook_kills_the_tool_and_forces_one_start(work: dict) -> None:
         assert commands.index("add --force") < start < commands.index("remove --force")
 
 
+@pytest.mark.parametrize("daemon", ["yes", "nodetach"])
+def test_a_runbook_deletes_the_pid_file_of_a_detached_daemon(daemon: str) -> None:
+    """If this fails, --daemon=start would exit, and leave the master without a monitor."""
+    design = sengu.Design.of(yaml.safe_load(PAIR), [f"{MONITOR}.daemon={daemon}"])
+    plan = sengu.plan(design, trials=1, upgrade="mysqlfailover")
+    text = " ".join(command for step in plan.steps for command in step.commands)
+
+    while_stopped = text[text.index("SIGKILL") : text.index("add --force")]
+    assert ("ssh mon rm -f PID_FILE" in while_stopped) == (daemon == "yes")
+
+
 @pytest.mark.parametrize(("action", "daemon"), [("start", True), ("nodetach", "nodetach")])
 def test_a_draft_knows_whether_the_daemon_detaches(
     tmp_path: Path, action: str, daemon: object
