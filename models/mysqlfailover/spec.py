@@ -251,8 +251,8 @@ class MonitorSpec(MysqlFailoverSpec):
     """
     register_retry: PositiveDuration | None = None
     """If set, `register-master-db.sh` is repeated until Consul accepts it: on the tool's host, and
-    then on each Consul server in turn. This is the timeout of an attempt, and the pause after each
-    round. Default: one attempt through the local agent, whose failure goes unnoticed
+    then by SSH on each Consul server in turn. This is the timeout of an attempt, and the pause
+    after each round. Default: one attempt through the local agent, whose failure goes unnoticed
     """
     fencing: FencingSpec = FencingSpec()
     """The options of these actions. By default, a failover continues if fencing fails, unless

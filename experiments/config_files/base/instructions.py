@@ -165,6 +165,7 @@ class Renderer:
         risks: for each timeout, the harm of a shorter ``{value}`` that no simulation shows.
         title: the name of the program, for ``first_releases``.
         first_releases: the first release that has each option, unless all supported ones have it.
+        renamed_in: the release that gave some options their present names; see `old_name`.
         releases: the releases that a design's ``version`` can name.
     """
 
@@ -192,11 +193,16 @@ class Renderer:
     risks: ClassVar[Mapping[str, str]] = {}
     title: ClassVar[str] = ""
     first_releases: ClassVar[Mapping[str, str]] = {}
+    renamed_in: ClassVar[str] = ""
     releases: ClassVar[Releases | None] = None
 
     def name(self, path: Path, version: str = "") -> str:
         """Return the name of an option in a version of the program."""
         return path[-1].replace("-", self.separator)
+
+    def old_name(self, path: Path) -> str:
+        """Return the name of an option before the release ``renamed_in``."""
+        return self.name(path)
 
     def value(self, path: Path, value: object) -> str:
         """Return a value in the program's syntax. Raises MissingTextError if it has none."""
@@ -256,11 +262,13 @@ class Renderer:
         change = yield from self._check_releases(change)
         described, change = change.split(*self.advice)
         own, options = change.split(*self.by_host)
-        if options.values:
-            yield from self.apply(options)
+        parts = [options] if options.values else []
         for (key, host), value in own.items():
             values: Values = {(self.by_host[key],): value}
-            yield from self.apply(change._replace(values=values, hosts=(host,)))
+            parts.append(change._replace(values=values, hosts=(host,)))
+        for part in parts:
+            yield from self.list_other_names(part)
+            yield from self.apply(part)
         for path, value in described.items():
             key = next(key for key in reversed(path) if key in self.advice)
             word = ("off", "on")[value] if isinstance(value, bool) else value
@@ -292,6 +300,16 @@ class Renderer:
             if is_too_new is None:
                 yield Step(f"{name} needs {needed}")
         return change._replace(values=supported)
+
+    def list_other_names(self, change: BlockChange) -> Iterator[Step]:
+        """Yield the names that older releases need in the next lines, if the release is unknown."""
+        if not self.renamed_in or self.predates(change, self.renamed_in) is not None:
+            return
+
+        names = {self.name(path, change.version): self.old_name(path) for path in change.values}
+        pairs = [f"{old} for {new}" for new, old in names.items() if old != new]
+        if pairs:
+            yield Step(f"before {self.title} {self.renamed_in}, write {' and '.join(pairs)} below")
 
     def list_drift_warnings(self, difference: Difference, deployment: Deployment) -> Iterator[str]:
         """Yield the warnings for giving all servers one of the values that an option has now."""
@@ -382,6 +400,11 @@ def phrase_in_words(key: str, value: object) -> str:
     if (value_ns := read_duration(value)) is not None:
         return f"the {key.replace('-', ' ')} to {value_ns / NS_PER_S:g} seconds"
     return f"{key} to {('no', 'yes')[value] if isinstance(value, bool) else value}"
+
+
+def name_address(host: str) -> str:
+    """Return the placeholder for the address of a host, such as ``ADDRESS_WEB1``."""
+    return "ADDRESS_" + re.sub(r"\W", "_", host).upper()
 
 
 def format_with_suffix(value_ns: int) -> str:

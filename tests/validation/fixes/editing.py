@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from io import StringIO
 from pathlib import PurePath
 from typing import Any, Final
@@ -12,15 +12,25 @@ from typing import Any, Final
 from ruamel.yaml import YAML
 
 from sengu.experiments.config_files.base.instructions import Step
+from sengu.experiments.config_files.programs.mysql.dialect import BEFORE_NEW_NAMES, SINCE_NEW_NAMES
 from sengu.experiments.config_files.programs.patroni.instructions import DYNAMIC_FILE
 
 _OWN_NAMES: Final = {DYNAMIC_FILE: "patroni.yml"}
 
 
-def apply_steps(files: Mapping[str, str], steps: Iterable[Step]) -> dict[str, str]:
-    """Return the files after the steps. Commands, and steps for other files, change nothing."""
+def apply_steps(files: Mapping[str, str], steps: Sequence[Step]) -> dict[str, str]:
+    """Return the files after the steps. Commands, and steps for other files, change nothing.
+
+    Of two spellings for MySQL, it takes the newer one.
+    """
+    has_both = any(step.lines and step.text.startswith(SINCE_NEW_NAMES) for step in steps)
+    skipped = (BEFORE_NEW_NAMES,) if has_both else ()
+
     texts = dict(files)
     for step in steps:
+        if step.text.startswith(skipped):
+            continue
+
         name = _OWN_NAMES.get(step.file, step.file)
         if removal := re.match(r"remove (.+?) from the", step.text):
             for word in removal[1].split(" and "):

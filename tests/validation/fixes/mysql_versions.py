@@ -119,12 +119,14 @@ def _excludes(step: Step, release: Release, files: Iterable[str]) -> bool:
     return step.text.startswith(_FOR_MYSQL) and release.program == "mariadb"
 
 
-def _list_statements(steps: Iterable[Step], release: Release) -> Iterator[str]:
-    for step in steps:
-        condition = _CONDITION.search(step.text)
-        if condition and release.predates(condition[2]) != (condition[1] == "before"):
-            continue
+def _applies(step: Step, release: Release) -> bool:
+    """Return whether a step is for all releases, or for those that include this one."""
+    condition = _CONDITION.search(step.text)
+    return condition is None or release.predates(condition[2]) == (condition[1] == "before")
 
+
+def _list_statements(steps: Iterable[Step]) -> Iterator[str]:
+    for step in steps:
         yield from (line[10:-1] for line in step.lines if line.startswith('mysql -e "'))
         for statement in _STATEMENT.findall(step.text):
             yield statement if statement.startswith("CHANGE") else f"CHANGE MASTER TO {statement}"
@@ -171,11 +173,12 @@ def list_trials(release: Release) -> list[Trial]:
     statements: dict[str, None] = {}
     for name, files in deployments.items():
         for fix in list_fixes([name], deployments):
-            for steps in _list_texts(fix):
+            for printed in _list_texts(fix):
+                steps = tuple(step for step in printed if _applies(step, release))
                 if any(_excludes(step, release, files.texts.values()) for step in steps):
                     continue
 
-                statements |= dict.fromkeys(_list_statements(steps, release))
+                statements |= dict.fromkeys(_list_statements(steps))
                 for text, added in _list_additions(files, fix, steps):
                     plugins = tuple(line for line in added if line.startswith("plugin_load"))
                     lines.setdefault((text, plugins), {}).update(dict.fromkeys(added))

@@ -1,12 +1,11 @@
 """The text of a readiness check: the application's page, and HAProxy's backends.
 
-Source: ``option httpchk``, ``timeout check``, ``use_backend`` and ``nbsrv`` in
-``doc/configuration.txt`` of HAProxy 2.6.
+Source: ``option httpchk``, ``option tcp-check``, ``timeout check``, ``use_backend`` and ``nbsrv``
+in ``doc/configuration.txt`` of HAProxy 2.6.
 """
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from typing import Final
 
@@ -14,6 +13,7 @@ from sengu.experiments.config_files.base.instructions import (
     BlockChange,
     Step,
     format_with_suffix,
+    name_address,
     require,
     warn,
 )
@@ -21,6 +21,17 @@ from sengu.experiments.config_files.base.instructions import (
 _FILE: Final = "haproxy.cfg"
 _PAGE: Final = "/ready"
 _INDENT: Final = "    "
+_BACKEND: Final = "BACKEND"
+_FALLBACK: Final = f"{_BACKEND}-any"
+
+# An old ``http-check send`` or a later ``option httpchk`` would request its own page, and an old
+# ``http-check expect`` would fail a ready instance.
+_OLD_LINES: Final = (
+    "Remove its old check: option httpchk or any other option that defines one, every http-check, "
+    "tcp-check and timeout check line, and addr, port, inter, fastinter, downinter, fall and rise "
+    "of its servers and default-server. Keep its other lines, and the servers' names and other "
+    "options"
+)
 
 
 def write_readiness_check(change: BlockChange) -> Iterator[Step]:
@@ -30,22 +41,20 @@ def write_readiness_check(change: BlockChange) -> Iterator[Step]:
         yield from _describe_page(change)
 
     name = change.name
-    fails_open = change.new.readiness_check.fail_open
-    lines = _format_checked_backend(change)
-    others = "keep its name and its other options"
-    if fails_open:
-        lines += _format_fallback_backend(change)
-        others += f", and copy those to {_name_fallback(name)}"
+    text = (
+        f"if HAProxy is in front of {name}: in {_FILE}, in place of its backend, whose name is "
+        f"{_BACKEND} here (a listen section stays one). {_OLD_LINES}"
+    )
+    yield Step(text, _format_checked_backend(change), _FILE)
 
-    place = f"if HAProxy is in front of {name}: in {_FILE}, in place of its backend"
-    yield Step(f"{place} ({others}); needs a restart of HAProxy", lines, _FILE)
+    had_fallback = old is not None and old.fail_open
+    if change.new.readiness_check.fail_open and not had_fallback:
+        yield from _write_fallback(change)
+    elif had_fallback and not change.new.readiness_check.fail_open:
+        yield require(f"no frontend of {name} uses {_FALLBACK}")
 
-    rule = f"use_backend {_name_fallback(name)} if {{ nbsrv({name}) eq 0 }}"
-    if fails_open:
-        place = f"in the frontend of {name}; if a use_backend rule selects {name}"
-        yield Step(f"{place}, above that rule and with its condition too", (rule,), _FILE)
-    elif old and old.fail_open:
-        yield require(f"no frontend uses {_name_fallback(name)}")
+    text = f"HAProxy needs a restart for {name}. On each of its hosts, check the file before that"
+    yield Step(text, (f"haproxy -c -f /etc/haproxy/{_FILE}",))
 
 
 def describe_backends(change: BlockChange) -> Iterator[Step]:
@@ -54,11 +63,26 @@ def describe_backends(change: BlockChange) -> Iterator[Step]:
     if check is None:
         return
 
-    backends = f"the backend {change.name} has"
+    backends = f"the backend of {change.name} has"
     if check.fail_open:
-        backends = f"the backends {change.name} and {_name_fallback(change.name)} both have"
+        backends = f"the backend of {change.name} and its fallback ({_FALLBACK}) both have"
     hosts = ", ".join(change.added)
     yield require(f"in HAProxy, {backends} a server line for {hosts}, with the others' check")
+
+
+def _write_fallback(change: BlockChange) -> Iterator[Step]:
+    """Yield the backend that has every running instance, ready or not, and the rule that uses it.
+
+    ``option tcp-check`` without rules only connects. It overrides a check in ``defaults``.
+    """
+    name = change.name
+    lines = _format_backend(_FALLBACK, "option tcp-check", *_format_servers(change, "check"))
+    text = f"at the end of {_FILE}, with the lines and options that the backend of {name} kept"
+    yield Step(f"{text}, except bind and the other rules of a frontend", lines, _FILE)
+
+    rule = f"use_backend {_FALLBACK} if {{ nbsrv({_BACKEND}) eq 0 }}"
+    place = f"in the frontend of {name}; if a use_backend rule selects {_BACKEND}"
+    yield Step(f"{place}, above that rule and with its condition too", (rule,), _FILE)
 
 
 def _describe_page(change: BlockChange) -> Iterator[Step]:
@@ -77,10 +101,6 @@ def _describe_page(change: BlockChange) -> Iterator[Step]:
     yield require(f"{text}. The instances that stay ready can bear all the load")
 
 
-def _name_fallback(application: str) -> str:
-    return f"{application}-any"
-
-
 def _format_checked_backend(change: BlockChange) -> tuple[str, ...]:
     """Return the backend that requests the page.
 
@@ -91,12 +111,7 @@ def _format_checked_backend(change: BlockChange) -> tuple[str, ...]:
     interval = format_with_suffix(check.interval)
     timing = f"check inter {interval} fall {check.fall} rise {check.rise}"
     options = (f"option httpchk GET {_PAGE}", f"timeout check {interval}")
-    return _format_backend(change.name, *options, *_format_servers(change, timing))
-
-
-def _format_fallback_backend(change: BlockChange) -> tuple[str, ...]:
-    """Return the backend that has every running instance, ready or not."""
-    return _format_backend(_name_fallback(change.name), *_format_servers(change, "check"))
+    return _format_backend(_BACKEND, *options, *_format_servers(change, timing))
 
 
 def _format_backend(name: str, *lines: str) -> tuple[str, ...]:
@@ -105,5 +120,4 @@ def _format_backend(name: str, *lines: str) -> tuple[str, ...]:
 
 def _format_servers(change: BlockChange, options: str) -> Iterator[str]:
     for instance, host in change.new.instances.items():
-        address = "ADDRESS_" + re.sub(r"\W", "_", host).upper()
-        yield f"server {instance} {address}:PORT {options}"
+        yield f"server {instance} {name_address(host)}:PORT {options}"

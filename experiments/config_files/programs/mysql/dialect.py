@@ -22,7 +22,13 @@ if TYPE_CHECKING:
     from sengu.experiments.config_files.base.instructions import BlockChange
 
 NEW_NAMES: Final = "8.0.26"
-"""The first release that says "source" and "replica" in all options. 8.4 accepts the old ones."""
+"""The first release that says "source" and "replica" in all options.
+
+9.6 still accepts the old names, except those of semi-sync, whose old plugins are not in 9.5.
+"""
+
+SINCE_NEW_NAMES: Final = f"since MySQL {NEW_NAMES}, "
+BEFORE_NEW_NAMES: Final = f"before MySQL {NEW_NAMES}, "
 
 _BUILT_IN_SEMI_SYNC: Final = "10.3.3"
 """The first release of MariaDB in which semi-sync is not a plugin (MDEV-13073)."""
@@ -78,7 +84,7 @@ class Dialect:
         return self._series < series
 
     def name(self, key: str) -> str:
-        """Return the name of a design's option; if in doubt, the one that all releases accept."""
+        """Return the name of a design's option; if in doubt, the old one."""
         name = key.replace("-", "_")
         side = find_plugin_side(key)
         is_new = self.name_side(side) != side if side else self.predates(NEW_NAMES) is False
@@ -86,11 +92,25 @@ class Dialect:
 
     def name_side(self, side: str) -> str:
         """Return the word for one side of semi-sync: that of the plugin which the files use."""
+        return SYNONYM[side] if self.has_new_plugin(side) else side
+
+    def has_new_plugin(self, side: str) -> bool | None:
+        """Return whether one side of semi-sync needs the plugin of 8.0.26; None if unknown.
+
+        A release that has one of the old plugins has both.
+        """
+        if (is_new := self._uses_new_plugin(side)) is not None:
+            return is_new
+        if (is_old := self.predates(NEW_NAMES)) is not None:
+            return not is_old
+        return self._uses_new_plugin("slave" if side == "master" else "master")
+
+    def _uses_new_plugin(self, side: str) -> bool | None:
         for is_used in (_loads_plugin, _has_plugin_options):
             for word in (side, SYNONYM[side]):
                 if any(is_used(server, word) for server in self._servers):
-                    return word
-        return SYNONYM[side] if self.predates(NEW_NAMES) is False else side
+                    return word != side
+        return None
 
     def may_lack_plugin(self, side: str) -> bool:
         """Return whether a server may reject the options of one side of semi-sync."""
@@ -111,11 +131,9 @@ class Dialect:
         is_old = self.predates(NEW_NAMES)
         is_known = is_old is not None
         if not is_old:
-            condition = "" if is_known else f"since MySQL {NEW_NAMES}, "
-            yield condition, command_for_version(statement, "8.0")
+            yield "" if is_known else SINCE_NEW_NAMES, command_for_version(statement, "8.0")
         if is_old or not is_known:
-            condition = "" if is_known else f"before MySQL {NEW_NAMES}, "
-            yield condition, statement
+            yield "" if is_known else BEFORE_NEW_NAMES, statement
 
 
 def _loads_plugin(server: Directive, word: str) -> bool:

@@ -17,14 +17,15 @@ from sengu.experiments.config_files.base.instructions import (
     warn,
 )
 from sengu.experiments.config_files.programs.mysql.dialect import (
+    BEFORE_NEW_NAMES,
     NEW_NAMES,
+    SINCE_NEW_NAMES,
     Dialect,
     find_plugin_side,
     rename,
 )
 from sengu.experiments.config_files.programs.mysql.reader import (
     ENDLESS_TIMEOUT_MS,
-    SYNONYM,
     mysql_servers,
 )
 
@@ -140,6 +141,17 @@ class MySqlRenderer(Renderer):
         # MariaDB gets only the options that it has.
         return False if dialect.is_mariadb else dialect.predates(release)
 
+    def list_other_names(self, change: BlockChange) -> Iterator[Step]:
+        """Yield the new names of the options whose old names all releases accept."""
+        if self.predates(change, NEW_NAMES) is not None:
+            return
+
+        _, options = change.split(*_list_channel_keys(change))
+        names = [self.name(path) for path in options.values if not find_plugin_side(path[-1])]
+        pairs = [f"{name} as {rename(name)}" for name in names if rename(name) != name]
+        if pairs:
+            yield Step(f"{SINCE_NEW_NAMES}you may also write {' and '.join(pairs)}")
+
     def list_sections(
         self, change: BlockChange, deployment: Deployment, path: Path
     ) -> Iterable[Directive]:
@@ -201,12 +213,18 @@ class MySqlRenderer(Renderer):
     def write(self, change: BlockChange) -> Iterator[Step]:
         yield from _describe_gtids(change)
         yield from _describe_semi_sync(change)
-        yield from self._load_plugins(change)
+        yield from _name_plugins_in_use(change)
 
-        groups = _group_by_hosts(change)
-        for hosts in sorted(groups, key=len, reverse=True):
-            part = change._replace(values=groups[hosts], hosts=hosts)
-            yield self.edit(part, self.format_lines(part), "[mysqld]")
+        undecided, decided = change.split(*_list_undecided_keys(change))
+        yield from self._write_options(decided)
+
+        # No spelling of semi-sync suits all releases.
+        steps = [*self._write_options(change._replace(values=undecided))]
+        for step in steps:
+            lines = tuple(map(rename, step.lines))
+            yield step._replace(text=SINCE_NEW_NAMES + step.text, lines=lines)
+        for step in steps:
+            yield step._replace(text=BEFORE_NEW_NAMES + step.text)
 
         channel = self._format_channel(change)
         if channel and not change.with_commands:
@@ -215,6 +233,14 @@ class MySqlRenderer(Renderer):
                     f"{condition}each replica has run, with replication stopped: {statement}"
                 )
 
+    def _write_options(self, change: BlockChange) -> Iterator[Step]:
+        yield from self._load_plugins(change)
+
+        groups = _group_by_hosts(change)
+        for hosts in sorted(groups, key=len, reverse=True):
+            part = change._replace(values=groups[hosts], hosts=hosts)
+            yield self.edit(part, self.format_lines(part), "[mysqld]")
+
     def _load_plugins(self, change: BlockChange) -> Iterator[Step]:
         """Yield the lines without which a server rejects the options of semi-sync.
 
@@ -222,19 +248,31 @@ class MySqlRenderer(Renderer):
         Uninstalling Plugins").
         """
         dialect = Dialect(change)
-        sides = sorted({find_plugin_side(path[-1]) for path in change.values} - {""})
-
-        # The two plugins of a side exclude each other, and each has only its own names.
-        is_in_use = sides and change.old.semi_sync != "off"
-        if is_in_use and change.deployment is None and not dialect.predates(NEW_NAMES):
-            others = " and ".join(SYNONYM[dialect.name_side(side)] for side in sides)
-            yield Step(f"if the plugins in use say {others}, so must these lines")
-
+        sides = _list_plugin_sides(change)
         words = [dialect.name_side(side) for side in sides if dialect.may_lack_plugin(side)]
         if words:
             lines = tuple(f"plugin_load_add = semisync_{word}.so" for word in words)
             loads = change._replace(values={("plugin-load-add",): True})
             yield self.edit(loads, lines, "[mysqld]", position="below any other plugin_load lines")
+
+
+def _list_plugin_sides(change: BlockChange) -> list[str]:
+    return sorted({find_plugin_side(path[-1]) for path in change.values} - {""})
+
+
+def _list_undecided_keys(change: BlockChange) -> list[str]:
+    """Return the options of semi-sync for which neither the release nor the plugin is known."""
+    dialect = Dialect(change)
+    sides = {path[-1]: find_plugin_side(path[-1]) for path in change.values}
+    return [key for key, side in sides.items() if side and dialect.has_new_plugin(side) is None]
+
+
+def _name_plugins_in_use(change: BlockChange) -> Iterator[Step]:
+    """Yield that a newer release may run the old plugins, which exclude the new ones."""
+    sides = _list_plugin_sides(change)
+    is_in_use = sides and change.old.semi_sync != "off"
+    if is_in_use and change.deployment is None and not Dialect(change).predates(NEW_NAMES):
+        yield Step(f"if the plugins in use say {' and '.join(sides)}, so must these lines")
 
 
 def _list_channel_keys(change: BlockChange) -> tuple[str, ...]:

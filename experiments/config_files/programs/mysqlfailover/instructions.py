@@ -24,6 +24,7 @@ from sengu.experiments.config_files.base.instructions import (
     warn,
     warn_of_side_effect,
 )
+from sengu.experiments.config_files.programs.mysqlfailover.registration import write_register_retry
 from sengu.models.base.fencing.names import POWER_OFF
 from sengu.models.mysqlfailover.restart import FORCE, INSTRUCTION, SIGNAL
 
@@ -85,7 +86,7 @@ class _MysqlFailoverRenderer(Renderer):
         yield from _describe_exit_code(change)
         yield from describe_power_control(change, aborts=change.new.aborts_unfenced)
         if ("register-retry",) in change.values:
-            yield _describe_register_retry(change.new.register_retry)
+            yield from write_register_retry(change)
 
     def write(self, change: BlockChange) -> Iterator[Step]:
         dropped = [path for path, value in change.values.items() if value is None or value is False]
@@ -156,20 +157,6 @@ def _write_sysctls(change: BlockChange) -> Iterator[Step]:
     yield Step(text, tuple(lines), _SYSCTL_FILE.name)
     yield Step(f"{change.where}, to apply it at once", (f"sysctl -p {_SYSCTL_FILE}",))
     yield warn_of_side_effect("a sysctl affects all connections of its host")
-
-
-def _describe_register_retry(retry_ns: int | None) -> Step:
-    """Return what the script that publishes a new master does if Consul does not accept that."""
-    script = "the script that registers the new master in Consul"
-    if retry_ns is None:
-        return require(f"{script} makes one attempt")
-
-    seconds = f"{retry_ns / 1e9:g} s"
-    return require(
-        f"{script} checks each reply (curl --fail), and repeats until Consul accepts: on its own "
-        "host and on each Consul server in turn, since its own agent may be cut off from the "
-        f"leader. An attempt gives up after {seconds}, and each round ends with a pause as long"
-    )
 
 
 def _describe_exit_code(change: BlockChange) -> Iterator[Step]:

@@ -108,6 +108,7 @@ class _PatroniRenderer(_YamlRenderer):
 
     saves_commands = True
     title = "Patroni"
+    renamed_in = _SAYS_PRIMARY.first[0]
     releases = RELEASES
     # Source: ``patroni/config.py`` of 2.1.7 and 3.0.0.
     first_releases: ClassVar = {"failsafe-mode": "3.0.0"}
@@ -120,10 +121,11 @@ class _PatroniRenderer(_YamlRenderer):
     def name(self, path: Path, version: str = "") -> str:
         # The path of a tag has the host in second place.
         keys = path[::2] if path[0] == "tags" else path
-        name = ".".join(keys).replace("-", "_")
-        if version and not _SAYS_PRIMARY.applies_to(version):
-            return name.replace("primary_", "master_")
-        return name
+        is_old = version and not _SAYS_PRIMARY.applies_to(version)
+        return self.old_name(path) if is_old else ".".join(keys).replace("-", "_")
+
+    def old_name(self, path: Path) -> str:
+        return self.name(path).replace("primary_", "master_")
 
     def list_drift_warnings(self, difference: Difference, deployment: Deployment) -> Iterator[str]:
         yield from super().list_drift_warnings(difference, deployment)

@@ -90,6 +90,7 @@ class RedisRenderer(Renderer):
         "appendonly": "run CONFIG SET, and let the rewrite finish before any restart"
     }
     title = "Redis"
+    renamed_in = USES_REPLICA_TERM.first[0]
     releases = REDIS_RELEASES
     risks: ClassVar = {
         "repl-timeout": "a full sync that stalls for {value}, as a large one may, starts over",
@@ -98,6 +99,9 @@ class RedisRenderer(Renderer):
 
     def name(self, path: Path, version: str = "") -> str:
         return option_for_version(path[-1], version)
+
+    def old_name(self, path: Path) -> str:
+        return self.name(path, REDIS_RELEASES.oldest)
 
     def change_members(self, change: BlockChange) -> Iterator[Step]:
         yield from super().change_members(change)
@@ -120,22 +124,7 @@ class RedisRenderer(Renderer):
         commands = [*self._update_running_servers(change)]
         starts_aof = change.values.get(("appendonly",))
         yield from commands + edits if starts_aof else edits + commands
-        yield from self._list_old_names(change)
         yield from self._warn_of_refusals(change)
-
-    def _list_old_names(self, change: BlockChange) -> Iterator[Step]:
-        """Yield the names for Redis 4 and earlier, if the version is unknown."""
-        (release,) = USES_REPLICA_TERM.first
-        if self.predates(change, release) is not None:
-            return
-
-        renamed = [
-            old_name
-            for path in change.values
-            if (old_name := self.name(path, REDIS_RELEASES.oldest)) != self.name(path)
-        ]
-        if renamed:
-            yield Step(f"before Redis {release}, write {' and '.join(renamed)}")
 
     def _warn_of_refusals(self, change: BlockChange) -> Iterator[Step]:
         count = change.values.get(("min-replicas-to-write",))

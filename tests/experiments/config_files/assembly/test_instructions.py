@@ -242,7 +242,7 @@ def test_a_redis_command_needs_the_servers_file() -> None:
         "r2/redis.conf": f"bind 192.0.2.2\n{common}replicaof 192.0.2.1 6380\n",
     }
     lines = format_for_files(files, "redis.redis.min-replicas-to-write=1")
-    assert "in r1/redis.conf:4 and r2/redis.conf," in lines[0]
+    assert "in r1/redis.conf:4 and r2/redis.conf," in lines[1]
     assert "redis-cli -h 192.0.2.1 -p 6380 --askpass CONFIG SET min-replicas-to-write 1" in lines
     steps = steps_of("deck-redis", "redis.foo.min-replicas-to-write=1")
     assert [line for step in steps for line in step.lines] == [
@@ -379,20 +379,44 @@ def lines_of(design: object, *settings: str) -> list[str]:
 def test_a_readiness_check_has_its_whole_backend() -> None:
     """If this fails, HAProxy would not request the page, or answer 503 during every failover."""
     checked = [
-        "backend web",
+        "backend BACKEND",
         "    option httpchk GET /ready",
         "    timeout check 2s",
         "    server web1 ADDRESS_A:PORT check inter 2s fall 3 rise 2",
         "    server web2 ADDRESS_B:PORT check inter 2s fall 3 rise 2",
     ]
-    assert lines_of(TWO_SITES, "applications.web.readiness-check={}") == checked
+    validation = "haproxy -c -f /etc/haproxy/haproxy.cfg"
+    assert lines_of(TWO_SITES, "applications.web.readiness-check={}") == [*checked, validation]
     assert lines_of(TWO_SITES, "applications.web.readiness-check={fail-open: yes}") == [
         *checked,
-        "backend web-any",
+        "backend BACKEND-any",
+        "    option tcp-check",
         "    server web1 ADDRESS_A:PORT check",
         "    server web2 ADDRESS_B:PORT check",
-        "use_backend web-any if { nbsrv(web) eq 0 }",
+        "use_backend BACKEND-any if { nbsrv(BACKEND) eq 0 }",
+        validation,
     ]
+
+
+@pytest.mark.parametrize("line", ["option httpchk", "http-check", "tcp-check", "timeout check"])
+def test_a_readiness_check_names_the_old_lines_to_remove(line: str) -> None:
+    """If this fails, an older check would stay, and HAProxy would never request the new page."""
+    _, _, backend, _ = steps_of(TWO_SITES, "applications.web.readiness-check={}")
+    assert re.search(f"Remove [^.]*{line}", backend.text)
+
+
+def test_the_registration_is_repeated_on_a_consul_that_listens_on_loopback() -> None:
+    """If this fails, the hook would be refused by every server, or the API would be opened."""
+    spec = Design.of("deck-full").spec
+    (monitor,) = spec.mysqlfailover
+    steps = steps_of("deck-full", f"mysqlfailover.{monitor}.register-retry=5s")
+    keys, loop = (step for step in steps if step.lines)
+
+    assert " on consul01, consul02," in keys.text
+    assert keys.lines[0].startswith('command="/usr/local/bin/register-master-once",no-port-forw')
+    logins = re.findall(r" ssh .* USER@(\w+)", "\n".join(loop.lines))
+    assert logins == ["ADDRESS_CONSUL01", "ADDRESS_CONSUL02"]
+    assert any(step.text.startswith("do not open Consul's API") for step in steps)
 
 
 def test_a_design_gets_the_commands_of_sentinel() -> None:
@@ -436,7 +460,7 @@ def test_redis_writes_its_first_aof_before_the_file_names_it() -> None:
         ("mysqlfailover: hooks (exec-before", "one command, without a shell"),
         (
             "mysqlfailover: hooks (exec-before",
-            "end it with SIGKILL, and start it once with --force",
+            "end it with SIGKILL, delete any pid file (--pidfile, or else failover_daemon.pid",
         ),
         ("mysqlfailover: tcp_timeouts", "\nsysctl -p /etc/sysctl.d/90-mysqlfailover.conf"),
         ("galera: rejoining", "After a clean shutdown of all nodes, an operator must bootstrap"),

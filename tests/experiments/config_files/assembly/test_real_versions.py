@@ -64,6 +64,68 @@ def test_a_saved_draft_of_mysql_8_0_gets_the_names_of_the_whole_series() -> None
     assert format_steps(list_steps(before.spec, after.spec))[-1] == "skip_slave_start = ON"
 
 
+def test_semi_sync_has_both_spellings_if_the_release_is_unknown() -> None:
+    """If this fails, MySQL 9.5 or 5.7 would exit at its next start with "unknown variable"."""
+    spellings: dict[str, list[str]] = {}
+    condition = ""
+    for line in print_for_files(mysql_pair(), "", *SEMI_SYNC):
+        if line.startswith("#"):
+            condition = line.partition(",")[0]
+        else:
+            spellings.setdefault(condition, []).append(line)
+
+    new, old = (
+        print_for_files(mysql_pair(), f"mysql={v}", *SEMI_SYNC) for v in ("9.5.0", "5.7.44")
+    )
+    assert spellings == {
+        "# since MySQL 8.0.26": without_comments(new),
+        "# before MySQL 8.0.26": without_comments(old),
+    }
+
+
+def test_one_plugin_in_the_files_decides_the_spelling_of_the_other() -> None:
+    """If this fails, a server would be given a choice that its own file has already made."""
+    files = {
+        name: f"{text}plugin_load_add = semisync_slave.so\n" for name, text in mysql_pair().items()
+    }
+    assert without_comments(print_for_files(files, "", SEMI_SYNC[0])) == [
+        "plugin_load_add = semisync_master.so",
+        "rpl_semi_sync_master_enabled = ON",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("source", "setting", "known", "note"),
+    [
+        (
+            "sentinel",
+            "redis.shop.min-replicas-to-write=1",
+            "redis=7.0.15",
+            "before Redis 5.0.0, write min-slaves-to-write for min-replicas-to-write below",
+        ),
+        (
+            "patroni",
+            "patroni.shop.primary-start-timeout=60s",
+            "patroni=3.0.2",
+            "before Patroni 3.0.0, write master_start_timeout for primary_start_timeout below",
+        ),
+        (
+            "orchestrator",
+            NET_TIMEOUT,
+            "mysql=8.4.2",
+            "since MySQL 8.0.26, you may also write slave_net_timeout as replica_net_timeout",
+        ),
+    ],
+)
+def test_a_renamed_option_has_both_names_above_its_line(
+    source: str, setting: str, known: str, note: str
+) -> None:
+    """If this fails, an older release would get a name that it rejects or ignores."""
+    files = DEPLOYMENTS[source].texts
+    assert print_for_files(files, "", setting)[0] == f"# {note}"
+    assert f"# {note}" not in print_for_files(files, known, setting)
+
+
 def test_mariadb_gets_only_its_own_options() -> None:
     """If this fails, MariaDB would not start, or would commit before a replica has the write."""
     keys = ("gtid-mode=yes", "super-read-only=yes", "master-retry-count=500")
