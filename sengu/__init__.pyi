@@ -19,7 +19,6 @@ from sengu.experiments.commands.faults.answer import FaultChanges as FaultChange
 from sengu.experiments.commands.faults.answer import Faults as Faults
 from sengu.experiments.commands.faults.question import faults as faults
 from sengu.experiments.commands.faults.search.answer import FaultChains as FaultChains
-from sengu.experiments.commands.faults.yearly import YearlyFaults as YearlyFaults
 from sengu.experiments.commands.incidents.listing import IncidentError as IncidentError
 from sengu.experiments.commands.incidents.question import incidents as incidents
 from sengu.experiments.commands.incidents.question import replay as replay

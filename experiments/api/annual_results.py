@@ -5,8 +5,7 @@ from __future__ import annotations
 from abc import abstractmethod
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from types import MappingProxyType
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.arguments import ArgumentTypeError
@@ -38,7 +37,6 @@ from sengu.experiments.study.analysis.sweep.metrics import (
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sengu.experiments.results.estimates import StoreHarm
     from sengu.experiments.results.summary import DesignSummary
 
 _HEADLINE_COLUMNS: Final = (DOWNTIME.number, SPLIT_BRAIN_RISK.number, WRITES_LOST.number)
@@ -52,16 +50,6 @@ _OTHER_COLUMNS: Final = (
 
 _OPTIONAL: Final = (DETECTION_TIME, FAILOVER_OUTAGE, *REPORTED_COUNTERS, *LOAD_METRICS)
 """The metrics that have a column only if they were measured."""
-
-
-class PointNumbers(NamedTuple):
-    """The estimates of one design under one profile, under the keys of `DesignSummary.numbers`."""
-
-    design: str
-    profile: str
-    numbers: Mapping[str, Interval]
-    stores: Mapping[str, StoreHarm]
-    swept_values: Mapping[str, str] = MappingProxyType({})
 
 
 class Estimates(NamedValues[Any, Interval]):
@@ -112,7 +100,7 @@ class AnnualResults(Answer):
     """
 
     @abstractmethod
-    def _list_points(self) -> Sequence[PointNumbers | DesignSummary]:
+    def _list_points(self) -> Sequence[DesignSummary]:
         """Return the estimates of each design and profile."""
 
     @property

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
+from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import EstimateText, write_estimate
@@ -16,9 +16,7 @@ from sengu.experiments.results.formatting import (
     short_number,
 )
 from sengu.experiments.results.metrics import (
-    CLASS_DOWN,
     DOWNTIME,
-    FAILOVERS_NEEDLESS,
     HARM,
     SPLIT_BRAIN,
     WRITES_LOST,
@@ -47,9 +45,6 @@ MAX_STORES: Final = 3
 
 _MAX_ROWS: Final = 8
 """Heuristic: the table lists this many faults, and the others in one row."""
-
-_ROW_METRICS: Final = (CLASS_DOWN, SPLIT_BRAIN, WRITES_LOST, FAILOVERS_NEEDLESS, DOWNTIME)
-"""The metrics of a JSON row, in order."""
 
 
 def formatter_for(metric: Metric) -> Formatter:
@@ -138,22 +133,6 @@ def remark_on_year(year: YearlyTotal, *, brief: bool = False) -> Iterator[str]:
     topics = caveats if brief else (*details, *caveats)
     if remarks := [*filter(None, (describe(year) for describe in topics))]:
         yield " ".join(remarks)
-
-
-def yearly_row(year: YearlyTotal, fault: YearlyFault) -> dict[str, object]:
-    """Return one fault of an estimate as plain values."""
-    row: dict[str, object] = {
-        "fault": fault.name,
-        "cause": fault.source.cause,
-        "target": fault.source.target,
-        "times_per_year": round(fault.source.per_year, 4),
-    }
-    alone = year.restrict_to([fault])
-    for metric in _ROW_METRICS:
-        key = f"{metric.row_key}_per_year"
-        row[key] = round(alone.mean_of(metric), 4)
-        row |= bound_columns(alone, metric, key)
-    return row
 
 
 def bound_columns(year: YearlyTotal, metric: Metric, column: str) -> dict[str, float]:

@@ -118,7 +118,7 @@ def _build_command(question: Question) -> Callable[..., None]:
         }
         _check_options(options, passed, raw)
         for file in outputs:
-            _check_file_option(file, files, [option.name for option in passed])
+            _check_file_option(file, files)
         # For an omitted optional argument, the question chooses the value.
         values: dict[str, Any] = {
             option.name: None for option in options if option.type.is_optional
@@ -281,10 +281,8 @@ def _check_options(
             refuse_repeated_paths(option.flag, raw[option.name])
 
 
-def _check_file_option(file: FileOption, inputs: Any, passed: Sequence[str]) -> None:
-    """Raise UsageError if a file option does not apply to these inputs and options."""
-    if file.not_with in passed and file.except_with not in passed:
-        raise UsageError(f"--{file.not_with} cannot be combined with {file.flag}; leave one out")
+def _check_file_option(file: FileOption, inputs: Any) -> None:
+    """Raise UsageError if a file option does not apply to these inputs."""
     if file.of_files:
         from sengu.experiments.api.arguments import as_list
         from sengu.experiments.api.design_input import is_design

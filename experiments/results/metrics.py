@@ -25,7 +25,6 @@ class Metric(NamedTuple):
         unit: the suffix of a formatted mean; empty for counts.
         store: the data store that it is restricted to; its column is then in ``stores``.
         harm: the name of its total in the annual model, as in `YearlyTotal.mean_of`.
-        row_key: its key in a JSON row of the annual harm by fault, before ``_per_year``.
         heading: its name and unit in tables, if they differ from ``label``. ``{period}`` is a
             placeholder for "year" or "run".
         meaning: a short definition, for the review page.
@@ -42,7 +41,6 @@ class Metric(NamedTuple):
     unit: str = ""
     store: str = ""
     harm: str = ""
-    row_key: str = ""
     heading: str = ""
     meaning: str = ""
     hide_if_zero: bool = False
@@ -120,7 +118,6 @@ DOWNTIME: Final = Metric(
     name="downtime",
     unit=" min",
     harm="total_downtime_s",
-    row_key="unserved_s",
     meaning="time during which too few requests succeed, including during a split brain",
 )
 """The headline downtime: all time in which users are not served, including split brain."""
@@ -147,7 +144,6 @@ CLASS_DOWN: Final = Metric(
     name="downtime outside split brain",
     unit=" min",
     harm="class_down_s",
-    row_key="down_s",
 )
 """The time in the service class "down": the downtime outside a split brain."""
 
@@ -188,7 +184,6 @@ SPLIT_BRAIN: Final = Metric(
     name="split brain",
     unit=" s",
     harm="split_brain_s",
-    row_key="split_brain_s",
     meaning="two servers of one store accept writes",
 )
 SPLIT_BRAIN_RISK: Final = Metric(
@@ -231,7 +226,6 @@ WRITES_LOST: Final = Metric(
     word="writes-lost",
     name="lost writes",
     harm="writes_lost",
-    row_key="writes_lost",
     meaning="writes that were acknowledged to the client and then lost",
 )
 DATA_LOST: Final = Metric(column="", label="writes lost with all data/year", harm="data_lost")
@@ -276,7 +270,6 @@ FAILOVERS_NEEDLESS: Final = Metric(
     word="needless-failovers",
     name="needless failovers",
     harm="needless_failovers",
-    row_key="needless_failovers",
     meaning="the master would have recovered on its own within 2 min",
 )
 DETECTION_TIME: Final = Metric(

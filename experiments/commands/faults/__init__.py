@@ -3,7 +3,6 @@
 question.py  `sengu.faults` and its command
 answer.py    the FMEA table of a design, and its changes (``--against``)
 gate.py      the rows that fail a CI job (``--max-down``)
-yearly.py    the annual cost of each fault (``--profile``)
 figure.py    the FMEA table as a figure
 search/      finds the shortest chain of faults that causes a given harm (``--find``)
 """

@@ -12,7 +12,6 @@ if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
     from sengu.experiments.commands.faults.answer import FaultChanges, Faults
     from sengu.experiments.commands.faults.search.answer import FaultChains
-    from sengu.experiments.commands.faults.yearly import YearlyFaults
 
 LASTS = "30min"
 
@@ -20,6 +19,7 @@ LASTS = "30min"
 @overload
 def faults(
     design: DesignLike,
+    profile: ProfileLike | None = None,
     *,
     against: None = None,
     max_down: str | None = None,
@@ -29,7 +29,6 @@ def faults(
     seed: int = 0,
     workers: int = 0,
     dask: str | None = None,
-    profile: None = None,
     settings: Sequence[str] = (),
     no_fixes: bool = False,
 ) -> Faults: ...
@@ -38,6 +37,7 @@ def faults(
 @overload
 def faults(
     design: DesignLike,
+    profile: ProfileLike | None = None,
     *,
     against: DesignLike,
     max_down: str | None = None,
@@ -54,24 +54,12 @@ def faults(
 @overload
 def faults(
     design: DesignLike,
-    *,
-    profile: ProfileLike,
-    seed: int = 0,
-    workers: int = 0,
-    dask: str | None = None,
-    settings: Sequence[str] = (),
-) -> YearlyFaults: ...
-
-
-@overload
-def faults(
-    design: DesignLike,
+    profile: ProfileLike | None = None,
     *,
     find: str,
     depth: int | None = None,
     budget: int | None = None,
     threshold: str | int | None = None,
-    profile: ProfileLike | None = None,
     seed: int = 0,
     workers: int = 0,
     dask: str | None = None,
@@ -103,17 +91,13 @@ def faults(
     writes=(
         FileOption("--csv FILE", "Write a table with one row for each fault.", "csv"),
         FileOption(
-            "--figure FILE",
-            "Draw the result: .png, .svg or .pdf.",
-            "figure",
-            Output.PICTURE,
-            not_with="profile",
-            except_with="find",
+            "--figure FILE", "Draw the result: .png, .svg or .pdf.", "figure", Output.PICTURE
         ),
     ),
 )
 def faults(
     design: DesignLike,
+    profile: ProfileLike | None = None,
     *,
     against: DesignLike | None = None,
     max_down: str | None = None,
@@ -123,14 +107,13 @@ def faults(
     seed: int = 0,
     workers: int = 0,
     dask: str | None = None,
-    profile: ProfileLike | None = None,
     settings: Sequence[str] = (),
     find: str | None = None,
     depth: int | None = None,
     budget: int | None = None,
     threshold: str | int | None = None,
     no_fixes: bool = False,
-) -> Faults | FaultChanges | YearlyFaults | FaultChains:
+) -> Faults | FaultChanges | FaultChains:
     """See what happens when each part of a design fails.
 
     Each host, process, link and site fails in turn. The worst faults are listed first, with fixes.
@@ -138,6 +121,9 @@ def faults(
 
     Args:
         design: a name from ``sengu list``, or a YAML file.
+        profile: the failure rates that rank the findings, and give a chain its frequency; by
+            default those that fit the design's sites. With ``--max-down`` or ``--against``, its
+            other kinds of fault count too.
         against: the design before a change. Show only what is better or worse now.
         max_down: exit with code 1 if an outage is longer than this, or needs an operator. With
             ``--against``, only faults that got worse count, and a longer split brain or 1,000 more
@@ -147,22 +133,18 @@ def faults(
         trials: the number of trials per fault; by default 8, or 2 with ``--pairs``.
         seed, workers, settings: as for :func:`run`.
         dask: a Dask scheduler (tcp://..., or local) for the faults. Findings and fixes stay local.
-        profile: report the annual cost of each fault under this profile instead. With ``--find``,
-            it gives a chain's frequency. With ``--max-down``, its other kinds of fault count too.
         find: search for chains of faults that cause split-brain, lost-writes, or an outage that
             does not end. Exit with code 1 if one is found.
         depth: the maximum number of faults in a chain; by default 3.
         budget: the most chains to try; by default the single faults plus 1,000, at least 2,000.
         threshold: the amount of harm to ignore; by default 10s of split brain, 50 lost writes, or
             an outage that ends within 10min of the last repair.
-        no_fixes: skip the search for changes, which takes most of the time. With ``--profile``,
-            it needs ``--max-down``.
+        no_fixes: skip the search for changes, which takes most of the time.
 
     Raises SpecError for an invalid design, and ValueError for any other invalid argument.
     """
     from sengu.experiments.commands.faults.answer import tabulate_faults
     from sengu.experiments.commands.faults.search.command import find_chains
-    from sengu.experiments.commands.faults.yearly import estimate_yearly_faults
 
     run_options: dict[str, Any] = {"seed": seed, "workers": workers, "dask": dask}
     search_options: dict[str, Any] = {"depth": depth, "budget": budget, "threshold": threshold}
@@ -174,20 +156,17 @@ def faults(
         "max_down": max_down,
         "no_fixes": no_fixes,
     }
-    _check_combination(find, profile, search_options, table_options)
+    _check_combination(find, search_options, table_options)
 
     if find is not None:
         return find_chains(
             design, find, profile=profile, settings=settings, **search_options, **run_options
         )
-    if profile is not None and max_down is None:
-        return estimate_yearly_faults(design, profile, settings, **run_options)
     return tabulate_faults(design, settings, profile, **table_options, **run_options)
 
 
 def _check_combination(
     find: object,
-    profile: object,
     search_options: Mapping[str, object],
     table_options: Mapping[str, object],
 ) -> None:
@@ -198,14 +177,10 @@ def _check_combination(
         if value is not None and find is None:
             raise ArgumentError(name, "requires --find")
 
-    if find is not None:
-        mode = "find"
-    elif profile is not None and table_options["max_down"] is None:
-        mode = "profile"
-    else:
-        return  # The FMEA table uses all of its options.
+    if find is None:
+        return
 
     for name, value in table_options.items():
         is_default = value in (None, False, LASTS)
         if not is_default:
-            raise make_conflict_error(mode, name)
+            raise make_conflict_error("find", name)

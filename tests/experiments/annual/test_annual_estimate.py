@@ -30,17 +30,15 @@ def test_the_cost_of_a_fault_is_its_rate_times_its_duration() -> None:
     rates = profile(
         crash=fault("down", ["db"], "36.525d", "1h"), switch=fault("isolate", ["db"], "1y", "2h")
     )
-    result = sengu.faults(ALONE, profile=rates, workers=1)
-    crash, switch = result.outcomes
-    assert (crash.name, switch.name) == ("crash db", "switch db")
+    result = sengu.run(ALONE, rates, workers=1)
+    by_fault = result.breakdown("fault")
+    assert by_fault["fault"].tolist() == ["crash db", "switch db"]
     # The host takes 2 minutes to boot.
-    assert crash.mean_of("total_downtime_s") / 60 == pytest.approx(10 * 62, rel=0.02)
-    assert switch.mean_of("total_downtime_s") / 60 == pytest.approx(120, rel=0.02)
+    assert by_fault["downtime_min_per_year"].tolist() == pytest.approx([10 * 62, 120], rel=0.02)
     assert result.downtime.estimate == pytest.approx(740, rel=0.02)
     # An uptime starts when the previous fault ends.
     rates = [8766 / (876.6 + 1), 8766 / (8766 + 2)]
-    assert result.frame["times_per_year"].tolist() == pytest.approx(rates, abs=1e-4)
-    assert "crash db" in str(result)
+    assert by_fault["times_per_year"].tolist() == pytest.approx(rates, abs=1e-4)
 
 
 @pytest.mark.parametrize("seed", range(3))
@@ -341,10 +339,18 @@ def test_occupancy_and_its_gradient_match_the_matrix_exponential() -> None:
     assert occupancy_gradient(rates, 10)[1, 2] == pytest.approx(slope, rel=0.03)
 
 
-def test_options_of_trials_are_refused_with_a_profile() -> None:
-    """An option would be ignored silently."""
-    with pytest.raises(ValueError, match="cannot be combined"):
-        sengu.faults(ALONE, profile="cloud-2026", lasts="5min")
+def test_faults_ranks_its_findings_under_the_given_profile() -> None:
+    """``faults --profile`` would mean something else than ``sengu FILE --profile``."""
+    rates = sengu.profile(profile(switch=fault("isolate", ["db"], "1y", "2h")))
+    table = sengu.faults(ALONE, rates, trials=1, workers=1, no_fixes=True)
+    assert table.findings[0].per_year == pytest.approx(1, rel=0.01)
+    assert f"An average year under {rates.name}:" in str(table)
+    assert "Profile guessed" not in str(table)
+
+    twice = ["profile.faults.switch.every=0.5y"]
+    table = sengu.faults(ALONE, rates, trials=1, workers=1, settings=twice)
+    assert table.findings[0].per_year == pytest.approx(2, rel=0.01)
+
     with pytest.raises(SpecError, match="cloud-2062"):
         sengu.faults(ALONE, profile="cloud-2062")
 

@@ -16,6 +16,7 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
 )
 from sengu.experiments.results.number_table import compact_table
+from sengu.experiments.study.annual_study import estimate_year
 from tests.support.single_faults import outcome_rows, survey
 
 STORES = {f"customer-sessions-europe-{number}": 600.0 * number for number in range(6)}
@@ -84,7 +85,7 @@ def test_run_and_the_screen_print_the_same_rows():
     """One of them would answer as if there were a single store."""
     cut = {"fault": "cut", "on": "site-paths", "mtbf": "1y", "mttr": "10min"}
     profile = sengu.profile({"faults": {"link-down": cut}})
-    year = sengu.faults(TWO_STORES, profile=profile, workers=1).year
+    year = estimate_year(sengu.design(TWO_STORES).spec, profile.spec)
     screen = render_text([year_table(profile.name, {"": read_year(year)})])
     assert len(re.findall(r"(?m)^    sessions \d.*, orders none seen", screen)) == 3
     assert "; clients write to both masters for " in screen

@@ -14,6 +14,7 @@ from sengu.experiments.api import studies
 from sengu.experiments.api.display import render_text
 from sengu.experiments.api.planning import StudyRequest, build_varied_study
 from sengu.experiments.study import annual_tables
+from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.storage import read_document
 from tests.experiments.annual.small_cases import ALONE
@@ -162,7 +163,7 @@ def test_whole_years_are_used_and_named_where_the_model_fails() -> None:
     results = sengu.run(SHOP, rates, workers=1)
     assert "come from whole years, because faults overlap often" in words(results)
     downtime = results.summary().designs[0].numbers["downtime_min_per_year"]
-    year = sengu.faults(SHOP, profile=rates, workers=1).year
+    year = estimate_year(sengu.design(SHOP).spec, sengu.profile(rates).spec)
     assert year.sample_size == estimator.FULL.years
     assert year.interval_of("total_downtime_s") == downtime.scaled(60)
     assert year.mean_of("total_downtime_s") == pytest.approx(60 * downtime.estimate)

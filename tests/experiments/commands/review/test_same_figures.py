@@ -18,6 +18,7 @@ from sengu.experiments.fixes.search import forward_pass
 from sengu.experiments.fmea.differences.annual_effect import recommend_by_year
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.results.metrics import DOWNTIME, HARM, WRITES_LOST
+from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.workers import InlineExecutor
 from sengu.sim.process_lock import PROCESS_LOCK
 
@@ -44,7 +45,7 @@ def test_every_output_prints_the_same_annual_figures(
     design, profile = tmp_path / "shop.yaml", tmp_path / "crashes.yaml"
     design.write_text(DESIGN)
     profile.write_text(PROFILE)
-    year = sengu.faults(design, profile=profile, workers=1).year
+    year = estimate_year(sengu.design(design).spec, sengu.profile(profile).spec)
     assert all(year.mean_of(harm) for harm in HARM)
     expected = {harm.name: format_estimate(year, harm) for harm in HARM}
 
@@ -94,7 +95,7 @@ def test_annual_differences_are_weighed_in_the_unit_of_their_metric(tmp_path: Pa
     """If this fails, seconds of downtime are read as minutes when designs are compared."""
     profile = tmp_path / "crashes.yaml"
     profile.write_text(PROFILE)
-    year = sengu.faults(sengu.parse_design(DESIGN), profile=profile, workers=1).year
+    year = estimate_year(sengu.parse_design(DESIGN).spec, sengu.profile(profile).spec)
     worse = year.restrict_to(fault.scaled(1.01) for fault in year.faults)
     advice = recommend_by_year({"a": year, "b": worse})
     assert not advice.design

@@ -74,7 +74,7 @@ def test_a_sweep_has_a_column_for_the_detection_time() -> None:
 
 
 def test_every_result_gives_the_same_estimates(sweep: Any) -> None:
-    """If this fails, `run`, `compare`, `sweep` and `faults` would disagree about one design."""
+    """If this fails, `run`, `compare`, `sweep` and `assess` would disagree about one design."""
     comparison = sweep.compare()
     assert comparison.frame.equals(sweep.frame)
     (advice,) = comparison._recommendations.values()
@@ -82,10 +82,11 @@ def test_every_result_gives_the_same_estimates(sweep: Any) -> None:
         assert fact in comparison.conclusion and fact in " ".join(str(comparison).split())
     design = sengu.design(DESIGN).set(TIMEOUT, "5s")
     alone: Any = sengu.run(design, PROFILE, workers=1)
-    by_fault: Any = sengu.faults(design, profile=PROFILE, workers=1)
+    assessed: Any = sengu.assess(design, PROFILE, no_fixes=True, workers=1).estimate
     for name in ("downtime", "availability", "split_brain_risk", "writes_lost"):
-        assert float(getattr(by_fault, name)) == pytest.approx(float(getattr(alone, name)))
-    assert by_fault.frame["downtime_min_per_year"].sum() == pytest.approx(float(alone.downtime))
+        assert float(getattr(assessed, name)) == pytest.approx(float(getattr(alone, name)))
+    by_fault = alone.breakdown("fault")
+    assert by_fault["downtime_min_per_year"].sum() == pytest.approx(float(alone.downtime))
 
 
 def test_whole_years_have_the_same_shape_and_keep_their_methods() -> None:
