@@ -7,7 +7,7 @@ Kittler, "Floating search methods for feature selection with nonmonotonic criter
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import reduce
 from typing import Final
@@ -18,6 +18,7 @@ from sengu.experiments.fixes.effects.before_purchase import BeforePurchase
 from sengu.experiments.fixes.effects.credit import Credit, sets_blamed_option
 from sengu.experiments.fixes.effects.residual import Residual
 from sengu.experiments.fixes.search.attempts import run_pass
+from sengu.experiments.fixes.search.companions import list_joint_steps
 from sengu.experiments.fixes.search.confirmation import confirm_first, estimate_effect
 from sengu.experiments.fixes.search.dropping import find_reduced_harm
 from sengu.experiments.fixes.search.fault_sample import FaultSample, draw_sample
@@ -94,17 +95,27 @@ class Plan:
 
     @property
     def main_steps(self) -> tuple[int, ...]:
-        """The numbers of the steps that reduce a finding, and of the later ones that they need.
+        """The numbers of the steps that reduce a finding, and of those that they need.
 
         The samples' gains would mislead: a step's harm is missing from the samples after it.
         """
+        numbers = range(1, len(self.steps) + 1)
+        waiting = [number for number in numbers if self.list_reduced_findings(number)]
+
         main = set()
-        for number, step in enumerate(self.steps, 1):
-            if number in main or self.list_reduced_findings(number):
-                main.add(number)
-                if step.completed_by:
-                    main.add(step.completed_by)
+        while waiting:
+            number = waiting.pop()
+            main.add(number)
+            waiting += [other for other in self._list_needed_steps(number) if other not in main]
         return tuple(sorted(main))
+
+    def _list_needed_steps(self, step_number: int) -> Iterator[int]:
+        """Yield the later step without which one does harm, and its companions."""
+        step = self.steps[step_number - 1]
+        for number, other in enumerate(self.steps, 1):
+            is_companion = bool(step.joint_fix) and other.joint_fix == step.joint_fix
+            if is_companion or number == step.completed_by:
+                yield number
 
     @property
     def settings(self) -> Settings:
@@ -196,6 +207,8 @@ def search_unconfirmed(
 
     with show_stage(IMPROVING):
         steps = add_required_steps(search, search.add_steps(end_constant_split(search)))
+        while joint_step := next(list_joint_steps(search, steps), None):
+            steps = add_required_steps(search, (*steps, joint_step))
         return Plan(_add_reasons(search, _arrange(evaluator, steps)))
 
 

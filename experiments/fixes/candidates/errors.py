@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 
+from sengu.experiments.config_files.programs.application.loose_ends import find_unread_part
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.candidates.changes import candidate_fixes, proposed_changes, undoes
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.variants import Scenario, Settings
-from sengu.experiments.fmea.differences.violations import list_violations
+from sengu.experiments.fmea.differences.violations import list_violations, locate_violations
 from sengu.models.base.spec.cache import cache_per_design
 
 if TYPE_CHECKING:
@@ -50,6 +51,7 @@ class RemainingError(NamedTuple):
         sites: the number of sites in the final design.
         is_new: the unchanged design does not have this error.
         advice: the fix that its rule states.
+        is_abandoned: it concerns only a part that no client uses any more, so it gets no step.
     """
 
     error: CheckError
@@ -58,6 +60,7 @@ class RemainingError(NamedTuple):
     sites: int
     is_new: bool
     advice: str
+    is_abandoned: bool = False
 
 
 @cache_per_design
@@ -67,27 +70,62 @@ def count_errors(design: DesignSpec) -> Counter[CheckError]:
     return Counter(CheckError(rule.name, rule.title) for rule in rules if rule.level == "error")
 
 
+def is_abandoned(original: DesignSpec, design: DesignSpec, path: str) -> bool:
+    """Return whether a key belongs to a part that clients use only in the original design.
+
+    A part that they never used may serve something that the design omits.
+    """
+    return bool(find_unread_part(design, path)) and not find_unread_part(original, path)
+
+
+def count_abandoned_errors(original: DesignSpec, design: DesignSpec) -> Counter[CheckError]:
+    """Return how often the parts that no client uses any more have each error."""
+    errors = Counter[CheckError]()
+    for path, violation in locate_violations(design):
+        rule = violation.rule
+        if rule.level == "error" and is_abandoned(original, design, path):
+            errors[CheckError(rule.name, rule.title)] += 1
+    return errors
+
+
+def count_removed_errors(
+    original: DesignSpec, *, before: DesignSpec, after: DesignSpec
+) -> Counter[CheckError]:
+    """Return the errors that a change removes, except in parts that no client uses any more."""
+    removed = count_errors(before) - count_errors(after)
+    if not removed:
+        return removed
+
+    abandoned = count_abandoned_errors(original, before) - count_abandoned_errors(original, after)
+    return removed - abandoned
+
+
 def adds_error(evaluator: FixEvaluator, change: ProposedChange) -> bool:
     """Return whether a change gives a design an error that it does not have."""
     changed = evaluator.variants.build(Scenario(change.settings))
     return changed is not None and bool(count_errors(changed) - count_errors(evaluator.design.spec))
 
 
-def list_error_fixes(evaluator: FixEvaluator) -> list[ErrorFix]:
-    """Return the candidates that remove an error and add none, the cheapest first."""
-    design = evaluator.design.spec
+def list_error_fixes(evaluator: FixEvaluator, settings: Settings = ()) -> list[ErrorFix]:
+    """Return the candidates that remove an error and add none, the cheapest first.
+
+    They are for the design with the overrides ``settings``.
+    """
+    current = ChangedEvaluator(evaluator, settings)
+    design = current.design.spec
     errors = count_errors(design)
     if not errors:
         return []
 
     changes = [*proposed_changes(design, only_for_errors=True), *candidate_fixes(design, ())]
-    evaluator.variants.preload([Scenario(change.settings) for change in changes])
+    current.variants.preload([Scenario(change.settings) for change in changes])
 
     fixes = []
     for change in changes:
-        changed = evaluator.variants.build(Scenario(change.settings))
-        if changed is not None and count_errors(changed) < errors:
-            removed = errors - count_errors(changed)
+        changed = current.variants.build(Scenario(change.settings))
+        if changed is None or not count_errors(changed) < errors:
+            continue
+        if removed := count_removed_errors(evaluator.design.spec, before=design, after=changed):
             fixes.append(ErrorFix(change, tuple(removed)))
     return sorted(fixes, key=lambda fix: (fix.change.adds_site, len(fix.change.new_hosts)))
 
@@ -96,13 +134,13 @@ def list_remaining_errors(
     evaluator: FixEvaluator, settings: Settings
 ) -> tuple[RemainingError, ...]:
     """Return the errors of the design with some overrides, each with what it needs."""
-    changed = ChangedEvaluator(evaluator, settings)
-    design = changed.design.spec
-    fixes = list_error_fixes(changed)
+    design = evaluator.variants.require(Scenario(settings))
+    fixes = list_error_fixes(evaluator, settings)
+    abandoned = count_abandoned_errors(evaluator.design.spec, design)
     advice = {each.rule.title: each.breach.instead for each in list_violations(design)}
 
     remaining = []
-    for error in count_errors(design):
+    for error, count in count_errors(design).items():
         fix = next((fix for fix in fixes if error in fix.errors), None)
         remaining.append(
             RemainingError(
@@ -112,6 +150,7 @@ def list_remaining_errors(
                 sites=len(design.sites),
                 is_new=error not in count_errors(evaluator.design.spec),
                 advice=advice[error.title],
+                is_abandoned=abandoned[error] == count,
             )
         )
     return tuple(remaining)

@@ -48,6 +48,9 @@ def _name_error(remaining: RemainingError) -> str:
 
 
 def _describe_need(remaining: RemainingError) -> str:
+    if remaining.is_abandoned:
+        return "only the removal of a program that no client uses any more"
+
     if remaining.fix is None:
         # One of two sites always has half of the votes.
         if remaining.error.rule == majority_at_one_site.name and remaining.sites == 2:

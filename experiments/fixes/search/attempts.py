@@ -8,6 +8,7 @@ from sengu.experiments.fixes.candidates.first_failover import (
     find_first_failovers,
     list_likely_fatal_losses,
 )
+from sengu.experiments.fixes.search.companions import list_joint_steps
 from sengu.experiments.fixes.search.confirmation import confirm_first
 from sengu.experiments.fixes.search.doubtful_steps import drop_doubtful_step
 from sengu.experiments.fixes.search.dropping import drop_step
@@ -28,9 +29,9 @@ def run_pass(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
     return confirm_first(search, start=steps, attempts=attempts) or None
 
 
-def _improve(search: StepSearch, start: PlanSteps) -> PlanSteps:
+def _improve(search: StepSearch, steps: PlanSteps, *, start: PlanSteps) -> PlanSteps:
     """Add steps while one qualifies, and drop those that they overtake, until neither happens."""
-    steps = search.add_steps(start)
+    steps = search.add_steps(steps)
     while steps != start:
         steps = add_required_steps(search, steps)
         fewer_steps = drop_step(search, steps)
@@ -43,13 +44,17 @@ def _improve(search: StepSearch, start: PlanSteps) -> PlanSteps:
 def _list_attempts(search: StepSearch, start: PlanSteps) -> Iterator[PlanSteps]:
     """Yield the result of a pass, and then more modest ones, in case the estimate rejects it."""
     if search.sample.cases:
-        steps = _improve(search, start)
+        steps = _improve(search, start, start=start)
         yield from _shorten(search, steps, start=start)
 
     if search.sample.cases and not start:
         yield _cure_fatal_losses(search)
 
     yield add_required_steps(search, start)
+
+    # These come last, so that no gain of an unrelated change is left to pay for them.
+    for joint_step in list_joint_steps(search, start):
+        yield _improve(search, (*start, joint_step), start=start)
 
 
 def _cure_fatal_losses(search: StepSearch) -> PlanSteps:

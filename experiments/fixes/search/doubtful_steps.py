@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fixes.search.confirmation import estimate_effect
-from sengu.experiments.fixes.search.dropping import omit_step
 from sengu.experiments.fixes.search.forward_pass import StepSearch
 from sengu.experiments.fixes.search.race import MIN_GAIN_S
 from sengu.experiments.fixes.steps.dependencies import list_lasting_harms, list_new_fatal_losses
+from sengu.experiments.fixes.steps.omission import omit_step
 from sengu.experiments.fixes.steps.step import PlanStep, PlanSteps, append_restated
 from sengu.experiments.fixes.steps.vetoes import Veto
 from sengu.experiments.fmea.differences.annual_effect import HOST_GAIN_S, AnnualEffect, Objection

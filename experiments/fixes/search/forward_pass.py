@@ -36,6 +36,7 @@ class SearchHistory:
         samples: those of the unchanged design, of the recipe, and of each later pass so far.
         dropped: the overrides of the dropped steps. They are not added again, so the search ends.
         paid: the overrides of the recipe's options that have paid. They are not pruned again.
+        forced: the overrides of the fixes that have been tried with companions.
         proven, disproven: the overrides of the steps that have had annual estimates of their own.
         vetoes: the changes that have failed their checks.
     """
@@ -44,6 +45,7 @@ class SearchHistory:
     samples: list[Sample]
     dropped: set[Settings] = field(default_factory=set)
     paid: set[Settings] = field(default_factory=set)
+    forced: set[Settings] = field(default_factory=set)
     proven: set[Settings] = field(default_factory=set)
     disproven: set[Settings] = field(default_factory=set)
     vetoes: list[Veto] = field(default_factory=list)

@@ -24,7 +24,7 @@ from sengu.experiments.fixes.candidates.changes import (
 from sengu.experiments.fixes.candidates.errors import (
     CheckError,
     adds_error,
-    count_errors,
+    count_removed_errors,
     list_error_fixes,
 )
 from sengu.experiments.fixes.search.forward_pass import MAX_CHECKS, StepSearch
@@ -32,6 +32,7 @@ from sengu.experiments.fixes.search.race import NEARLY
 from sengu.experiments.fixes.steps.costs import CLEAN_TRIALS
 from sengu.experiments.fixes.steps.fatal_losses import is_cured, replay_losses
 from sengu.experiments.fixes.steps.step import PlanStep, PlanSteps, check_step
+from sengu.experiments.fixes.steps.unused_programs import drop_unused_steps
 from sengu.experiments.fixes.steps.vetoes import find_veto
 from sengu.experiments.fmea.differences.annual_effect import HOST_GAIN_S
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
@@ -53,7 +54,10 @@ _RARER: Final = 4
 
 
 def add_required_steps(search: StepSearch, steps: PlanSteps) -> PlanSteps:
-    """Add a step for each of those weaknesses that a harmless change removes."""
+    """Add a step for each of those weaknesses that a harmless change removes.
+
+    Steps for programs that no client uses any more are dropped.
+    """
     failures = Counter[CheckError]()
     while step := _find_error_step(search, steps, failures):
         steps = (*steps, step)
@@ -66,7 +70,7 @@ def add_required_steps(search: StepSearch, steps: PlanSteps) -> PlanSteps:
 
     if step := _find_survival_step(search, steps):
         steps = (*steps, step)
-    return steps
+    return drop_unused_steps(search.evaluator, steps)
 
 
 def end_constant_split(search: StepSearch) -> PlanSteps:
@@ -88,8 +92,9 @@ def end_constant_split(search: StepSearch) -> PlanSteps:
 
 def is_needed(evaluator: FixEvaluator, settings: Settings, *, without: Settings) -> bool:
     """Return whether a design has one more error, or a far slower failover, ``without`` a step."""
-    errors = count_errors(evaluator.variants.require(Scenario(settings)))
-    if count_errors(evaluator.variants.require(Scenario(without))) - errors:
+    design = evaluator.variants.require(Scenario(settings))
+    smaller = evaluator.variants.require(Scenario(without))
+    if count_removed_errors(evaluator.design.spec, before=smaller, after=design):
         return True
 
     slow_failovers = _list_slow_failovers(evaluator, without)
@@ -100,7 +105,7 @@ def _find_error_step(
     search: StepSearch, steps: PlanSteps, failures: Counter[CheckError]
 ) -> PlanStep | None:
     evaluator = search.apply(steps)
-    for fix in list_error_fixes(evaluator):
+    for fix in list_error_fixes(search.evaluator, evaluator.settings):
         is_given_up = all(failures[error] >= MAX_CHECKS for error in fix.errors)
         if is_given_up or not fix.is_free or evaluator.is_undone_by(fix.change):
             continue

@@ -61,6 +61,7 @@ class PlanStep(NamedTuple):
         shortens_failover: it is a step against a slow failover.
         cures_losses: it is a step against the last fatal losses of hosts or sites.
         has_final_costs: its costs are only those that the design with all steps has.
+        joint_fix: for a fix that pays only with companions, and for each of these, its overrides.
     """
 
     remedy: Remedy
@@ -73,6 +74,7 @@ class PlanStep(NamedTuple):
     cures_losses: bool = False
     reduced_harm: str = ""
     has_final_costs: bool = False
+    joint_fix: Settings = ()
 
     @property
     def is_required(self) -> bool:
@@ -143,6 +145,7 @@ def restate_step(evaluator: ChangedEvaluator, step: PlanStep, change: ProposedCh
         shortens_failover=step.shortens_failover,
         cures_losses=step.cures_losses,
         reduced_harm=step.reduced_harm,
+        joint_fix=step.joint_fix,
     )
 
 

@@ -17,11 +17,9 @@ from sengu.experiments.fixes.text.proposals import (
     find_open_findings,
 )
 from sengu.experiments.fmea.differences.regressions import list_costs
-from sengu.experiments.fmea.incidents.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.verdict.survival import select_lasting_trials
 from sengu.experiments.phrases import capitalise_first, join_words, lowercase_first
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST
-from sengu.models.base.system import ChangeKind
 
 if TYPE_CHECKING:
     from sengu.experiments.fixes.plan import Plan
@@ -62,7 +60,7 @@ def list_steps_so_far(plan: Plan) -> Iterator[str]:
 
 
 def give_reason(step: Proposal, plan: Plan) -> str:
-    """Return what a step is for: its findings, or else the aim for which the search took it."""
+    """Return what a step is for, if that is measured or needs no gain. A draft may not know."""
     if step.findings:
         return _name_findings_reduced(step.findings, plan)
 
@@ -80,13 +78,8 @@ def give_reason(step: Proposal, plan: Plan) -> str:
     if step.harm:
         return _REASONS[step.harm]
 
-    # The gain of each step is not measured before the search ends.
     served = [index for index, other in enumerate(plan.steps, 1) if other.completed_by == number]
-    if served:
-        return f"for step {served[0]}"
-    if change.kind is ChangeKind.WRITE_GUARD:
-        return _REASONS[SPLIT_BRAIN.name]
-    return _REASONS[METRIC_OF_HARM[change.against].name]
+    return f"for step {served[0]}" if served else ""
 
 
 def _name_findings_reduced(numbers: Sequence[int], plan: Plan) -> str:

@@ -11,11 +11,24 @@ from sengu.models.base.spec.cache import cache_per_design
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
+    from sengu.experiments.config_files.assembly.from_design import Locator
     from sengu.models.assembly.design.design import DesignSpec
 
 
 def list_violations(design: DesignSpec, files: Deployment | None = None) -> list[Finding]:
     """Return the errors and warnings. A draft may have mended an error that its files have."""
+    return _find_violations(design, files, lambda path: Mark("", 0, 0))
+
+
+def locate_violations(design: DesignSpec) -> list[tuple[str, Finding]]:
+    """Return the errors and warnings, each after the path of its key: ``consul.servers``."""
+    findings = _find_violations(design, None, lambda path: Mark(".".join(map(str, path)), 0, 0))
+    return [(finding.breach.mark.source, finding) for finding in findings]
+
+
+def _find_violations(
+    design: DesignSpec, files: Deployment | None, locate: Locator
+) -> list[Finding]:
     from sengu.experiments.config_files.assembly.from_design import design_to_deployments
     from sengu.experiments.config_files.assembly.lint import RULES
     from sengu.experiments.config_files.programs.application.path_rules import no_client_uses_it
@@ -23,7 +36,7 @@ def list_violations(design: DesignSpec, files: Deployment | None = None) -> list
     # An unused part does no harm.
     rules = [rule for rule in RULES if rule.level != "notice" and rule is not no_client_uses_it]
 
-    deployments = list(design_to_deployments(design, lambda path: Mark("", 0, 0)))
+    deployments = list(design_to_deployments(design, locate))
     if files:
         deployments.insert(0, files)
 

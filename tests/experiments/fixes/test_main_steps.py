@@ -1,5 +1,7 @@
 """The main steps: those that reduce a finding, and those that they need."""
 
+from dataclasses import replace
+
 import pytest
 
 from sengu.experiments.commands.overview.export import export_step
@@ -38,3 +40,12 @@ def test_main_steps_reduce_a_finding_or_are_needed(credited, needs, main) -> Non
 
     assert plan.main_steps == main
     assert tuple(step["step"] for step in exported if step["is_main"]) == main
+
+
+def test_the_companions_of_a_main_step_are_main_steps() -> None:
+    """If this fails, automatic failover is marked, but not the fencing without which it harms."""
+    plan = plan_of(credited=(4,), needs={})
+    first, second, third, last = plan.steps
+    joint = {"joint_fix": last.settings}
+    steps = (first, second._replace(**joint), third, last._replace(**joint))
+    assert replace(plan, steps=steps).main_steps == (2, 4)

@@ -5,6 +5,7 @@ import pytest
 import sengu
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.fixes.advice import plan_changes
+from sengu.experiments.fmea.differences.annual_effect import weigh_year
 
 UNANIMOUS = """
 hosts: {a: east, b: west, c: north}
@@ -19,6 +20,21 @@ patroni: {db: {postgresql: {use-pg-rewind: yes}}}
 etcd: [pg1, pg2, w]
 haproxy: {front: {hosts: [lb], listen: {db: {of: db, on-marked-down: shutdown-sessions}}}}
 applications: {web: {instances: [app1, app2], stores: [db]}}
+"""
+NO_RECOVERY = """
+hosts: {a: east, b: west, c: north, w1: west, w2: north}
+mysql:
+  db:
+    {version: "8.0", source: a, replicas: [b, c], gtid-mode: yes, read-only: yes,
+     replica-net-timeout: 4s, rpl-semi-sync-master-enabled: source,
+     rpl-semi-sync-slave-enabled: yes, rpl-semi-sync-master-timeout: infinite}
+orchestrator:
+  db: {hosts: [a, b, c], recover-non-writeable-master: yes, recover-master-cluster-filters: no}
+proxysql: {db: [w1, w2]}
+applications:
+  web:
+    instances: [w1, w2]
+    stores: {db: {resolver: proxysql, connect-timeout: 3s, read-timeout: 10s}}
 """
 
 
@@ -43,3 +59,19 @@ def test_a_fatal_loss_gets_its_whole_cure(design: str, target: str, changes: lis
 
     text = " ".join(step.remedy.change.text for step in plan.steps)
     assert all(change in text for change in changes), text
+
+
+@pytest.mark.slow
+def test_automatic_failover_is_advised_with_its_companions() -> None:
+    """If this fails, the standard fix is rejected because it is harmful without fencing."""
+    profile = sengu.profile("evidence-2026").spec
+    faults = analyse_design(sengu.design(NO_RECOVERY), workers=1, profile=profile)
+    plan = plan_changes(
+        faults._evaluator, faults._analysis.findings, faults._year, with_details=False
+    )
+
+    main = " ".join(plan.steps[number - 1].remedy.change.text for number in plan.main_steps)
+    assert "Enable automatic failover of db in Orchestrator" in main
+    assert "Fence the old master" in main
+    assert not plan.residual.errors
+    assert weigh_year(plan.effect.after) < weigh_year(plan.effect.before) / 2

@@ -16,6 +16,7 @@ from sengu.experiments.fixes.search.forward_pass import SearchHistory, StepSearc
 from sengu.experiments.fixes.search.incident_sample import Case
 from sengu.experiments.fixes.search.race import Race
 from sengu.experiments.fixes.search.required_steps import add_required_steps
+from sengu.experiments.fixes.steps.omission import choose_hosts_again
 from sengu.experiments.fixes.steps.step import PlanStep, append_restated, get_settings
 from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
@@ -153,9 +154,9 @@ def test_a_later_step_gets_the_host_that_a_drop_frees():
     fence = next(change for change in proposed_changes(crowded) if change.needs_power_control)
     assert fence.settings[0] == "mysqlfailover.monitor.host=web2"
 
-    moved = dropping.choose_hosts_again(fence, crowded, TICKETS.spec)
+    moved = choose_hosts_again(fence, crowded, TICKETS.spec)
     assert moved.settings == ("mysqlfailover.monitor.host=ops", *fence.settings[1:])
-    assert dropping.choose_hosts_again(fence, crowded, crowded) == fence
+    assert choose_hosts_again(fence, crowded, crowded) == fence
 
 
 @pytest.mark.parametrize(
