@@ -8,7 +8,7 @@ from __future__ import annotations
 import dataclasses
 from collections.abc import Callable, Iterable
 from contextlib import suppress
-from enum import IntEnum
+from enum import Enum
 from functools import cache
 from importlib import import_module
 from ipaddress import IPv4Interface
@@ -60,8 +60,8 @@ def _list_items(value: Any) -> Iterable[object]:
     # An array of another layout would be summed in another order after decoding.
     if is_numpy and value.dtype.name in _ARRAY_TYPES and value.flags.c_contiguous:
         return value.dtype.name, value.shape, value.tobytes().hex()
-    if isinstance(value, IntEnum):
-        return [int(value)]
+    if isinstance(value, Enum):
+        return [value.value]
     if kind is range:
         return value.start, value.stop, value.step
     if kind is IPv4Interface:
@@ -112,7 +112,7 @@ class Decoder:
             self._add_records(argument)
         if not isinstance(annotation, type) or annotation in self._records:
             return
-        if issubclass(annotation, IntEnum):
+        if issubclass(annotation, Enum):
             self._builders[annotation.__name__] = lambda items: annotation(*items)
         if (names := list_fields(annotation)) is None:
             return

@@ -51,7 +51,7 @@ from sengu.experiments.fmea.verdict.failovers import Failover
 from sengu.experiments.fmea.verdict.survival import FatalFault, Survival
 from sengu.models.assembly.design.design import DesignSpec
 
-_RECORDS: Final = (
+PLAN_RECORDS: Final = (
     PlanStep,
     Credit,
     Veto,
@@ -86,16 +86,23 @@ def recall_plan(
     if plan.residual is None:
         return plan
 
-    plan = replace(
-        plan,
-        steps=_restore_lines(evaluator, plan.steps),
-        effect=estimate_effect(evaluator, plan.settings) if year else None,
-        residual=_replace_design(
-            plan.residual, evaluator.variants.require(Scenario(plan.settings))
-        ),
-    )
+    plan = restore_effect(evaluator, plan, year)
+    plan = replace(plan, steps=_restore_lines(evaluator, plan.steps))
     on_plan(replace(plan, residual=None))
     return plan
+
+
+def restore_effect(evaluator: FixEvaluator, plan: Plan, year: YearlyTotal | None) -> Plan:
+    """Add the changed design and its annual estimates to a plan from the cache."""
+    if plan.residual is None:
+        return plan
+
+    design = evaluator.variants.require(Scenario(plan.settings))
+    return replace(
+        plan,
+        effect=estimate_effect(evaluator, plan.settings) if year else None,
+        residual=_replace_design(plan.residual, design),
+    )
 
 
 def recall_examples(
@@ -132,7 +139,7 @@ def _make_key(
     )
 
 
-@cached(_make_key, records=_RECORDS)
+@cached(_make_key, records=PLAN_RECORDS)
 def _make_plan(
     evaluator: FixEvaluator,
     findings: Sequence[Finding],
@@ -168,7 +175,7 @@ def _make_plan(
         )
 
 
-@cached(_make_key, records=_RECORDS)
+@cached(_make_key, records=PLAN_RECORDS)
 def _make_examples(
     evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, plan: Plan
 ) -> PlanSteps:
@@ -176,7 +183,7 @@ def _make_examples(
     return _strip_lines(examine_steps(evaluator, plan.steps, findings))
 
 
-@cached(_make_key, records=_RECORDS)
+@cached(_make_key, records=PLAN_RECORDS)
 def _make_alternative(
     evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, plan: Plan
 ) -> Alternative | None:

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.designs import Design, Profile
@@ -21,19 +21,8 @@ from sengu.experiments.fmea.differences.violations import list_violations
 if TYPE_CHECKING:
     from sengu.experiments.api.progress import Part
     from sengu.experiments.commands.faults.answer import Faults
+    from sengu.experiments.commands.overview.records import ScreenRecords
     from sengu.experiments.commands.run.answer import Results
-    from sengu.experiments.fixes.plan import Plan
-    from sengu.experiments.fmea.findings.finding import Finding
-
-
-class AssessedParts(NamedTuple):
-    """The records behind a screen, its printed parts, and the command that searches for chains."""
-
-    faults: Faults
-    findings: Sequence[Finding]
-    plan: Plan
-    screen: Sequence[Part]
-    search_command: str
 
 
 class Assessment(Answer):
@@ -42,25 +31,31 @@ class Assessment(Answer):
     Attributes:
         design, profile: the design and its failure rates.
         findings: the causes of harm, the costliest first. Each has a ``heading`` and a ``cause``.
-        outcomes: the table of single faults; see its ``frame``.
     """
 
     def __init__(
         self,
         design: Design,
         profile: Profile,
-        parts: AssessedParts,
+        records: ScreenRecords,
+        screen: Sequence[Part],
+        list_faults: Callable[[], Faults],
         arguments: Sequence[str],
         workers: int,
     ) -> None:
         self.design = design
         self.profile = profile
-        self.findings = list(parts.findings)
-        self.outcomes = parts.faults
-        self._plan = parts.plan
-        self._screen = parts.screen
+        self.findings = list(records.assessment.findings)
+        self._plan = records.plan
+        self._screen = screen
+        self._list_faults = list_faults
         self._arguments = arguments
         self._workers = workers
+
+    @property
+    def outcomes(self) -> Faults:
+        """The table of single faults; see its ``frame``."""
+        return self._list_faults()
 
     @cached_property
     def estimate(self) -> Results:

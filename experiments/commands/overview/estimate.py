@@ -6,8 +6,6 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.answer import ExitStatus
 from sengu.experiments.api.progress import emit, send_output_to
-from sengu.experiments.commands.run.promises import derive_slo_exit_code
-from sengu.experiments.commands.run.question import run
 
 if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design, Profile
@@ -19,6 +17,8 @@ def estimate_quietly(
     design: Design, profile: Profile, workers: int, slo: SloRequest | None = None
 ) -> Results:
     """Return the results of `sengu.run`. The screen has simulated their incidents already."""
+    from sengu.experiments.commands.run.question import run
+
     options = {"slo": slo.share, "at_most": slo.at_most} if slo else {}
     with send_output_to(None):
         results: Results = vars(run)["question"].ask(design, profile, workers=workers, **options)
@@ -27,6 +27,8 @@ def estimate_quietly(
 
 def report_slo(results: Results, slo: SloRequest) -> ExitStatus:
     """Print the verdict on an SLO, and return its exit status."""
+    from sengu.experiments.commands.run.promises import derive_slo_exit_code
+
     verdicts = results.check_slo(slo.share, at_most=slo.at_most)
     emit("", *(verdict.text for verdict in verdicts))
     return ExitStatus(derive_slo_exit_code(verdicts))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.annual_table import remark_on_year, yearly_table
 from sengu.experiments.api.display import Verbatim, format_notes
@@ -18,6 +18,7 @@ from sengu.experiments.commands.overview import brief_remarks
 from sengu.experiments.commands.overview.brief_chain import format_chain
 from sengu.experiments.commands.overview.violations import format_headlines
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.fixes.text.before_after import Outlook
 from sengu.experiments.fixes.text.brief_changes import format_advice
 from sengu.experiments.fixes.text.brief_findings import format_brief_findings
 from sengu.experiments.fixes.text.brief_outlook import format_outlook
@@ -42,22 +43,14 @@ if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design, Profile
     from sengu.experiments.api.progress import Part
     from sengu.experiments.commands.faults.search.preview import Preview
+    from sengu.experiments.commands.overview.records import RatedAssessment
     from sengu.experiments.config_files.base.findings import Finding as Violation
     from sengu.experiments.fixes.plan import Plan
-    from sengu.experiments.fixes.text.before_after import BeforeAfter, Outlook
+    from sengu.experiments.fixes.text.before_after import BeforeAfter
     from sengu.experiments.fmea.findings.finding import Finding
-    from sengu.experiments.fmea.tables.outcome_table import OutcomeTable
     from sengu.experiments.fmea.verdict.verdict import DesignVerdict
 
 CAPACITY: Final = "Not simulated: whether the remaining hosts can carry the load."
-
-
-class RatedAssessment(NamedTuple):
-    """A `DesignAssessment` that has its year, without which there is no first screen."""
-
-    verdict: DesignVerdict
-    findings: list[Finding]
-    year: YearlyTotal
 
 
 @dataclass
@@ -90,11 +83,13 @@ class Report(ABC):
         """Yield the result of the short search for chains of faults."""
 
     @abstractmethod
-    def tabulate(self, tables: BeforeAfter, plan: Plan) -> OutcomeTable:
-        """Simulate the table for a plan, and keep it for `format_advice`."""
+    def tabulate(self, tables: BeforeAfter, plan: Plan) -> Outlook:
+        """Simulate the single faults that `format_advice` shows of a plan."""
 
     @abstractmethod
-    def format_advice(self, assessment: RatedAssessment, plan: Plan) -> Iterator[Part]:
+    def format_advice(
+        self, assessment: RatedAssessment, plan: Plan, outlook: Outlook
+    ) -> Iterator[Part]:
         """Yield the changes and the last table. It may follow Ctrl-C, so it simulates nothing."""
 
     def _list_notes(self) -> list[str]:
@@ -123,7 +118,6 @@ class FirstScreen(Report):
     """The answer, three findings, the changes, a few faults, and what gets worse or remains."""
 
     _remarks: Sequence[str] = ()
-    _outlook: Outlook
 
     def format_unrated(self, verdict: DesignVerdict, findings: Sequence[Finding]) -> Iterator[Part]:
         yield verdict.simulated
@@ -150,13 +144,14 @@ class FirstScreen(Report):
     def format_chain(self, chains: Preview) -> Iterator[Part]:
         return format_chain(chains, self.design.spec)
 
-    def tabulate(self, tables: BeforeAfter, plan: Plan) -> OutcomeTable:
-        self._outlook = tables.summarise(plan)
-        return self._outlook.table
+    def tabulate(self, tables: BeforeAfter, plan: Plan) -> Outlook:
+        return tables.summarise(plan)
 
-    def format_advice(self, assessment: RatedAssessment, plan: Plan) -> Iterator[Part]:
+    def format_advice(
+        self, assessment: RatedAssessment, plan: Plan, outlook: Outlook
+    ) -> Iterator[Part]:
         verdict, findings, year = assessment
-        table = self._outlook.table
+        table = outlook.table
         if len(table.names) == 1:  # Ctrl-C may have come before the table of the steps.
             plan = replace(plan, residual=None)
         yield from format_advice(plan, verdict)
@@ -172,7 +167,7 @@ class FirstScreen(Report):
         yield ""
 
         coverage = measure_coverage(findings[:SHOWN], year, self.design.spec, self.profile.spec)
-        statements = list(format_outlook(self._outlook, plan, coverage))
+        statements = list(format_outlook(outlook, plan, coverage))
 
         remarks = list(brief_remarks.describe_blocking_errors(plan, verdict))
         remarks += self._remarks
@@ -193,8 +188,6 @@ class FirstScreen(Report):
 
 class FullReport(Report):
     """Every finding, fault and source, and the lines that apply each change."""
-
-    _table: OutcomeTable
 
     def format_unrated(self, verdict: DesignVerdict, findings: Sequence[Finding]) -> Iterator[Part]:
         yield verdict.simulated
@@ -227,15 +220,17 @@ class FullReport(Report):
         if chains.replay:
             yield Verbatim(f"  {chains.replay}")
 
-    def tabulate(self, tables: BeforeAfter, plan: Plan) -> OutcomeTable:
-        self._table = tables.tabulate(plan)
-        return self._table
+    def tabulate(self, tables: BeforeAfter, plan: Plan) -> Outlook:
+        design = plan.residual.survival.design if plan.residual else self.design.spec
+        return Outlook(tables.tabulate(plan), design)
 
-    def format_advice(self, assessment: RatedAssessment, plan: Plan) -> Iterator[Part]:
+    def format_advice(
+        self, assessment: RatedAssessment, plan: Plan, outlook: Outlook
+    ) -> Iterator[Part]:
         command = format_command(plan, self.design, self.arguments)
         yield from format_changes(
             plan, command, everything=True, with_lines=not self.has_shown_lines
         )
         yield ""
-        yield self._table.format()
+        yield outlook.table.format()
         yield ""

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack
+from functools import cached_property, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -18,35 +19,39 @@ from sengu.experiments.api.edited_file import save_design
 from sengu.experiments.api.fields import Field, format_fields
 from sengu.experiments.api.progress import (
     Part,
-    collect_output,
     emit,
     is_command_line,
-    is_printing,
     print_status,
     show_annual_progress,
 )
 from sengu.experiments.api.provisional import is_watched, show_provisional
 from sengu.experiments.api.stages import expect_stages, show_stage
-from sengu.experiments.cache.codec import Uncacheable
-from sengu.experiments.cache.memoize import cached
+from sengu.experiments.cache.codec import Decoder, Uncacheable
+from sengu.experiments.cache.memoize import Shelf
+from sengu.experiments.cache.session import find_session
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
-from sengu.experiments.commands.overview.assessment import AssessedParts, Assessment
+from sengu.experiments.commands.faults.search.preview import preview
+from sengu.experiments.commands.overview.assessment import Assessment
 from sengu.experiments.commands.overview.estimate import estimate_quietly, report_slo
+from sengu.experiments.commands.overview.records import (
+    SCREEN_RECORDS,
+    RatedAssessment,
+    ScreenRecords,
+    restore_records,
+    strip_records,
+)
 from sengu.experiments.commands.overview.reports import (
     FirstScreen,
     FullReport,
-    RatedAssessment,
     Report,
 )
 from sengu.experiments.commands.overview.saving import list_warning_comments
-from sengu.experiments.commands.overview.screen import Screen, record
 from sengu.experiments.commands.overview.violations import format_blocking_errors
-from sengu.experiments.commands.run.promises import SloRequest
 from sengu.experiments.config_files.base.findings import Finding as Violation
 from sengu.experiments.fixes.advice import add_details, plan_changes
 from sengu.experiments.fixes.assessment import DesignAssessment, assess_design
 from sengu.experiments.fixes.plan import SEARCH_STAGES, Plan
-from sengu.experiments.fixes.text.before_after import BeforeAfter
+from sengu.experiments.fixes.text.before_after import BeforeAfter, Outlook
 from sengu.experiments.fixes.text.brief_changes import list_steps_so_far
 from sengu.experiments.fixes.text.proposals import choose_file, list_saved_settings
 from sengu.experiments.fixes.text.report import format_lines
@@ -62,12 +67,15 @@ if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import ProfileLike
     from sengu.experiments.api.designs import Design
 
-_IGNORED: Final = ("_workers", "violations")
-"""The values that cannot change a `Screen`. The violations follow from the design's text."""
+_IGNORED: Final = ("_workers", "_faults")
+"""The attributes that cannot change the records."""
 
 _TRYING_FAULTS: Final = "trying each fault"
 _ESTIMATING: Final = "simulating a year, and finding its causes"
 _SEARCHING: Final = "searching for changes; Ctrl-C stops the search, and --no-fixes skips it"
+
+Show = Callable[..., object]
+"""Prints or keeps the parts that it is given."""
 
 
 class FirstLook:
@@ -122,113 +130,126 @@ class FirstLook:
         errors = find_design_errors(self._design.spec, self._design.deployment)
         emit(*format_blocking_errors(errors))
 
-        with collect_output() as printed, expect_stages(*_list_stages(no_fixes=no_fixes)):
-            screen = self._simulate(violations=violations, everything=everything, no_fixes=no_fixes)
-        if not printed:  # The cache had it.
-            emit(*screen.restore())
-
+        report = self._make_report(violations, everything=everything)
+        records = self._show(report, emit, no_fixes=no_fixes)
         if save:
-            emit(self._save(screen.settings, screen.comments, save))
+            emit(self._save(records.plan, save))
 
+        has_steps = bool(list_saved_settings(records.plan, self._design))
         saving = ""
-        if screen.settings and can_save and not save:
+        if has_steps and can_save and not save:
             saving = join(["--save", choose_file("improved", self._sources)])
 
         if everything:
-            commands = filter(None, [saving, self._name_review(), *screen.commands])
-            emit(*format_fields([Field("More:", [Verbatim(line) for line in commands])]))
+            commands = [saving, self._name_command("review"), *self._suggest_commands(records)]
+            lines = [Verbatim(line) for line in commands if line]
+            emit(*format_fields([Field("More:", lines)]))
         else:
-            emit(*self._format_next_steps(violations, saving, has_steps=bool(screen.settings)))
-
-    def _make_key(self, **arguments: object) -> object:
-        """Describe all attributes and arguments, except the `_IGNORED` ones."""
-        if arguments["everything"] or self._design.deployment is not None:
-            raise Uncacheable("the text depends on other files")
-        if not is_printing():
-            raise Uncacheable("no text is recorded")
-        return describe_arguments(vars(self) | arguments, ignored=_IGNORED), width()
-
-    @cached(_make_key)
-    def _simulate(
-        self, *, violations: Sequence[Violation], everything: bool, no_fixes: bool
-    ) -> Screen:
-        """Simulate and print everything but the closing lines."""
-        with collect_output() as printed:
-            parts = self._compute(violations, everything=everything, no_fixes=no_fixes)
-
-        commands = self._suggest_commands(parts.faults, parts.search_command) if everything else ()
-        return Screen(
-            parts=record(printed),
-            commands=tuple(commands),
-            settings=list_saved_settings(parts.plan, self._design),
-            comments=tuple(list_warning_comments(parts.plan)),
-        )
+            emit(*self._format_next_steps(violations, saving, has_steps=has_steps))
 
     def assess(self, *, no_fixes: bool, save: Path | None = None) -> Assessment:
         """Return the records of the first screen, for Python and JSON."""
         refuse_large_design(self._design.name, self._design.spec)
         errors = find_design_errors(self._design.spec, self._design.deployment)
-        with expect_stages(*_list_stages(no_fixes=no_fixes)):
-            parts = self._compute((), everything=False, no_fixes=no_fixes)
+        screen: list[Part] = [*format_blocking_errors(errors)]
 
+        report = self._make_report((), everything=False)
+        records = self._show(report, lambda *parts: screen.extend(parts), no_fixes=no_fixes)
         if save:
-            settings = list_saved_settings(parts.plan, self._design)
-            print_status(self._save(settings, tuple(list_warning_comments(parts.plan)), save))
+            print_status(self._save(records.plan, save))
 
-        parts = parts._replace(screen=[*format_blocking_errors(errors), *parts.screen])
-        return Assessment(self._design, self._profile, parts, self._arguments, self._workers)
+        return Assessment(
+            self._design,
+            self._profile,
+            records,
+            screen,
+            lambda: self._faults,
+            self._arguments,
+            self._workers,
+        )
 
     def check_slo(self, share: float, at_most: float, assessment: Assessment | None) -> ExitStatus:
         """Print the verdict on an SLO, add it to any ``assessment``, and return the exit status."""
+        from sengu.experiments.commands.run.promises import SloRequest
+
         slo = SloRequest(share, at_most)
         results = estimate_quietly(self._design, self._profile, self._workers, slo)
         if assessment:
             assessment.estimate = results
         return report_slo(results, slo)
 
-    def _compute(
-        self, violations: Sequence[Violation], *, everything: bool, no_fixes: bool
-    ) -> AssessedParts:
-        """Assess the design and search for steps; emit each part as soon as it is known."""
-        from sengu.experiments.commands.faults.search.preview import preview
-
-        profile = self._profile.spec
-        with show_stage(_TRYING_FAULTS):
-            faults = analyse_design(
-                self._design, workers=self._workers, called=self._arguments, profile=profile
-            )
-
+    def _make_report(self, violations: Sequence[Violation], *, everything: bool) -> Report:
         layout = FullReport if everything else FirstScreen
-        report = layout(
+        return layout(
             design=self._design,
             profile=self._profile,
             is_profile_guessed=self._is_profile_guessed,
             arguments=self._arguments,
             violations=violations,
         )
-        screen: list[Part] = []
 
-        def show(parts: Iterable[Part]) -> None:
-            new_parts = list(parts)
-            screen.extend(new_parts)
-            emit(*new_parts)
+    def _show(self, report: Report, show: Show, *, no_fixes: bool) -> ScreenRecords:
+        """Show all results, and return their records; they come from the cache if it has them."""
+        make_key = partial(self._make_key, report, no_fixes=no_fixes)
+        decoder = partial(Decoder, ScreenRecords, *SCREEN_RECORDS)
+        shelf = Shelf[ScreenRecords](find_session(), make_key, decoder)
+        try:
+            stored = shelf.read()
+        except LookupError:
+            pass
+        else:
+            return self._repeat(stored, report, show)
 
-        evaluator = faults._evaluator
+        with expect_stages(*_list_stages(no_fixes=no_fixes)):
+            records = self._simulate(report, show, no_fixes=no_fixes)
+        shelf.write(strip_records(records))
+        return records
+
+    def _make_key(self, report: Report, *, no_fixes: bool) -> object:
+        """Describe all attributes, except the `_IGNORED` ones."""
+        if isinstance(report, FullReport) or self._design.deployment is not None:
+            raise Uncacheable("the records may quote configuration files")
+        return __name__, describe_arguments(vars(self), ignored=_IGNORED), no_fixes
+
+    def _repeat(self, stored: ScreenRecords, report: Report, show: Show) -> ScreenRecords:
+        """Complete the records of the cache, and show them."""
+        evaluator = FixEvaluator(self._design, map, profile=self._profile.spec)
+        with evaluator.workers.start(self._workers):
+            records = restore_records(stored, evaluator)
+
+        show(*report.format_answer(records.assessment))
+        if records.chains:
+            show(*report.format_chain(records.chains))
+        show(*report.format_advice(records.assessment, records.plan, records.outlook))
+        return records
+
+    @cached_property
+    def _faults(self) -> Faults:
+        """The first trials of each single fault."""
+        with show_stage(_TRYING_FAULTS):
+            return analyse_design(
+                self._design,
+                workers=self._workers,
+                called=self._arguments,
+                profile=self._profile.spec,
+                profile_name="" if self._is_profile_guessed else self._profile.name,
+            )
+
+    def _simulate(self, report: Report, show: Show, *, no_fixes: bool) -> ScreenRecords:
+        """Assess the design and search for steps; show each part as soon as it is known."""
+        evaluator = self._faults._evaluator
         with evaluator.workers.start(self._workers):
             assessment = self._assess(evaluator, report)
-            show(report.format_answer(assessment))
+            show(*report.format_answer(assessment))
 
             # A single fault that is not survived matters more than any chain of faults.
-            search_command = ""
-            if everything or not assessment.verdict.worst_flaw:
+            chains = None
+            if isinstance(report, FullReport) or not assessment.verdict.worst_flaw:
                 chains = preview(self._design.spec, self._arguments)
-                search_command = chains.search
-                show(report.format_chain(chains))
+                show(*report.format_chain(chains))
 
-            plan = _advise(
-                evaluator, assessment, report, show, everything=everything, no_fixes=no_fixes
-            )
-        return AssessedParts(faults, assessment.findings, plan, screen, search_command)
+            plan, outlook = _advise(evaluator, assessment, report, show, no_fixes=no_fixes)
+        return ScreenRecords(assessment, chains, plan, outlook)
 
     def _assess(self, evaluator: FixEvaluator, report: Report) -> RatedAssessment:
         """Estimate a year, and find its causes.
@@ -265,8 +286,10 @@ class FirstLook:
         assert year is not None
         return RatedAssessment(verdict=verdict, findings=findings, year=year)
 
-    def _save(self, settings: tuple[str, ...], comments: tuple[str, ...], path: Path) -> str:
+    def _save(self, plan: Plan, path: Path) -> str:
         """Write the design with all steps, if there are any, and say so."""
+        settings = list_saved_settings(plan, self._design)
+        comments = tuple(list_warning_comments(plan))
         if not settings:
             return f"There is no step to apply, so {path} was not written."
 
@@ -285,27 +308,28 @@ class FirstLook:
         if warnings:
             details += f" and {pluralise(warnings, 'warning')}"
 
-        faults = f"Every fault: {join(['sengu', 'faults', *self._arguments])}"
+        faults = f"Every fault: {self._name_command('faults')}"
         yield from _share_line(faults, f"{details}: --all", gap="   ")
 
-        review = self._name_review()
+        review = self._name_command("review")
         if saving:
             yield from _share_line(f"Next: {saving},", f"or {review}", gap=" ")
         else:
             yield Verbatim(f"Next: {review}")
 
-    def _name_review(self) -> str:
-        """Return the command that writes the review page, under the same profile."""
-        words = ["sengu", "review", *self._arguments]
+    def _name_command(self, name: str) -> str:
+        """Return another command for the same design and profile."""
+        words = ["sengu", name, *self._arguments]
         if self._profile != choose_profile(self._design, None):
             words += ["--profile", self._profile.word]
         return join(words)
 
-    def _suggest_commands(self, faults: Faults, search_command: str) -> Iterator[str]:
+    def _suggest_commands(self, records: ScreenRecords) -> Iterator[str]:
         from sengu.experiments.commands.tune.timeouts import list_timeouts
 
-        yield from faults.commands[:1]
-        yield search_command
+        yield from self._faults.commands[:1]
+        if records.chains:
+            yield records.chains.search
         if list_timeouts(self._design.spec):
             yield f"sengu tune {join(self._sources)}"
 
@@ -325,19 +349,19 @@ def _advise(
     evaluator: FixEvaluator,
     assessment: RatedAssessment,
     report: Report,
-    show: Callable[[Iterable[Part]], None],
+    show: Show,
     *,
-    everything: bool,
     no_fixes: bool,
-) -> Plan:
+) -> tuple[Plan, Outlook]:
     """Print the recommended changes and the table; after Ctrl-C, the steps so far."""
     verdict, findings, year = assessment
     tables = BeforeAfter(evaluator, verdict, findings)
     plan = Plan()
-    table = report.tabulate(tables, plan)
+    outlook = report.tabulate(tables, plan)
+    everything = isinstance(report, FullReport)
     if no_fixes:
-        show(report.format_advice(assessment, plan))
-        return plan
+        show(*report.format_advice(assessment, plan, outlook))
+        return plan, outlook
 
     if is_command_line() and not is_watched():
         print_status(_SEARCHING)
@@ -347,19 +371,19 @@ def _advise(
             def keep_draft(draft: Plan) -> None:
                 nonlocal plan
                 plan = draft
-                show_draft([*list_steps_so_far(draft), table.format()])
+                show_draft([*list_steps_so_far(draft), outlook.table.format()])
 
             keep_draft(plan)
             keep_draft(plan_changes(evaluator, findings, year, keep_draft, with_details=False))
             if plan.residual and not everything:
-                report.tabulate(tables, plan)
+                outlook = report.tabulate(tables, plan)
 
         if everything:
-            show(format_lines(plan))
+            show(*format_lines(plan))
             report.has_shown_lines = True
             plan = add_details(evaluator, findings, year, plan)
             if plan.residual:
-                report.tabulate(tables, plan)
+                outlook = report.tabulate(tables, plan)
     finally:
-        show(report.format_advice(assessment, plan))
-    return plan
+        show(*report.format_advice(assessment, plan, outlook))
+    return plan, outlook

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from dataclasses import dataclass
 from enum import Enum
 from statistics import median
 from typing import TYPE_CHECKING, Final
@@ -45,6 +46,7 @@ FATAL: Final = (Harm.DATA_LOST, Harm.DOWN, Harm.TWO_MASTERS)
 """The harms that do not end by themselves."""
 
 
+@dataclass(eq=False)
 class TrialSummary:
     """The trials of one fault in one placement of the masters, by their harms.
 
@@ -53,8 +55,10 @@ class TrialSummary:
         longest_wait_s: the longest of those outages.
     """
 
-    def __init__(self, outcome: FaultOutcome) -> None:
-        self.outcome = outcome
+    outcome: FaultOutcome
+
+    def __post_init__(self) -> None:
+        outcome = self.outcome
         self._is_loss = outcome.mode.is_loss
 
         self._trials_by_harm = defaultdict[Harm, list["Consequences"]](list)

@@ -53,10 +53,10 @@ def test_one_search_serves_all_later_commands(tmp_path, monkeypatch, capsys):
         patch.setattr(simulation, "analyse_design", lambda *_, **__: pytest.fail("it simulated"))
         assert run(LOOK) == first
         run(f"{LOOK} --save saved.yaml")
+        monkeypatch.setenv("COLUMNS", "70")
+        narrow = run(LOOK)
     assert "down-after-milliseconds: 5s" in Path("saved.yaml").read_text()
 
-    monkeypatch.setenv("COLUMNS", "70")
-    narrow = run(LOOK)
     assert narrow != first
     assert sorted(narrow.split()) == sorted(first.split())
     run(f"review {LOOK} --out page.html")
