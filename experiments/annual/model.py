@@ -301,15 +301,21 @@ class AnnualModel:
             errors[:, -shares.size :] = centred / np.sqrt(self.joint.lives)
         return errors
 
-    def split_overlaps(self, values: Floats) -> dict[tuple[str, ...], float]:
-        """Return the annual sum of a value of each row, over pairs and triples, by their causes."""
+    def share_overlaps(self, values: Floats) -> dict[tuple[str, ...], float]:
+        """Return `RateUncertainty.overlaps` for the annual sum of a value of each row."""
+        amounts = self.frequencies * values
+        by_source = np.bincount(self.origins, amounts, minlength=len(self.sources))
+        totals = defaultdict[str, float](float)
+        for source, amount in zip(self.sources, by_source.tolist(), strict=True):
+            totals[source.cause] += amount
+
         overlaps = [*self.table.overlaps.sources.tolist(), *self._triples.sources.tolist()]
-        amounts = (self.frequencies * values)[self.singles :]
-        sums = defaultdict[tuple[str, ...], float](float)
-        for numbers, amount in zip(overlaps, amounts.tolist(), strict=True):
-            if amount:
-                sums[tuple(self.sources[number].cause for number in numbers)] += amount
-        return dict(sums)
+        shares = defaultdict[tuple[str, ...], float](float)
+        for numbers, amount in zip(overlaps, amounts[self.singles :].tolist(), strict=True):
+            causes = tuple(self.sources[number].cause for number in numbers)
+            if amount and totals[causes[0]] > 0:
+                shares[causes] += amount / totals[causes[0]]
+        return dict(shares)
 
     def placement_shares(self) -> dict[tuple[str, ...], float]:
         """Return the share of the service life for each set of masters; the initial one first."""

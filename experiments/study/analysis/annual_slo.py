@@ -6,7 +6,10 @@ of such periods is within a limit.
 
 from __future__ import annotations
 
-from sengu.experiments.annual.distribution import DrawnYears
+from dataclasses import replace
+from itertools import chain
+
+from sengu.experiments.annual.distribution import DrawnYears, downtime_of
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.results.formatting import format_elapsed, format_odds
 from sengu.experiments.results.statistics.interval import Interval
@@ -103,8 +106,11 @@ def estimate_slo(
 
     # The answer stands only if it is the same with the uncertainty of the failure rates.
     uncertain_cause = ""
-    uncertainty = year.rate_uncertainty(misses_by_cause)
+    is_miss = downtime_of(drawn.harms) > error_budget_s(per, share)
+    overlaps = drawn.model.share_overlaps(is_miss.astype(float))
+    uncertainty = year.rate_uncertainty({*misses_by_cause, *chain.from_iterable(overlaps)})
     if uncertainty is not None:
+        uncertainty = replace(uncertainty, overlaps=overlaps)
         all_misses = sum(misses_by_cause.values())
         p_missed_by_cause = {
             cause: p_missed.scaled(misses / all_misses) for cause, misses in misses_by_cause.items()

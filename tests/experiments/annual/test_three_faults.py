@@ -10,6 +10,7 @@ from sengu.experiments.annual.integration import Integration
 from sengu.experiments.annual.sources import compute_three_faults_s, list_sources
 from sengu.experiments.api.planning import StudyRequest, build_study
 from sengu.experiments.spec.shipped import shipped
+from sengu.experiments.study.analysis.annual_slo import estimate_slo
 from sengu.sim.clock import YEAR_S
 from tests.experiments.annual.small_cases import estimate, fault, profile
 
@@ -131,3 +132,17 @@ def test_the_range_of_a_triple_follows_all_three_rates():
     every = UNCERTAIN | {"low": "0.5y", "high": "2y"}
     year = estimate(serve_from(WEBS), profile(disk=fault("down", WEBS, every, "10d")))
     assert find_range_high_s(year) == pytest.approx(8 * ALL_THREE_S, rel=0.1)
+
+
+def test_an_slo_is_judged_with_both_rates_of_a_pair():
+    """If this fails, an SLO would count as kept, though plausible rates break it."""
+    year = estimate(serve_from(WEBS[:2]), profile(crash=fault("down", WEBS[:2], UNCERTAIN, "5h")))
+    pairs_per_year = 2 * 5 * 3600 / YEAR_S
+
+    def judge(factor):
+        at_most = factor * pairs_per_year
+        return estimate_slo(("design", "profile"), year, 0.99999, at_most, "year").answer
+
+    # A tenfold rate gives a hundred times the pairs.
+    assert judge(50) == "not sure yet"
+    assert judge(500) == "yes"
