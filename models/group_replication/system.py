@@ -105,7 +105,7 @@ GROUP_REPLICATION: Final = System(
         "expelled": _label_member_event,
         "primary-elected": _label_member_event,
     },
-    milestones={"expelled": "expelled", "elected": "primary-elected"},
+    milestones={"expelled": "expelled", "db_elected": "primary-elected"},
     changes=(
         propose_voter_move,
         propose_more_voters,

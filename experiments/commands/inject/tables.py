@@ -39,6 +39,7 @@ _MAIN_MILESTONES: Final = {
     "old_demoted": "the old Redis master is demoted",
     "db_suspected": "mysqlfailover suspects the master",
     "db_confirmed": "mysqlfailover confirms the failure",
+    "db_elected": "the group elects a primary",
     "db_promoted": "a database replica is promoted",
     "db_first_write": "first write on the new database master",
     "db_name_back": "the database's name is registered in Consul",

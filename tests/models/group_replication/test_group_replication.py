@@ -152,7 +152,8 @@ def test_an_election_is_a_milestone() -> None:
     trials = sengu.inject("innodb-cluster", faults=["hang mysql@a at 10s for 1min"])
     (row,) = trials.milestones.to_dict("records")
     assert row["db_failover"] == 1
-    assert row["db_first_write"] >= row["db_promoted"] >= row["elected"]
+    assert row["db_first_write"] >= row["db_promoted"] >= row["db_elected"]
+    assert "Sentinel" not in str(sengu.inject("innodb-cluster", "down a at 10s", trials=2))
 
 
 def test_a_switchover_is_refused_while_a_member_is_unreachable() -> None:
