@@ -19,12 +19,20 @@ def warn_once(text: str) -> None:
     A design is parsed again whenever it is changed, run or opened, so duplicates are suppressed,
     unless a warnings filter records all warnings or turns them into errors.
     """
-    deduplicate = not warnings.filters or warnings.filters[0][2] is not Warning
+    deduplicate = not _wants_every_warning()
     if deduplicate and text in _WARNED:
         return
     if deduplicate:
         _WARNED.add(text)
     warnings.warn(text, UserWarning, stacklevel=user_stacklevel())
+
+
+def _wants_every_warning() -> bool:
+    """Return whether the newest filter applies to all warnings; libraries add narrower ones."""
+    if not warnings.filters:
+        return False
+    _, message, category, module, _ = warnings.filters[0]
+    return category is Warning and message is None and module is None
 
 
 def user_stacklevel() -> int:
