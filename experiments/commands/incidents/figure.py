@@ -117,7 +117,9 @@ def select_incident(study: StoredStudy) -> dict[str, Any]:
 
 
 def _find_worst_incident(table: pd.DataFrame) -> dict[str, Any]:
-    filled = table.assign(unserved_s=table["total_downtime_s"].fillna(table["class_down_s"]))
+    # Older studies have no total.
+    downtime_s = table["total_downtime_s"].fillna(table["class_down_s"])
+    filled = table.assign(total_downtime_s=downtime_s)
     ranked = filled.sort_values(
         ["total_downtime_s", "split_brain_s"], ascending=False, kind="stable"
     )

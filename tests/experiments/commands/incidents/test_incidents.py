@@ -8,11 +8,13 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+import pandas as pd
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from sengu.experiments.cli import main
+from sengu.experiments.commands.incidents.figure import _find_worst_incident
 from sengu.experiments.commands.incidents.listing import (
     IncidentError,
     find_incident,
@@ -248,3 +250,9 @@ def test_ddmin_result_is_1_minimal(weights: list[int], data: st.DataObject) -> N
     assert all(
         not predicate([item for item in minimal if item != left_out]) for left_out in minimal
     )
+
+
+def test_the_worst_incident_of_an_old_study_is_drawn():
+    """A study without the total downtime would draw its first incident instead."""
+    columns = {"total_downtime_s": float("nan"), "class_down_s": [5, 90, 20], "split_brain_s": 0}
+    assert _find_worst_incident(pd.DataFrame(columns))["class_down_s"] == 90
