@@ -69,6 +69,12 @@ class Drawing(NamedTuple):
         drawn = (program for programs in self.topology.programs.values() for program in programs)
         return {program.system.letter: program.system for program in drawn}
 
+    @property
+    def program_names(self) -> set[str]:
+        """The labels of all its programs."""
+        drawn = (program for programs in self.topology.programs.values() for program in programs)
+        return {program_name(program) for program in drawn}
+
 
 class DrawnProgram(NamedTuple):
     """A program in its host's box. ``badge`` shows its role or failure state, and may be empty."""

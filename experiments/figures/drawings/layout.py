@@ -7,8 +7,9 @@ they cover no arrow between those.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import combinations
+from os.path import commonprefix
 from typing import Final, NamedTuple
 
 from rich.cells import cell_len
@@ -229,11 +230,45 @@ def _link_boxes(sites: dict[str, Box]) -> Iterator[tuple[tuple[str, str], Box]]:
             yield pair, Box(start, top, right.x - start, 14)
 
 
-def fit_text(text: str, width: float, char_width: float = CHAR_WIDTH) -> str:
-    """Truncate a text with an ellipsis so that it fits into ``width`` pixels."""
+def fit_text(
+    text: str, width: float, char_width: float = CHAR_WIDTH, *, among: Iterable[str] = ()
+) -> str:
+    """Shorten a text with an ellipsis so that it fits into ``width`` pixels.
+
+    It loses its end, unless only that distinguishes some of the labels that it is ``among``.
+    """
     max_length = int(width / char_width + 0.5)
     if cell_len(text) <= max_length:
         return text
-    while text and cell_len(text) >= max_length:
-        text = text[:-1]
-    return text + "…"
+
+    labels = sorted({text, *among})
+    versions = _list_shortenings(labels, max_length)
+    most_distinct = max(versions, key=lambda version: len(set(version)))
+    return most_distinct[labels.index(text)]
+
+
+def _list_shortenings(labels: Sequence[str], max_length: int) -> Iterator[list[str]]:
+    """Yield some labels without their ends, their starts, their middles, and then both ends."""
+    room = max(0, max_length - 1)
+    for head_length in (room, *range(room)):
+        yield [_cut_middle(label, head_length, max_length) for label in labels]
+
+    long_labels = [label for label in labels if cell_len(label) > max_length]
+    prefix = commonprefix(long_labels)  # noqa: RUF071 - these are no paths
+    rests = {label: f"…{label.removeprefix(prefix)}" for label in long_labels}
+    yield [_cut_middle(rests.get(label, label), room, max_length) for label in labels]
+
+
+def _cut_middle(text: str, head_length: int, max_length: int) -> str:
+    """Keep so many cells of a long text's start, and as much of its end as fits."""
+    if cell_len(text) <= max_length:
+        return text
+
+    head = text[:head_length]
+    while cell_len(head) > head_length:
+        head = head[:-1]
+
+    tail = text
+    while tail and cell_len(tail) >= max_length - head_length:
+        tail = tail[1:]
+    return f"{head}…{tail.lstrip('-_. ')}"

@@ -87,7 +87,7 @@ def plot_drawing(drawing: Drawing, ax: Axes, *, title: str, subtitle: str = "") 
         for arrow in arrows:
             _draw_arrow(canvas, arrow)
         for host in build_host_shapes(drawing, scene):
-            _draw_host(canvas, host, is_assumed=host.name in drawing.assumed)
+            _draw_host(canvas, drawing, host)
     return ax
 
 
@@ -113,7 +113,7 @@ def _draw_sites(canvas: _Canvas, drawing: Drawing) -> None:
             canvas.add_text(box.x + box.width / 2, box.y + box.height / 2, delay, 11, ha="center")
     for site, box in drawing.layout.sites.items():
         canvas.add_box(box, PALE, edgecolor=BASELINE, clip_on=False)
-        name = fit_text(site, box.width - 14, layout.BOLD_CHAR_WIDTH)
+        name = fit_text(site, box.width - 14, layout.BOLD_CHAR_WIDTH, among=drawing.layout.sites)
         canvas.add_text(box.x + 14, box.y + 14, name, 14, color=SECONDARY_TEXT)
 
 
@@ -129,23 +129,25 @@ def _draw_arrow(canvas: _Canvas, arrow: Arrow) -> None:
     canvas.ax.add_patch(patch)
 
 
-def _draw_host(canvas: _Canvas, host: DrawnHost, *, is_assumed: bool) -> None:
+def _draw_host(canvas: _Canvas, drawing: Drawing, host: DrawnHost) -> None:
     box = host.box
-    canvas.add_box(box, WHITE, edgecolor=SECONDARY_TEXT, linestyle="--" if is_assumed else "-")
-    name = fit_text(host.name, box.width - 12, layout.SMALL_CHAR_WIDTH)
+    line_style = "--" if host.name in drawing.assumed else "-"
+    canvas.add_box(box, WHITE, edgecolor=SECONDARY_TEXT, linestyle=line_style)
+    name = fit_text(host.name, box.width - 12, layout.SMALL_CHAR_WIDTH, among=drawing.layout.hosts)
     if name == fit_text(name, box.width - 12, layout.BOLD_CHAR_WIDTH):
         canvas.add_text(box.x + 7, box.y + 13, name, 13, weight="bold")
     else:
         canvas.add_text(box.x + 7, box.y + 13, name, 9)
     for program in host.programs:
-        _draw_program(canvas, program)
+        _draw_program(canvas, drawing, program)
 
 
-def _draw_program(canvas: _Canvas, program: DrawnProgram) -> None:
+def _draw_program(canvas: _Canvas, drawing: Drawing, program: DrawnProgram) -> None:
     slot = program.box
     middle = slot.y + layout.CHIP / 2
     badge_width = layout.BADGE if program.badge else 0
-    canvas.add_text(slot.x + 2, middle, fit_text(program.name, slot.width - 4 - badge_width))
+    name = fit_text(program.name, slot.width - 4 - badge_width, among=drawing.program_names)
+    canvas.add_text(slot.x + 2, middle, name)
     if program.badge:
         style = PALETTE[program.look]
         badge = Box(slot.x + slot.width - badge_width, slot.y, badge_width, layout.CHIP)

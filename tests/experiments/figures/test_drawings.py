@@ -7,7 +7,7 @@ import pytest
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.figures.drawings.drawing import build_arrows, build_initial_scene, draw
 from sengu.experiments.figures.drawings.html import svg
-from sengu.experiments.figures.drawings.layout import Box
+from sengu.experiments.figures.drawings.layout import Box, fit_text
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.experiments.spec.catalogue import load_design
@@ -150,3 +150,25 @@ def test_stores_are_named_and_a_third_site_covers_no_arrow(small: bool) -> None:
     assert picture.count(">Redis shop</text>") == picture.count(">MySQL orders</text>") == 2
     for address, slot in layout.programs.items():
         assert address.endswith("@w") or slot.y + slot.height < layout.sites["annex"].y
+
+
+@pytest.mark.parametrize(("labels", "expected"), [
+    (["frankfurt-main", "amsterdam-west"], ["frankfurt…", "amsterdam…"]),
+    (["eu-central-1a", "eu-central-1b", "home"], ["…entral-1a", "…entral-1b", "home"]),
+    (["eu-central-1a", "eu-central-1b", "us-central-1a"],
+     ["e…ntral-1a", "e…ntral-1b", "u…ntral-1a"]),
+    (["production-1-database-zone", "production-2-database-zone"], ["…1-databa…", "…2-databa…"]),
+])  # fmt: skip
+def test_shortened_labels_keep_what_distinguishes_them(labels, expected) -> None:
+    """If this fails, a drawing gives several zones or hosts the same name."""
+    assert [fit_text(label, 10, 1, among=labels) for label in labels] == expected
+
+
+def test_a_small_drawing_distinguishes_its_zones() -> None:
+    """If this fails, every zone of a review is called "eu-central-…"."""
+    design = parse_design(
+        "{hosts: {a: eu-central-1a, b: eu-central-1b}, redis: {shop: [a, b]},"
+        " applications: {web: [a]}}"
+    ).spec
+    picture = svg(draw(design, small=True))
+    assert "-1a</text>" in picture and "-1b</text>" in picture
