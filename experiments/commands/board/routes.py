@@ -58,9 +58,6 @@ STARTERS: Final = (
 )
 """The shipped designs that an empty board offers."""
 
-_REVIEW_YEARS: Final = 30
-"""The years simulated for an exported review; for speed, the smallest default of `sengu review`."""
-
 
 def _handle_open(board: BoardState, body: Body, send: Send) -> None:
     """Send the stored session or, if there is no design yet, the starter designs."""
@@ -217,19 +214,21 @@ def _handle_play(board: BoardState, body: Body, send: Send) -> None:
 
 
 def _handle_review(board: BoardState, body: Body, send: Send) -> None:
-    # The page's commands name the design, so it gets the name of its file.
-    design = board.design(body["text"]).named(board.file.name)
+    # The page's commands name the design, so it gets the name of a file that has this text.
+    name = board.name_file(body["text"])
+    design = board.design(body["text"]).named(name)
     host, minute = body["prices"]
     settings = [PROFILE_PREFIX + setting for setting in _read_rate_settings(body)]
     options = {"settings": settings, "host_costs": host or 0, "minute_costs": minute or 0}
     work = partial(_render_review, design, board.select_profile(design), **options)
-    send({"page": board.simulator.call("review", work)})
+    page = board.simulator.call("review", work)
+    send({"page": page, "file": name})
 
 
 def _render_review(design: Design, profile: Profile, **options: Any) -> str:
     with TemporaryDirectory() as directory, warnings.catch_warnings(action="ignore"):
         out = Path(directory) / "review.html"
-        return review(design, profile, years=_REVIEW_YEARS, out=out, **options).read_text("utf-8")
+        return review(design, profile, out=out, **options).read_text("utf-8")
 
 
 def _handle_save(board: BoardState, body: Body, send: Send) -> None:

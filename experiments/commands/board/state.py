@@ -129,6 +129,10 @@ class BoardState:
         self.saved = text
         return {"saved": str(self.file)}
 
+    def name_file(self, text: str) -> str:
+        """Return the name of the design file if it holds a text, or else that of its export."""
+        return self.file.name if text == self._read_file() else f"{self.file.stem}-variant.yaml"
+
     def diff(self, old: str, new: str) -> str:
         """Return the unified diff between two versions of the file."""
         name, ending = self.file.name, "\n\\ No newline at end of file\n"

@@ -5,10 +5,11 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.config_files.base.instructions import format_steps
+from sengu.experiments.fixes.text.brief_changes import describe_open_findings, give_reason
 from sengu.experiments.fixes.text.proposals import (
+    Proposal,
     describe_steps,
     describe_unchanged_errors,
-    describe_unfixed,
 )
 from sengu.experiments.fmea.tables.annual_rows import list_annual_rows
 
@@ -23,7 +24,8 @@ def serialise_plan(plan: Plan, *, is_final: bool) -> dict[str, Any]:
     """
     steps = [
         {
-            "text": step.title,
+            "text": _describe_step(step, plan),
+            "is_main": step.is_main,
             "remarks": list(step.list_remarks(brief=True)),
             "settings": step.settings,
             "lines": format_steps(step.remedy.steps),
@@ -38,8 +40,16 @@ def serialise_plan(plan: Plan, *, is_final: bool) -> dict[str, Any]:
         remarks.append(f"Cost: per year, {plan.effect.cost}.")
     if plan.residual:
         remarks += plan.residual.describe(details="the exported review")
+        remarks += describe_open_findings(plan)
     if is_final:
-        remarks += [*describe_unfixed(plan), *describe_unchanged_errors(plan)]
+        remarks += describe_unchanged_errors(plan)
 
     year = list_annual_rows([plan.effect.before, plan.effect.after]) if plan.effect else []
     return {"steps": steps, "year": year, "remarks": remarks, "is_final": is_final}
+
+
+def _describe_step(step: Proposal, plan: Plan) -> str:
+    """Return the instruction with the first screen's reason, which names findings by letter."""
+    text = step.remedy.change.text
+    reason = give_reason(step, plan)
+    return f"{text} ({reason})." if reason else f"{text}."

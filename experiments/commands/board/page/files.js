@@ -28,9 +28,11 @@ async function exportPng() {
 function exportReview() {
   const { rates, prices } = session;
   notify("Running the simulations for the review. You can keep working.", "notice");
-  request("review", { text: active().text, rates, prices }, ({ page }) => {
-    notify("");
-    download("-review.html", page);
+  request("review", { text: active().text, rates, prices }, ({ page, file }) => {
+    const isSaved = file === view.file;
+    const hint = `The review's commands need ${file}: export this variant as YAML.`;
+    notify(isSaved ? "" : hint, "notice");
+    download(isSaved ? "-review.html" : "-variant-review.html", page);
   });
 }
 

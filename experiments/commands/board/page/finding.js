@@ -3,6 +3,8 @@ import { openAdvice } from "./advice.js";
 import { $, button, fill, joinUnits, make, openDialog } from "./dom.js";
 import { play } from "./player.js";
 
+const LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
+
 /** The top findings, and the finding that the user has selected (null shows the first). */
 let ranked = [], selected = null;
 /** Whether the annual estimate has ranked them. */
@@ -45,9 +47,9 @@ function drawCard() {
   $("finding").classList.remove("stale");
   if (!finding) return fill($("finding"), make("p", {}, "Click a row to see its cause."));
   const pages = ranked.map((other, index) =>
-    button(String(index + 1), () => selectFinding(other), {
+    button(LETTERS[index], () => selectFinding(other), {
       ariaPressed: String(other.key === finding.key),
-      title: `Finding ${index + 1} by annual harm`,
+      title: `Finding ${LETTERS[index]}, in the order of annual harm`,
     })
   );
   if (sources.length) pages.push(button("Sources", showSources));

@@ -369,7 +369,19 @@ def test_the_review_describes_the_edited_design() -> None:
     page = ask(board, "/review", text=edited, rates={"faults.crash.every.mean": "3y"})["page"]
 
     assert "witness" in page and "with your changes" in page
-    assert "sengu review shop.yaml " in page
+    assert "sengu review shop-variant.yaml " in page and "shop.yaml" not in page
+
+
+def test_only_the_text_on_disk_has_the_name_of_the_file(tmp_path: Path) -> None:
+    """If this fails, the commands of an exported review would simulate another design."""
+    file = tmp_path / "shop.yaml"
+    board = make_board(TWO_SITES, file, profile=PROFILE)
+    file.write_text(TWO_SITES)
+    assert board.name_file(TWO_SITES) == "shop.yaml"
+    assert board.name_file(DESIGN) == "shop-variant.yaml"
+
+    file.write_text(DESIGN)
+    assert board.name_file(TWO_SITES) == "shop-variant.yaml"
 
 
 HELPERS = """
@@ -478,6 +490,8 @@ def test_the_steps_are_applied_in_order_in_the_browser(server: Server, tmp_path:
         tab.wait("document.querySelector('#advice').dataset.state == 'done'", 120)
         count = tab.find("document.querySelectorAll('#advice .step').length")
         assert count > 1
+        numbers = "[...document.querySelectorAll('#advice .step b')].map((b) => b.textContent)"
+        marks = ["*" in number for number in tab.find(numbers)]
 
         tab.find("[...document.querySelectorAll('#advice .step button')].at(-1).click()")
         applied = "[...document.querySelectorAll('#advice .step button')].map((b) => b.textContent)"
@@ -486,6 +500,7 @@ def test_the_steps_are_applied_in_order_in_the_browser(server: Server, tmp_path:
         assert not tab.complaints
 
     steps = ask(server.board, "/steps", sent=1e20)["steps"]
+    assert marks == [step["is_main"] for step in steps] and any(marks)
     assert changed == sengu.Design.of(sengu.design(DESIGN), steps[-1]["settings"]).spec
 
 
