@@ -15,13 +15,11 @@ PICTURE: Final = ROOT / "docs/images/review.png"
 
 _WIDTH_PX: Final = 1060
 _HIDE_SCROLLBAR: Final = "document.documentElement.style.overflow = 'hidden'"
-_TOP_OF_SECOND_FINDING: Final = (
-    "document.querySelector('#findings article + article').getBoundingClientRect().top"
-)
+_END_OF_SHEET: Final = "document.querySelector('#sheet').getBoundingClientRect().bottom + 24"
 
 
 def write() -> None:
-    """Review the README's design, and capture the page down to the end of its first finding."""
+    """Review the README's design, and capture the page's first sheet."""
     with TemporaryDirectory() as name:
         directory = Path(name)
         design = directory / "my-design.yaml"
@@ -30,7 +28,7 @@ def write() -> None:
 
         with Tab(page.as_uri(), directory / "measuring", width=_WIDTH_PX) as tab:
             tab.find(_HIDE_SCROLLBAR)
-            height_px = int(tab.find(_TOP_OF_SECOND_FINDING))
+            height_px = int(tab.find(_END_OF_SHEET))
 
         with Tab(page.as_uri(), directory / "capturing", width=_WIDTH_PX, height=height_px) as tab:
             tab.find(_HIDE_SCROLLBAR)

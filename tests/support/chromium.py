@@ -3,8 +3,10 @@
 The DevTools protocol runs over a pipe, so no port is opened and no driver is needed.
 """
 
+import base64
 import json
 import os
+import re
 import shutil
 import subprocess
 import time
@@ -150,8 +152,12 @@ class Tab:
         """Type text into the focused element."""
         self._send("Input.insertText", text=text)
 
+    def count_pages(self, width_mm: float, height_mm: float) -> int:
+        """Print the page on paper of some size, and return the number of sheets."""
+        size = {"paperWidth": width_mm / 25.4, "paperHeight": height_mm / 25.4}
+        document = base64.b64decode(self._send("Page.printToPDF", **size)["data"])
+        return len(re.findall(rb"/Type\s*/Page\b", document))
+
     def picture(self, file: Path) -> None:
         """Save a screenshot."""
-        import base64
-
         file.write_bytes(base64.b64decode(self._send("Page.captureScreenshot")["data"]))

@@ -2,11 +2,14 @@
 
 plan          the studies that a page needs, and the command that reproduces it
 review        runs them, and collects findings, scenes and fixes
-verdict       the title, and the sentences below it
-choice        the design to take, or the trade-off
-annual_figures  the tiles
-design_table  the table of several designs or profiles
-change_table  the annual figures of each change
+sheet         the first sheet of one design: the decision, the SLO, and what gets worse
+year_table    its annual figures, now and with the changes
+step_table    the steps, with their gain and their price
+gains         the steps after which a year is estimated, and the figures that change
+verdict       the state of one design, and the verdict on an SLO
+choice        of several designs, the one to take, or the trade-off
+annual_figures  the cells of the annual tables
+design_table  the table of several designs
 charts        the exceedance curve, downtime against risk, and the sources of each harm
 assumptions   what a reader must check before trusting the result
 outcomes      the outcome table of the designs, or of one without and with its changes

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.api.annual_table import (
     formatter_for,
 )
-from sengu.experiments.api.year_table import list_year_rows, read_year
+from sengu.experiments.api.year_table import read_year
 from sengu.experiments.fmea.differences.annual_effect import measure_year
 from sengu.experiments.fmea.differences.changes import FEW_WRITES
 from sengu.experiments.phrases import join_words
@@ -16,7 +15,6 @@ from sengu.experiments.results.estimate_text import write_amount, write_estimate
 from sengu.experiments.results.formatting import format_percent, format_seconds
 from sengu.experiments.results.metrics import (
     DOWNTIME,
-    SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
     Metric,
@@ -72,28 +70,6 @@ def _build_risk(year: YearlyTotal, long_s: float) -> HeadlineNumber:
     return number._replace(estimate=f"none over {format_seconds(long_s)}")
 
 
-def list_annual_rows(review: Review) -> list[list[str]]:
-    """Return the table of an average year, for a page about one design under one profile."""
-    (point,) = review.annual
-    _, profile = point
-    year = review.annual[point]
-    rows = list_year_rows(profile, read_year(year, review.plan.long_split_brain_s))
-
-    if year.mean_of(SPLIT_BRAIN) < NEGLIGIBLE[SPLIT_BRAIN]:
-        number = find_unrated_split_brain(review)
-        if number is not None:
-            rows.append([f"The figures exclude finding {number}, a split brain that has no rate."])
-    return rows
-
-
-def find_unrated_split_brain(review: Review) -> int | None:
-    """Return the number of the first finding of a split brain that no annual figure includes."""
-    for number, finding in enumerate(review.findings, start=1):
-        if finding.harm == "split brain" and not finding.frequency:
-            return number
-    return None
-
-
 def loses_many_writes(review: Review) -> bool:
     """Return whether any design loses more than a few writes a year."""
     return any(year.mean_of(WRITES_LOST) > FEW_WRITES for year in review.annual.values())
@@ -140,8 +116,8 @@ def build_cost(year: YearlyTotal, hosts: int, prices: Prices) -> tuple[float, He
     return total, HeadlineNumber("cost a year", prices.format_cell(total), interval=breakdown)
 
 
-def describe_yearly_cost(year: YearlyTotal, hosts: int, prices: Prices) -> str:
-    """Describe the annual cost of downtime and hosts; empty without prices."""
+def describe_yearly_cost(year: YearlyTotal, hosts: int, prices: Prices) -> tuple[str, str] | None:
+    """Return the annual cost of downtime and hosts, and its parts; None without prices."""
     parts = []
     if prices.minute:
         downtime_cost = year.interval_of(DOWNTIME).scaled(prices.minute / 60)
@@ -150,11 +126,8 @@ def describe_yearly_cost(year: YearlyTotal, hosts: int, prices: Prices) -> str:
         parts.append(f"{estimate} for downtime{suffix}")
     if prices.host:
         parts.append(f"{prices.format(hosts * prices.host)} for hosts")
-    return join_words(parts)
+    if not parts:
+        return None
 
-
-def shows_risk(review: Review) -> bool:
-    """Return whether the page's first table has the split-brain risk."""
-    year, *others = review.annual.values()
-    column = read_year(year, review.plan.long_split_brain_s)
-    return bool(others) or SPLIT_BRAIN_RISK in column.estimates
+    _, total = build_cost(year, hosts, prices)
+    return total.estimate, join_words(parts)

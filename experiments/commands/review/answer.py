@@ -84,7 +84,7 @@ def write_page(review: Review, named: Path | str | None, execution: Execution) -
         with atomic_write(choose_output(named, DEFAULT_PAGE)) as temporary:
             temporary.write_bytes(add_seal(page.encode()))
 
-    if review.findings and not review.plan.no_fixes:
+    if not review.plan.no_fixes:
         if not is_special_file(out):
             save(review)
             print_status_once(f"{out} is ready; simulating changes to add to it (Ctrl-C keeps it)")

@@ -1,4 +1,4 @@
-"""The outcome table at the top of the review page, and all its rows for the appendix."""
+"""The outcome table of the review page, and all its rows for the appendix."""
 
 from __future__ import annotations
 
@@ -6,12 +6,10 @@ from collections.abc import Iterator
 from itertools import zip_longest
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.fmea.tables import annual_rows
 from sengu.experiments.fmea.tables.fault_table import list_lines, select_harmful
 from sengu.experiments.fmea.trials.trial_summary import Harm, TrialSummary
 
 if TYPE_CHECKING:
-    from sengu.experiments.commands.review.review import Review
     from sengu.experiments.fmea.tables.outcome_table import OutcomeTable
     from sengu.experiments.fmea.verdict.verdict import DesignVerdict
 
@@ -46,14 +44,3 @@ def _choose_colour(trials: TrialSummary | None) -> str:
     if Harm.TWO_MASTERS in usual:
         return "split"
     return "down" if usual else ""
-
-
-def build_annual_rows(review: Review) -> list[list[FaultCell]]:
-    """Return the year without and with the changes; none if the table lacks their column."""
-    effect = review.changes.effect
-    if effect is None or len(review.annual) > 1:
-        return []
-
-    years = [review.annual[review.subject, review.first_profile], effect.after]
-    rows = annual_rows.list_annual_rows(years, review.plan.long_split_brain_s)
-    return [[FaultCell(text) for text in row] for row in rows]

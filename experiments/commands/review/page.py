@@ -6,41 +6,40 @@ import os
 import time
 from datetime import UTC, datetime
 from functools import cache
+from string import ascii_uppercase
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.designs import describe_assumptions
 from sengu.experiments.api.evidence import list_systems_used
-from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.commands.review import (
-    annual_figures,
     appendix,
     assumptions,
     charts,
     design_table,
     outcomes,
+    sheet,
     verdict,
 )
-from sengu.experiments.commands.review.change_table import list_change_rows
+from sengu.experiments.commands.review.choice import choose_design
 from sengu.experiments.commands.review.differences import (
     describe_layout,
     group_by_drawing,
     list_own_options,
 )
+from sengu.experiments.commands.review.step_table import group_steps, name_steps
+from sengu.experiments.commands.review.year_table import build_year_table, list_notes
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
+from sengu.experiments.fixes.text.brief_changes import give_reason
+from sengu.experiments.fixes.text.brief_findings import describe_causes, summarise_finding
 from sengu.experiments.fixes.text.proposals import (
-    describe_price,
     describe_steps,
-    describe_unchanged_errors,
-    describe_unfixed,
     format_command,
 )
-from sengu.experiments.fmea.tables.annual_rows import ANNUAL_HEADING
 from sengu.experiments.fmea.tables.comparison import warn_of_threshold
 from sengu.experiments.fmea.tables.replay_commands import finding_command
-from sengu.experiments.fmea.verdict.survival_wording import describe_survival
-from sengu.experiments.phrases import join_words, pluralise
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_odds, format_seconds
 from sengu.experiments.results.wrapping import keep_units_attached
 from sengu.experiments.spec.blocking_errors import (
@@ -59,21 +58,23 @@ if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
 
 _HELPERS: Final = {
-    "annual_figures": annual_figures,
     "appendix": appendix,
     "charts": charts,
     "assumptions": assumptions,
     "verdict": verdict,
     "outcomes": outcomes,
-    "ANNUAL_HEADING": ANNUAL_HEADING,
+    "sheet": sheet,
+    "letters": ascii_uppercase,
+    "build_year_table": build_year_table,
+    "choose_design": choose_design,
+    "describe_causes": describe_causes,
+    "give_reason": give_reason,
+    "group_steps": group_steps,
+    "list_year_notes": list_notes,
+    "name_steps": name_steps,
+    "summarise_finding": summarise_finding,
     "list_own_options": list_own_options,
     "describe_layout": describe_layout,
-    "describe_unchanged_errors": describe_unchanged_errors,
-    "describe_price": describe_price,
-    "pluralise": pluralise,
-    "describe_survival": describe_survival,
-    "describe_unfixed": describe_unfixed,
-    "list_change_rows": list_change_rows,
     "draw": draw,
     "group_by_drawing": group_by_drawing,
     "warn_of_threshold": warn_of_threshold,
@@ -87,7 +88,6 @@ _HELPERS: Final = {
     "describe_assumptions": describe_assumptions,
     "finding_command": finding_command,
     "join_words": join_words,
-    "paid_hosts": list_paid_hosts,
     "quote": local_shell.quote,
 }
 """The modules and functions that the templates call."""

@@ -77,9 +77,9 @@ def review(
 ) -> Page:
     """Write a web page for a design review.
 
-    The page explains what breaks, why, and how to fix it to readers who do not know sengu. This one
-    HTML file prints on about two pages; a collapsed appendix has all metrics and assumptions. It is
-    written before any change is simulated, and replaced afterwards.
+    The page says what to do and what that costs, to readers who do not know sengu. For one design,
+    its first printed sheet stands alone; a collapsed appendix has all metrics and assumptions. It
+    is written before any change is simulated, and replaced afterwards.
 
     Args:
         designs: one or more designs: YAML files, or names from ``sengu list``.

@@ -8,7 +8,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass, field, replace
 from itertools import product
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from sengu.experiments.api.added_targets import extend_profile
 from sengu.experiments.api.designs import Design, apply_change, get_display_title
@@ -17,6 +17,7 @@ from sengu.experiments.api.progress import print_status, show_phase, show_status
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.faults.search.preview import Preview, preview
+from sengu.experiments.commands.review.gains import select_milestones
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.decisions.lead import loses_failover
 from sengu.experiments.decisions.recommendation import Recommendation, recommend
@@ -25,11 +26,7 @@ from sengu.experiments.fixes.advice import add_details, plan_changes
 from sengu.experiments.fixes.assessment import assess_design, assess_faults
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.search.confirmation import estimate_effect
-from sengu.experiments.fixes.text.before_after import BeforeAfter
-from sengu.experiments.fixes.text.proposals import (
-    Proposal,
-    describe_steps,
-)
+from sengu.experiments.fixes.text.before_after import BeforeAfter, Outlook
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
 from sengu.experiments.fmea.tables.outcome_rows import DesignTrials, list_example_cases
@@ -54,15 +51,13 @@ if TYPE_CHECKING:
     from sengu.experiments.fmea.trials.survey import FaultOutcome
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.simulation.maps import MapInOrder
+    from sengu.experiments.simulation.world.service_state import AvailabilityClass
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.experiments.study.execution import Execution
     from sengu.experiments.study.result import StudyResult
     from sengu.models.assembly.design.design import DesignSpec
 
 Key = TypeVar("Key")
-
-MAX_ESTIMATES: Final = 3
-"""Heuristic: the steps after which a year is estimated, since each takes as long as the first."""
 
 
 class DesignReview(NamedTuple):
@@ -85,7 +80,7 @@ class DesignReview(NamedTuple):
 
 
 class ChangedDesign(NamedTuple):
-    """A design with a fix applied, and its annual estimate by profile."""
+    """A design with all steps, and its annual estimate by profile."""
 
     spec: DesignSpec
     annual: Mapping[str, YearlyTotal]
@@ -104,9 +99,11 @@ class Review:
         recommendations: the recommendation under each profile; empty for a single design.
         subject: the design whose findings are shown: see `_choose_subject`.
         findings: the subject's top findings.
-        scenes: the scenes before, during and after each of these findings.
+        scenes: the scene that shows the harm of each of these findings; None if none can.
         changes: the recommended changes, from `add_changes`.
-        changed: the subject after the main steps, by their settings.
+        changed: the subject with all steps; None if there are none.
+        milestones: its annual estimate under the first profile after some steps, by their count.
+        outlook: the single faults that get worse or stay fatal; None before the search.
         variations: the studies of ``--sensitivity``, by ``path=value``.
         evaluator: the cache of the subject's trials.
         table: the outcome table of all designs; of a single one, also with its changes.
@@ -124,11 +121,13 @@ class Review:
     variations: Mapping[str, StudyResult]
     evaluator: FixEvaluator
     findings: Sequence[Finding]
-    scenes: Sequence[tuple[Scene, Scene, Scene]]
+    scenes: Sequence[Scene | None]
     table: OutcomeTable
     has_changes: bool = False
     changes: Plan = field(default_factory=Plan)
-    changed: Mapping[tuple[str, ...], ChangedDesign] = field(default_factory=dict)
+    changed: ChangedDesign | None = None
+    milestones: Mapping[int, YearlyTotal] = field(default_factory=dict)
+    outlook: Outlook | None = None
 
     @property
     def profiles(self) -> dict[str, ProfileSpec]:
@@ -203,7 +202,7 @@ def run_review(
         evaluator=surveys[subject].evaluator,
         findings=findings,
         table=_tabulate(surveys, designs, subject, execution),
-        scenes=[_record_key_scenes(finding, plan.designs[subject]) for finding in findings],
+        scenes=[_record_scene(finding, plan.designs[subject]) for finding in findings],
         variations={
             setting: simulate_study(replace(study, replications=years), execution)
             for setting, study in plan.variations.items()
@@ -212,7 +211,7 @@ def run_review(
 
 
 def add_changes(review: Review, execution: Execution) -> Review:
-    """Return a review with the recommended changes, and the annual estimate after each."""
+    """Return a review with the recommended changes, their annual effect, and what they leave."""
     evaluator = review.evaluator
     year = review.annual[review.subject, review.first_profile]
     subject = review.designs[review.subject]
@@ -220,12 +219,22 @@ def add_changes(review: Review, execution: Execution) -> Review:
     with evaluator.workers.start(execution.workers, execution.dask):
         changes = plan_changes(evaluator, subject.findings, year, with_details=False)
         changes = add_details(evaluator, subject.findings, year, changes, with_examples=False)
-        changed = _estimate_fixes(review.plan, evaluator, changes)
+        milestones = _estimate_milestones(evaluator, changes)
+        changed = _estimate_changed(review.plan, evaluator, changes)
 
-        table = review.table
-        if len(review.designs) == 1:
-            table = BeforeAfter(evaluator, subject.verdict, subject.findings).tabulate(changes)
-    return replace(review, changes=changes, changed=changed, table=table, has_changes=True)
+        tables = BeforeAfter(evaluator, subject.verdict, subject.findings)
+        outlook = tables.summarise(changes)
+        table = tables.tabulate(changes) if len(review.designs) == 1 else review.table
+
+    return replace(
+        review,
+        has_changes=True,
+        changes=changes,
+        changed=changed,
+        milestones=milestones,
+        outlook=outlook,
+        table=table,
+    )
 
 
 def _tabulate(
@@ -330,37 +339,35 @@ def _run_estimate(
     return estimate_year(*job, map_over=map_over)
 
 
-def _select_milestones(changes: Plan) -> list[Proposal]:
-    """Return the first steps that reduce a finding and need no later one, and the last step."""
-    steps = describe_steps(changes)
-    reducing = [step for step in steps[:-1] if step.findings and not step.completed_by]
-    return [*reducing[: MAX_ESTIMATES - 1], *steps[-1:]]
+def _estimate_milestones(evaluator: FixEvaluator, changes: Plan) -> dict[int, YearlyTotal]:
+    """Return the annual estimate after a few of the steps, by their count."""
+    counts = select_milestones(changes)
+
+    years = {}
+    for number, count in enumerate(counts, 1):
+        status = f"estimating a year after the steps: {number} of {len(counts)}"
+        with show_status(status, in_pipe=False):
+            years[count] = estimate_effect(evaluator, changes.steps[count - 1].settings).after
+    return years
 
 
-def _estimate_fixes(
+def _estimate_changed(
     plan: PagePlan, evaluator: FixEvaluator, changes: Plan
-) -> dict[tuple[str, ...], ChangedDesign]:
-    """Return the design after the main steps, by the settings that make them."""
-    specs = {}
-    for proposal in _select_milestones(changes):
-        specs[proposal.settings] = apply_change(evaluator.design, proposal.settings).spec
+) -> ChangedDesign | None:
+    """Return the design with all steps, and its year under each profile."""
+    if changes.effect is None:
+        return None
 
-    # The evaluator estimates changes under the first profile only.
-    profiles = list(_collect_profiles(plan))
-    first_profile, *other_profiles = profiles
-    annual = _estimate_years(
-        specs, other_profiles, plan, evaluator.workers.map_over, evaluator.design.spec
+    # The search has estimated it under the first profile.
+    first_profile, *other_profiles = _collect_profiles(plan)
+    spec = apply_change(evaluator.design, changes.settings).spec
+    others = _estimate_years(
+        {"changed": spec}, other_profiles, plan, evaluator.workers.map_over, evaluator.design.spec
     )
 
-    changed = {}
-    for number, (settings, spec) in enumerate(specs.items(), 1):
-        with show_status(
-            f"estimating a year after the steps: {number} of {len(specs)}", in_pipe=False
-        ):
-            annual[settings, first_profile] = estimate_effect(evaluator, settings).after
-        by_profile = {profile: annual[settings, profile] for profile in profiles}
-        changed[settings] = ChangedDesign(spec, by_profile)
-    return changed
+    annual = {first_profile: changes.effect.after}
+    annual |= {profile: year for (_, profile), year in others.items()}
+    return ChangedDesign(spec, annual)
 
 
 def _list_unsafe(surveys: Mapping[str, _FaultSurvey], specs: Mapping[str, DesignSpec]) -> list[str]:
@@ -409,8 +416,14 @@ def _choose_subject(
     return min(harm_s, key=lambda name: harm_s[name])
 
 
-def _record_key_scenes(finding: Finding, subject: Design) -> tuple[Scene, Scene, Scene]:
-    """Run the worst trial of a finding again, and pick its scenes."""
+def _record_scene(finding: Finding, subject: Design) -> Scene | None:
+    """Run the worst trial of a finding again, and return the scene that shows its harm.
+
+    A drawing cannot show lost writes, or a harm that the trial does not have.
+    """
+    if not finding.reason or finding.harm not in ("outage", "split brain"):
+        return None
+
     outcome = finding.outcome
     design = apply_change(subject, finding.settings).spec
     until_ns = parse_duration(outcome.until)
@@ -419,5 +432,6 @@ def _record_key_scenes(finding: Finding, subject: Design) -> tuple[Scene, Scene,
     _, scenes = record_scenes(config)
 
     end_s = to_seconds(config.until_ns - config.first_fault_ns)
-    is_outage = finding.harm == "outage"
-    return pick_key_scenes(scenes, end_s, "down" if is_outage else "split-brain")
+    harm: AvailabilityClass = "down" if finding.harm == "outage" else "split-brain"
+    _, during, after = pick_key_scenes(scenes, end_s, harm)
+    return after if after.service == harm != during.service else during

@@ -12,7 +12,13 @@ from sengu.experiments.fixes.steps.step import PlanSteps, get_settings
 from sengu.experiments.fmea.tables.annual_rows import write_downtime
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import is_unseen, write_probability
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST, Metric
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    LONG_SPLIT_BRAIN_S,
+    SPLIT_BRAIN_RISK,
+    WRITES_LOST,
+    Metric,
+)
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
@@ -87,12 +93,12 @@ def judge_change(harm: Metric, effect: AnnualEffect) -> str:
     return "worse" if harm in effect.worse else "unknown"
 
 
-def format_harm(year: YearlyTotal, harm: Metric) -> str:
+def format_harm(year: YearlyTotal, harm: Metric, long_s: float = LONG_SPLIT_BRAIN_S) -> str:
     """Format an annual figure without its interval; a risk that was never seen as its bound."""
     if harm == DOWNTIME:
         return write_downtime(year).estimate
     if harm == SPLIT_BRAIN_RISK:
-        risk = year.risk()
+        risk = year.risk(long_s)
         text = write_probability(risk)
         return text.remark if is_unseen(risk) and text.remark else text.estimate
     if not year.mean_of(harm):

@@ -192,7 +192,7 @@ def test_text_from_a_design_file_is_escaped(tmp_path: Path) -> None:
     assert not page.wrong
     assert not any(tag == "script" or "onerror" in attrs for tag, attrs in page.elements)
     assert markup in page.words("header")
-    assert page.words("h1").startswith("a is a single point of failure. ")
+    assert page.words("h1").startswith(("Make ", "No change is recommended"))
     assert "Small sample:" in extract_main_text(text)
 
 
@@ -227,11 +227,11 @@ applications: {web: [a, b]}
     )
     title, front = read(text).words("h1"), extract_main_text(text)
     title = " ".join(title.split())
-    assert re.fullmatch(r"On average .+ of downtime a year, and a split brain .*year.*", title)
-    assert len(title) < 75, "one line"
+    assert re.fullmatch(r"Make \d changes to cut annual .+ from .+ to .+", title)
+    assert "split-brain risk from " in title
     assert re.search(
-        r"split-brain risk \(over 60 s\) \d+ %.* SLO: (Met|Not met|Undecided) "
-        r"The monthly SLO of 99.99 % .* is missed in \d+ months? in \d+",
+        r"SLO of 99.99 % .* Now: (Met|Not met|Undecided) It is missed in \d+ months? in \d+"
+        r".* split-brain risk \d+ %",
         front,
     )
     assert "99.99" not in read(text).words("svg"), "a monthly SLO has no place on an annual axis"
@@ -243,19 +243,17 @@ applications: {web: [a, b]}
     assert re.search(r"Not counted: .*when redis on a is restarted", front)
     fault_row = "Every harmful fault"
     assert fault_row in " ".join(read(text).words("details").split()) and fault_row not in front
-    assert re.search(
-        r"Cause: Sentinel.* promote.* Changes .* min-replicas-to-write .* Needs: \w", front
-    )
+    assert re.search(r"All steps .* min-replicas-to-write .* Cause: Sentinel.* promote", front)
+    assert re.search(r"The main steps .* Needs \w.* All steps .* Needs: \w", front)
     findings = front.partition("What breaks")[2]
     assert findings.count("two masters accept writes") == 1, "each finding appears once"
     assert "web, shop in redis" not in front, "a generated title is not shown"
     assert "TWO MASTERS" in read(text).words("svg")
-    assert "Cost a year: 300 EUR for hosts." in front
-    assert "(better)" in front and "--set " not in front
+    assert "cost, at your prices 300 EUR 300 EUR for hosts" in front
+    assert " → " in front and "--set " not in front
     assert "--set " in read(text).words("details") and "`" not in front
-    top = front.partition("An average year under")[0]
-    assert "now with the changes downtime " in top and "east-west is cut two masters" in top
-    assert "any other host" in top
+    assert front.count("now with the changes downtime ") == 1
+    assert "east-west is cut two masters" in front and "any other host" in front
     # It is printed before the annual figures are estimated.
     assert "The design survives the loss of any host" in " ".join(capsys.readouterr().err.split())
 

@@ -111,8 +111,9 @@ def test_a_clipped_interval_ends_in_an_arrow() -> None:
 def test_a_small_sample_without_a_miss_is_not_within_the_tolerance(months: int) -> None:
     """If this fails, a wide upper bound would be called acceptable, or the page would crash."""
     slo = Promise("a", "any", 0.999, Broken(0, months, 0.0, 0.3), None, {}, "")
-    text = verdict.describe_slo(slo)
-    assert text.startswith("Undecided. No simulated month misses") and "within" not in text
+    status, text = verdict.describe_slo(slo)
+    assert status == "Undecided"
+    assert text.startswith("No simulated month misses") and "within" not in text
 
 
 def test_the_frame_of_an_slo_names_the_rate_that_prevents_a_verdict() -> None:

@@ -76,8 +76,10 @@ def test_every_output_prints_the_same_annual_figures(
     options: dict[str, Any] = {"workers": 1}
     html = sengu.review(design, profile, out=tmp_path / "page.html", **options).read_text()
     page = " ".join(unescape(html).split())
-    cells = re.findall(r'"row">([\w ]+?)(?: \([^<]*)?</th><td><b>(.*?)</b>(.*?)</td>', page)
-    assert {label: mean + bounds for label, mean, bounds in cells} == expected
+    cells = re.findall(r'"row">([\w ]+)</th> <td data-label="now"[^>]*><b>(.*?)</b>(.*?) ?<', page)
+    assert [label for label, _, _ in cells] == [DOWNTIME.name, WRITES_LOST.name]
+    for label, mean, bounds in cells:
+        assert read_row(f"{label} {mean}{bounds}", label) == read_row(terminal, label)
     assert "under <b>crashes</b>" in page
     availability = re.findall(r"([\d.]+) % available", page)
     assert 1 - float(*availability) / 100 == pytest.approx(1 - year.availability, rel=0.06)

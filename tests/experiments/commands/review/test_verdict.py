@@ -14,10 +14,10 @@ from sengu.experiments.annual.estimate import REPLICATES, YearlyFault, YearlyTot
 from sengu.experiments.annual.harm import coefficients_of
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.commands.review import avoided_findings
-from sengu.experiments.commands.review.annual_figures import list_annual_rows
+from sengu.experiments.commands.review.choice import choose_design
 from sengu.experiments.commands.review.design_table import build_rows, is_best
 from sengu.experiments.commands.review.review import DesignReview
-from sengu.experiments.commands.review.verdict import build_verdict
+from sengu.experiments.commands.review.year_table import list_notes
 from sengu.experiments.decisions.recommendation import recommend
 from sengu.experiments.decisions.recommendation_reasons import WEIGHTS
 from sengu.experiments.fmea.differences.annual_effect import recommend_by_year
@@ -69,7 +69,7 @@ def make_review() -> Any:
 
 def test_a_comparison_has_its_reasons() -> None:
     """If this fails, the title would differ from the recommendation of `compare`."""
-    title, lines = build_verdict(make_review())
+    title, lines = choose_design(make_review())
     assert title == "A trade-off: “fast” has less downtime, “safe” fewer lost writes"
     weighing = f"“fast” has less weighted harm. {WEIGHTS}"
     assert lines == [
@@ -88,11 +88,11 @@ def test_an_insignificant_disadvantage_is_no_trade_off_and_not_green() -> None:
     review.annual["fast", "any"] = make_year(100, 500, lost_error=2000)
     years = {f"“{name}”": year for (name, _), year in review.annual.items()}
     review.recommendations["any"] = recommend_by_year(years)
-    title, lines = build_verdict(review)
+    title, lines = choose_design(review)
     assert title == "“fast” leads: “safe” raises downtime from 1.7 to 5 min a year"
 
     review.recommendations["any"] = recommend_by_year(dict(reversed(years.items())))
-    title, lines = build_verdict(review)
+    title, lines = choose_design(review)
     assert title == "“fast” cuts downtime from 5 to 1.7 min a year"
     assert dict(lines)["Unclear"] == "lost writes from 50 to 500 (not significant)"
 
@@ -118,7 +118,7 @@ def test_the_page_names_a_loss_that_only_the_winner_survives(
     years = {f"“{name}”": year for (name, _), year in review.annual.items()}
     review.recommendations["any"] = recommend_by_year(years)
     review.designs["fast"].survived_losses, review.designs["safe"].survived_losses = own, others
-    title, lines = build_verdict(review)
+    title, lines = choose_design(review)
     assert title == "Take “fast”: “safe” raises downtime from 1.7 to 5 min a year"
     assert dict(lines).get("Only “fast”", "") == reason
 
@@ -148,7 +148,7 @@ def test_a_title_warns_of_a_design_that_loses_a_failover() -> None:
     estimates = ModelEstimates(review.annual, 60)
     advice = recommend(estimates, list(review.annual), name="“{}”", unsafe=["safe"])
     review.recommendations["any"] = advice
-    title, _ = build_verdict(review)
+    title, _ = choose_design(review)
     assert title == "“safe” has fewer lost writes than “fast”, but can leave users down"
 
 
@@ -159,13 +159,13 @@ def test_a_trade_off_is_named_with_both_sides() -> None:
     review.designs["bad"] = review.designs["safe"]
     review.annual = {(name, "any"): year for name, year in years.items()}
     review.recommendations = {"any": recommend_by_year({f"“{k}”": v for k, v in years.items()})}
-    title, lines = build_verdict(review)
+    title, lines = choose_design(review)
     assert title == "A trade-off: “fast” has less downtime, “safe” fewer lost writes"
     assert dict(lines)["Result"].endswith("Ruled out: “bad”.")
 
 
 @pytest.mark.parametrize(("frequency", "remark"), [
-    ("", "The figures exclude finding 2, a split brain that has no rate."),
+    ("", "The figures exclude finding B, a split brain that has no rate."),
     ("about once a year", ""),
 ])  # fmt: skip
 def test_the_risk_names_a_split_brain_that_it_omits(frequency: str, remark: str) -> None:
@@ -175,7 +175,11 @@ def test_the_risk_names_a_split_brain_that_it_omits(frequency: str, remark: str)
         SimpleNamespace(harm=harm, frequency=frequency) for harm in ("outage", "split brain")
     ]
     review.annual = {("own", "any"): YearlyTotal((), sample_size=100)}
-    assert "".join(row[0] for row in list_annual_rows(review) if len(row) == 1) == remark
+    review.subject = "own"
+    review.first_profile = "any"
+    review.changed = None
+    review.profiles = {"any": sengu.profile("no-faults").spec}
+    assert "".join(note for note in list_notes(review) if "exclude" in note) == remark
 
 
 @pytest.mark.usefixtures("few_trials")

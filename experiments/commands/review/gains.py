@@ -1,0 +1,110 @@
+"""The steps after which a year is estimated, and the annual figures that clearly change."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from sengu.experiments.commands.review.annual_figures import build_bad_year
+from sengu.experiments.fixes.effects.before_purchase import SHOWN_HARMS, format_harm, judge_change
+from sengu.experiments.fmea.incidents.harm_groups import count_total_losses
+from sengu.experiments.results.estimate_text import write_amount
+from sengu.experiments.results.formatting import format_rate
+from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR, WRITES_LOST, Metric
+from sengu.experiments.study.analysis.first_year import list_erased_stores
+
+if TYPE_CHECKING:
+    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.fixes.plan import Plan
+    from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
+
+MAX_ESTIMATES: Final = 3
+"""Heuristic: the steps after which a year is estimated, since each takes as long as the first."""
+
+
+class AnnualChange(NamedTuple):
+    """An annual figure that clearly falls or rises, with both its values as text."""
+
+    harm: Metric
+    name: str
+    before: str
+    after: str
+    is_better: bool
+
+    @property
+    def text(self) -> str:
+        """The change as the object of a verb: ``downtime from 11 min to 29 s``."""
+        return f"{self.name} from {self.before} to {self.after}"
+
+
+def select_milestones(plan: Plan) -> list[int]:
+    """Return the numbers of the steps after which a year is estimated, in their order.
+
+    The search has already estimated the last step, and the last one before a purchase.
+    """
+    numbers = range(1, len(plan.steps) + 1)
+    reducing = [number for number in numbers if plan.list_reduced_findings(number)]
+
+    # The steps for one finding share an estimate, unless there is one to spare.
+    last_for_finding = {}
+    for number in reducing:
+        for finding in plan.list_reduced_findings(number):
+            last_for_finding[finding] = number
+    candidates = [last_for_finding[finding] for finding in sorted(last_for_finding)] + reducing
+
+    if plan.before_purchase:
+        last_free = plan.before_purchase.step_count
+        replaced = max((number for number in reducing if number <= last_free), default=0)
+        candidates = [last_free, *(number for number in candidates if number != replaced)]
+
+    complete = [number for number in candidates if not _needs_later_step(plan, number)]
+    chosen = list(dict.fromkeys([*numbers[-1:], *complete]))
+    return sorted(chosen[:MAX_ESTIMATES])
+
+
+def _needs_later_step(plan: Plan, count: int) -> bool:
+    """Return whether one of the first steps is harmful without a step after them."""
+    return any(step.completed_by > count for step in plan.steps[:count])
+
+
+def list_annual_changes(effect: AnnualEffect, long_s: float) -> list[AnnualChange]:
+    """Return the figures that clearly change. ``long_s`` is the threshold of the risk."""
+    changes = []
+    for harm in SHOWN_HARMS:
+        judgement = judge_change(harm, effect)
+        if judgement in ("better", "worse"):
+            changes.append(_describe_mean(harm, effect, long_s, is_better=judgement == "better"))
+        elif harm == DOWNTIME:
+            changes += _describe_bad_year(effect)
+    return [change for change in changes if change.before != change.after]
+
+
+def _describe_mean(
+    harm: Metric, effect: AnnualEffect, long_s: float, *, is_better: bool
+) -> AnnualChange:
+    if harm == WRITES_LOST:
+        # A loss of all data has a frequency, as in the annual table.
+        before, after = map(_format_total_losses, effect)
+        if before != after:
+            return AnnualChange(harm, "losses of all data", before, after, is_better)
+
+    before, after = (_format_mean(year, harm, long_s) for year in effect)
+    return AnnualChange(harm, harm.name, before, after, is_better)
+
+
+def _format_mean(year: YearlyTotal, harm: Metric, long_s: float) -> str:
+    if harm == WRITES_LOST and 0 < year.mean_of(harm) < 1:
+        return "under 1"
+    return format_harm(year, harm, long_s)
+
+
+def _format_total_losses(year: YearlyTotal) -> str:
+    per_year = sum(count_total_losses(year, store) for store in list_erased_stores(year))
+    return write_amount(per_year, format_rate)
+
+
+def _describe_bad_year(effect: AnnualEffect) -> Iterator[AnnualChange]:
+    is_better = WORST_YEAR in effect.better
+    if is_better or WORST_YEAR in effect.worse:
+        before, after = (build_bad_year(year).estimate for year in effect)
+        yield AnnualChange(DOWNTIME, "downtime in a bad year", before, after, is_better)

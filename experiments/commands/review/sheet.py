@@ -1,0 +1,172 @@
+"""The first sheet of one design's review: the decision, the SLO, and what gets worse or remains."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from markupsafe import Markup
+
+from sengu.experiments.annual.distribution import DrawnYears
+from sengu.experiments.commands.review.gains import list_annual_changes
+from sengu.experiments.commands.review.step_table import name_steps
+from sengu.experiments.commands.review.verdict import describe_slo, summarise_design
+from sengu.experiments.fixes.effects.before_purchase import SHOWN_HARMS
+from sengu.experiments.fixes.text.brief_changes import describe_open_findings
+from sengu.experiments.fixes.text.brief_outlook import list_outlook
+from sengu.experiments.fixes.text.proposals import POWER_CONTROL, count_purchases, describe_price
+from sengu.experiments.phrases import capitalise_first, join_words, pluralise
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
+from sengu.experiments.study.analysis.annual_slo import estimate_slo
+
+if TYPE_CHECKING:
+    from sengu.experiments.commands.review.review import Review
+    from sengu.experiments.fixes.plan import Plan
+
+UNFINISHED: Final = (
+    "This page was written before any change was simulated. "
+    "sengu replaces it when they are ready, unless it is interrupted."
+)
+
+_METRIC_OF_HARM: Final = {
+    "outage": DOWNTIME,
+    "split brain": SPLIT_BRAIN_RISK,
+    "lost writes": WRITES_LOST,
+}
+
+_TITLE_GAINS: Final = 2
+"""Heuristic: the gains that the title names."""
+
+_FONT_SIZES_PT: Final = (9.5, 6.5)
+_ROOMY_CHARACTERS: Final = 2300
+"""A fit, in DejaVu Sans, which is wider than other system fonts: the sheet's largest and smallest
+printed font, and the characters that leave room for the drawing at the largest."""
+
+
+class Decision(NamedTuple):
+    """What to do, as the page's title, and a sentence on what that costs or why."""
+
+    title: str
+    detail: str
+
+
+class SloVerdict(NamedTuple):
+    """The verdict on the SLO for one state of the design; ``status`` is such as "Not met"."""
+
+    label: str
+    status: str
+    text: str
+
+
+def decide(review: Review) -> Decision:
+    """Return the decision on a single design; without a search for changes, only its state."""
+    plan = review.changes
+    if plan.steps:
+        return Decision(_recommend_steps(review), _summarise_price(review))
+
+    summary = summarise_design(review)
+    if review.plan.no_fixes:
+        return Decision(summary, "No changes were tried.")
+    if not review.has_changes:
+        return Decision(summary, UNFINISHED)
+
+    verdict = review.designs[review.subject].verdict
+    if verdict.is_sound and not plan.errors and not verdict.errors:
+        return Decision("Keep the design: it is sound", f"{summary}.")
+    subject = "No further change" if verdict.errors else "No change"
+    return Decision(f"{subject} is recommended", f"{summary}.")
+
+
+def _recommend_steps(review: Review) -> str:
+    """Return the number of steps, their clear gains, and any figure that they raise."""
+    plan = review.changes
+    title = f"Make {pluralise(len(plan.steps), 'change')}"
+    changes = []
+    if plan.effect:
+        changes = list_annual_changes(plan.effect, review.plan.long_split_brain_s)
+
+    # The harms of the findings come first, in their order.
+    ranking = [_METRIC_OF_HARM.get(finding.harm) for finding in review.findings] + [*SHOWN_HARMS]
+    changes.sort(key=lambda change: ranking.index(change.harm))
+
+    gains = [change.text for change in changes if change.is_better]
+    rises = [change.text for change in changes if not change.is_better]
+    if not gains:
+        return f"{title} against single faults; an average year shows no clear gain"
+
+    title += f" to cut annual {', and '.join(gains[:_TITLE_GAINS])}"
+    return f"{title}, but accept {join_words(rises)}" if rises else title
+
+
+def _summarise_price(review: Review) -> str:
+    """Return the main steps, what all steps need, and how many faults they make worse."""
+    plan = review.changes
+    sites, hosts = plan.purchases
+    needs = [count_purchases(hosts=hosts, sites=sites) or "no new host or site"]
+    if any(step.remedy.change.needs_power_control for step in plan.steps):
+        needs.append(POWER_CONTROL)
+    price = f"The plan needs {(', and ' if sites or hosts else ', but ').join(needs)}"
+
+    outlook = review.outlook
+    worse_count = len(outlook.worse) + outlook.more_worse if outlook else 0
+    if worse_count:
+        price += f"; it makes {pluralise(worse_count, 'fault')} worse"
+
+    main = plan.main_steps
+    if not main or len(main) == len(plan.steps):
+        return f"{price}."
+    verb = "matters" if len(main) == 1 else "matter"
+    return f"{price}. {capitalise_first(name_steps(main))} {verb} most."
+
+
+def list_slo_verdicts(review: Review) -> Iterator[SloVerdict]:
+    """Yield the verdict under each profile, now and with the changes."""
+    for slo in review.results.slo_results:
+        under = f" under {slo.profile}" if len(review.profiles) > 1 else ""
+        yield SloVerdict(f"Now{under}", *describe_slo(slo))
+
+        year = review.changed.annual[slo.profile] if review.changed else None
+        if year and isinstance(year.distribution, DrawnYears):
+            changed = estimate_slo((slo.design, slo.profile), year, slo.share, slo.at_most, slo.per)
+            yield SloVerdict(f"With the changes{under}", *describe_slo(changed))
+
+
+def list_drawbacks(review: Review) -> Iterator[tuple[str, str]]:
+    """Yield the first screen's statements on what gets worse and what remains, with its labels."""
+    if review.outlook is None:
+        return
+
+    plan = review.changes
+    worse, *remaining = list_outlook(review.outlook, plan, coverage=())
+    if plan.steps:
+        for text in worse.values or ["Nothing, among the simulated faults and the annual figures."]:
+            yield worse.label, text
+
+    for label, texts in remaining:
+        for text in texts:
+            yield label, text
+
+    if plan.residual:
+        for text in describe_open_findings(plan):
+            yield remaining[0].label, text
+    if plan.alternative:
+        yield "Alternative", _describe_alternative(plan)
+
+
+def _describe_alternative(plan: Plan) -> str:
+    alternative = plan.alternative
+    assert alternative is not None
+    sites = join_words(alternative.sites, "or")
+    text = f"Surviving the loss of {sites} takes {describe_price(alternative)}"
+    if alternative.costs:
+        text += f", and makes {pluralise(len(alternative.costs), 'fault')} worse"
+    return f"{text}; see the appendix."
+
+
+def choose_font_size_pt(html: str) -> float:
+    """Return the printed font size at which the sheet's text fits on A4 and Letter paper."""
+    largest_pt, smallest_pt = _FONT_SIZES_PT
+
+    # The area of a text grows with the square of its font size.
+    fitting_pt = largest_pt * (_ROOMY_CHARACTERS / len(Markup(html).striptags())) ** 0.5
+    return round(max(smallest_pt, min(largest_pt, fitting_pt)), 1)

@@ -1,0 +1,144 @@
+"""The table of steps on the review page: the main ones in full, with their gain and their price."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from itertools import groupby
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from sengu.experiments.commands.review.gains import AnnualChange, list_annual_changes
+from sengu.experiments.fixes.text.brief_changes import give_reason, shorten_change
+from sengu.experiments.fixes.text.proposals import Proposal, describe_steps, list_needs
+from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
+from sengu.experiments.fmea.differences.regressions import list_costs
+from sengu.experiments.phrases import capitalise_first, join_first, join_words
+
+if TYPE_CHECKING:
+    from sengu.experiments.commands.review.review import Review
+
+_FEW_CHARACTERS: Final = 550
+_MAX_CHARACTERS: Final = 750
+"""Heuristic: the length of instructions that hide no main step, and that fit on the first sheet."""
+
+_MAX_ROWS: Final = 8
+"""Heuristic: further main steps share a row."""
+
+_MAX_EDITS: Final = 5
+"""Heuristic: the edits that a row names; further ones are counted."""
+
+
+class StepRow(NamedTuple):
+    """One step, or some consecutive ones that are only named.
+
+    Attributes:
+        label: their numbers, such as ``4`` or ``1 to 3``.
+        first: the number of the first, which is the target of the row's link.
+        reason: what a single step is for, such as ``for A``.
+        price: what they need, and any cost that the annual figures omit.
+    """
+
+    label: str
+    first: int
+    text: str
+    reason: str
+    price: str
+    is_main: bool
+
+
+class StepGroup(NamedTuple):
+    """The steps between two annual estimates, and the figures that they clearly change."""
+
+    numbers: Sequence[int]
+    rows: Sequence[StepRow]
+    changes: Sequence[AnnualChange]
+
+
+def group_steps(review: Review) -> list[StepGroup]:
+    """Return all steps in their order, grouped by the annual estimate that follows them."""
+    steps = describe_steps(review.changes)
+    texts = _word_steps(steps)
+    previous = review.annual[review.subject, review.first_profile]
+
+    groups = []
+    start = 0
+    for end, year in review.milestones.items():
+        changes = list_annual_changes(AnnualEffect(previous, year), review.plan.long_split_brain_s)
+        rows = list(_list_rows(review, steps[start:end], texts))
+        groups.append(StepGroup(numbers=range(start + 1, end + 1), rows=rows, changes=changes))
+        previous = year
+        start = end
+    return groups
+
+
+def _word_steps(steps: Sequence[Proposal]) -> dict[str, str]:
+    """Return the text of each step that gets a row of its own, by its label.
+
+    If there is too much text, the lesser steps lose their rows, and then the longest main steps
+    their instructions.
+    """
+    texts = {step.label: shorten_change(step.remedy.change) for step in steps}
+    if sum(map(len, texts.values())) <= _FEW_CHARACTERS:
+        return texts
+
+    main_steps = [step for step in steps if step.is_main] or steps
+    main_steps = main_steps[:_MAX_ROWS]
+    texts = {step.label: texts[step.label] for step in main_steps}
+    for step in sorted(main_steps, key=lambda step: len(texts[step.label]), reverse=True):
+        if sum(map(len, texts.values())) > _MAX_CHARACTERS:
+            texts[step.label] = _name_edits([step])
+    return texts
+
+
+def _list_rows(
+    review: Review, steps: Sequence[Proposal], texts: dict[str, str]
+) -> Iterator[StepRow]:
+    # Consecutive steps without a text share a key, and therefore a row.
+    for label, group in groupby(steps, key=lambda step: step.label if step.label in texts else ""):
+        members = list(group)
+        numbers = [int(step.label) for step in members]
+        is_main = any(step.is_main for step in members) or not review.changes.main_steps
+        summary = f"{'Also' if is_main else 'Lesser'}: {_name_edits(members)}"
+        yield StepRow(
+            label=format_numbers(numbers),
+            first=numbers[0],
+            text=texts.get(label, summary),
+            reason=give_reason(members[0], review.changes) if label else "",
+            price=_describe_price(review, members),
+            is_main=is_main,
+        )
+
+
+def _name_edits(steps: Sequence[Proposal]) -> str:
+    edits = dict.fromkeys(edit for step in steps for edit in step.remedy.change.edits)
+    return join_first(list(edits), _MAX_EDITS)
+
+
+def _describe_price(review: Review, steps: Sequence[Proposal]) -> str:
+    """Return what some steps need and cost, and whether a fault gets worse with them."""
+    needs = list_needs([step.remedy for step in steps])
+    prices = [f"needs {join_words(needs)}" if needs else "no purchase"]
+    for step in steps:
+        prices += list_costs(step.remedy.change, ())
+
+    numbers = {int(step.label) for step in steps}
+    later = {step.completed_by for step in steps} - numbers - {0}
+    if later:
+        prices.append(f"harmful without {name_steps(sorted(later))}")
+
+    worse = review.outlook.worse if review.outlook else ()
+    if any(effect.step in numbers for effect in worse):
+        prices.append("a fault gets worse (below)")
+    return capitalise_first("; ".join(dict.fromkeys(prices)))
+
+
+def name_steps(numbers: Sequence[int]) -> str:
+    """Name some steps: ``step 4``, ``steps 1 and 2``."""
+    return f"{'step' if len(numbers) == 1 else 'steps'} {format_numbers(numbers)}"
+
+
+def format_numbers(numbers: Sequence[int]) -> str:
+    """Format ascending numbers: ``4 to 7`` if they are consecutive, or else ``1, 3 and 4``."""
+    first, last = numbers[0], numbers[-1]
+    if len(numbers) > 2 and last - first == len(numbers) - 1:
+        return f"{first} to {last}"
+    return join_words([str(number) for number in numbers])

@@ -1,0 +1,212 @@
+"""The first sheet of a review says what to do and what that costs, and fits on one page."""
+
+import re
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+from markupsafe import Markup
+
+import sengu
+from sengu.experiments.api.planning import StudyRequest
+from sengu.experiments.api.prices import Prices
+from sengu.experiments.api.studies import build_execution
+from sengu.experiments.commands.review import review as review_module
+from sengu.experiments.commands.review.gains import select_milestones
+from sengu.experiments.commands.review.page import render_page
+from sengu.experiments.commands.review.plan import plan_page
+from sengu.experiments.commands.review.review import Review, add_changes, run_review
+from sengu.experiments.commands.review.sheet import decide
+from sengu.experiments.commands.run.promises import SloRequest
+from sengu.experiments.fixes.effects.credit import Credit
+from sengu.experiments.fixes.plan import Plan
+from sengu.experiments.fixes.text.before_after import FaultEffect
+from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
+from sengu.experiments.fmea.trials.trial_summary import Harm, TrialSummary
+from sengu.models.base.system import ProposedChange
+from tests.support.chromium import CHROMIUM, Tab
+from tests.support.few_trials import one_trial_each
+from tests.support.single_faults import year_with
+
+DESIGN = """\
+hosts: {a: eu-central-1a, b: eu-central-1b, c: eu-central-1b}
+redis: {shop: [a, b]}
+sentinel: {shop: [a, b, c]}
+applications: {web: [a, b]}
+"""
+PROFILE = """\
+faults:
+  crash: {fault: down, on: hosts, mtbf: 1y, mttr: 20min}
+  cut: {fault: cut, on: site-paths, mtbf: 1y, mttr: 30min}
+"""
+PAPERS_MM = {"A4": (210, 297), "Letter": (216, 279)}
+
+ONLY_SHEET = "<style>main > :not(#sheet) { display: none }</style>"
+WIDER_FONT = "<style>#sheet { letter-spacing: 0.04em; line-height: 1.36 }</style>"
+
+
+@pytest.fixture(scope="module")
+def review(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Review]:
+    """The review of a design with two sites, with an SLO and prices."""
+    profile = tmp_path_factory.mktemp("sheet") / "rates.yaml"
+    profile.write_text(PROFILE)
+    with one_trial_each():
+        plan = plan_page(
+            sengu.parse_design(DESIGN),
+            profile,
+            StudyRequest().choose_method(),
+            slo=SloRequest(0.9995, 0.01),
+            prices=Prices(1200, 300, "EUR"),
+        )
+        execution = build_execution(1, None, None)
+        yield add_changes(run_review(plan, execution), execution)
+
+
+def crowd(review: Review, count: int, main_count: int) -> Review:
+    """Return a review with many long steps, each with a price, and many faults that get worse."""
+    last = review.changes.steps[-1]
+    steps = []
+    for number in range(1, count + 1):
+        change = ProposedChange(
+            f"Set min-replicas-to-write to 1 and min-replicas-max-lag to 2 in redis.store{number}; "
+            f"add a replica of store{number} on cache-eu-central-{number}",
+            ("redis.shop.appendfsync=always",),
+            labels=("min-replicas-to-write", f"a replica of store{number}"),
+            price="writes wait for the disk" if number % 3 == 0 else "",
+            needs_power_control=number == 2,
+        )
+        remedy = last.remedy._replace(change=change, added_hosts=number // count, added_sites=0)
+        steps.append(last._replace(remedy=remedy, completed_by=0, reduced_harm="downtime"))
+
+    credits = {1: Credit(is_reduced=True, steps=tuple(range(1, main_count + 1)))}
+    plan = replace(review.changes, steps=tuple(steps), credits=credits, before_purchase=None)
+    milestones = dict.fromkeys(select_milestones(plan), plan.effect.after)
+
+    effects = [
+        FaultEffect(TrialSummary(finding.outcome), finding.placement, Harm.DOWN, 0.1, step=1)
+        for finding in review.findings
+    ]
+    outlook = review.outlook._replace(worse=effects, more_worse=4, fatal_losses=effects)
+    return replace(review, changes=plan, milestones=milestones, outlook=outlook)
+
+
+def render(review: Review) -> str:
+    return render_page(review, {"downtime": [], "incidents": []})
+
+
+def read_sheet(html: str) -> str:
+    sheet = html.partition('<div id="sheet"')[2].partition("</figure>")[0]
+    return " ".join(Markup(re.sub(r"</(td|th|dt|dd)>", " ", sheet)).striptags().split())
+
+
+def test_the_sheet_has_its_parts_in_order(review: Review) -> None:
+    """If this fails, a reader must search the page for the decision, its gain or its price."""
+    html = render(review)
+    sheet = read_sheet(html)
+    parts = re.findall(r'<(h1)>|<section id="(\w+)">', html)
+    assert ["".join(part) for part in parts][:7] == [
+        *("h1", "slo", "year", "steps", "worse", "picture", "changes")
+    ]
+    assert html.count("An average year") == 1
+
+    assert re.search(r"Make \d changes to cut annual .* The plan needs no new host or site", sheet)
+    assert re.search(r"Now: \w.* is missed in 1 month in \d+.* With the changes: \w", sheet)
+    assert re.search(r"replica of shop on c \(for A\) No purchase; a fault gets worse", sheet)
+    assert re.search(r"Worse: After step \d, users are down when eu-central-1b is lost", sheet)
+    assert re.search(r"split-brain risk \d+ % → ", sheet)
+    assert "Finding A: " in sheet and not re.search(r"[Ff]indings? \d", html)
+    assert "…central-1a" in sheet and "…central-1b" in sheet
+
+
+@pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
+def test_the_sheet_stays_on_one_page(review: Review, tmp_path: Path) -> None:
+    """If this fails, the price or the drawing is on a second page, at least with another font."""
+    reviews = [review, crowd(review, 7, 7), crowd(review, 16, 5), crowd(review, 16, 14)]
+    pages = []
+    for number, each in enumerate(reviews):
+        pages.append(tmp_path / f"{number}.html")
+        pages[-1].write_text(render(each) + ONLY_SHEET + WIDER_FONT, encoding="utf-8")
+
+    with Tab(pages[0].as_uri(), tmp_path / "profile") as tab:
+        for page in pages:
+            tab.open(page.as_uri())
+            tab.wait(f"location.href.endsWith('{page.name}') && document.readyState == 'complete'")
+            counts = {paper: tab.count_pages(*size) for paper, size in PAPERS_MM.items()}
+            assert counts == dict.fromkeys(PAPERS_MM, 1), page.name
+
+
+def test_a_crowded_sheet_keeps_the_price_of_every_step(review: Review) -> None:
+    """If this fails, a purchase is hidden because its step is not a main one."""
+    sheet = read_sheet(render(crowd(review, 16, 5)))
+    assert "The plan needs 1 more host, and power control that survives a partition" in sheet
+    assert "Steps 1 to 5 matter most." in sheet
+    assert re.search(r"6 to 16 Lesser: .* Needs 1 more host; writes wait for the", sheet)
+    assert "a fault gets worse" in sheet and "After step 1, " in sheet
+
+
+def test_the_title_admits_a_rise(review: Review) -> None:
+    """If this fails, the title of a trade-off names only its good side."""
+    before = year_with(total_downtime_s=60, writes_lost=9000)
+    after = year_with(total_downtime_s=600, writes_lost=10)
+    traded = replace(review, changes=replace(review.changes, effect=AnnualEffect(before, after)))
+    assert decide(traded).title.endswith(
+        "to cut annual lost writes from 9,000 to 10, but accept downtime from 60 s to 10 min"
+    )
+
+
+def test_a_design_without_steps_has_a_decision(review: Review) -> None:
+    """If this fails, a flawed design is called sound, or the sheet does not say what to do."""
+    unchanged = replace(review, changes=Plan(), changed=None, milestones={})
+    sheet = read_sheet(render(unchanged))
+    assert "No change is recommended On average " in sheet
+    assert "with the changes" not in sheet.lower() and "The main steps" not in sheet
+
+
+def test_each_profile_has_its_figures(tmp_path: Path) -> None:
+    """If this fails, a review under two profiles shows the changes under only one."""
+    fault = {"fault": "down", "on": ["a"], "mttr": "30min"}
+    profiles = [tmp_path / "calm.yaml", tmp_path / "rough.yaml"]
+    for profile, mtbf in zip(profiles, ("10y", "30d"), strict=True):
+        profile.write_text(str({"faults": {"crash": fault | {"mtbf": mtbf}}}))
+
+    design = sengu.parse_design(DESIGN).set("sentinel.shop.down-after-milliseconds", "60s")
+    with one_trial_each():
+        page = sengu.review(design, profiles, out=tmp_path / "page.html", workers=1)
+    columns = "calm, now calm, with the changes rough, now rough, with the changes"
+    assert columns in read_sheet(page.read_text("utf-8"))
+
+
+def test_the_status_counts_the_estimates(review: Review, monkeypatch: pytest.MonkeyPatch) -> None:
+    """If this fails, a user waits for an unknown number of annual estimates."""
+    texts = []
+    show_status = review_module.show_status
+
+    def record_status(text: str, **options: bool) -> object:
+        texts.append(text.rpartition(": ")[2])
+        return show_status(text, **options)
+
+    monkeypatch.setattr(review_module, "show_status", record_status)
+    review_module._estimate_milestones(review.evaluator, review.changes)
+    assert len(review.milestones) == 3
+    assert texts == ["1 of 3", "2 of 3", "3 of 3"]
+
+
+@pytest.mark.parametrize(("findings", "needs", "last_free", "expected"), [
+    ([[], [], []], {}, 0, [3]),
+    ([[1], [1], [2], [2], [3], []], {}, 0, [2, 4, 6]),
+    ([[1], [1], []], {}, 0, [1, 2, 3]),
+    ([[1], [], [], [2]], {1: 3}, 0, [4]),
+    ([[2], [], [1, 3], [1], []], {}, 2, [2, 4, 5]),
+    ([], {}, 0, []),
+])  # fmt: skip
+def test_at_most_three_years_are_estimated(findings, needs, last_free, expected) -> None:
+    """If this fails, a review repeats a known estimate, or shows a step that is harmful alone."""
+    numbers = range(1, len(findings) + 1)
+    plan = SimpleNamespace(
+        steps=[SimpleNamespace(completed_by=needs.get(number, 0)) for number in numbers],
+        list_reduced_findings=lambda number: findings[number - 1],
+        before_purchase=SimpleNamespace(step_count=last_free) if last_free else None,
+    )
+    assert select_milestones(plan) == expected
