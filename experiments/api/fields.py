@@ -25,11 +25,13 @@ def format_heading(text: str) -> str:
     return Labelled(wrapped, len(wrapped))
 
 
-def format_fields(fields: Iterable[Field], indent: int = 0, label_width: int = 0) -> Iterator[str]:
+def format_fields(
+    fields: Iterable[Field], indent: int = 0, label_width: int = 0, gap: str = _GAP
+) -> Iterator[str]:
     """Yield the fields that have a value, with all values in one column."""
     shown = [field for field in fields if field.values]
     label_width = max([label_width, *(len(field.label) for field in shown)])
-    margin = " " * (indent + label_width) + _GAP
+    margin = " " * (indent + label_width) + gap
 
     for label, values in shown:
         head = " " * indent + label

@@ -24,6 +24,7 @@ from sengu.experiments.fmea.findings.finding import Finding
 from sengu.experiments.fmea.findings.finding_builder import describe_harm
 from sengu.experiments.fmea.trials.fault import Fault, lose_host
 from sengu.experiments.fmea.verdict.failovers import choose_failover_seeds
+from sengu.models.base.system import ChangeKind, ProposedChange
 
 if TYPE_CHECKING:
     from sengu.models.base.stores.cause import Cause
@@ -75,7 +76,7 @@ def verify_cause(finding: Finding, evaluator: FixEvaluator) -> Finding:
     suspects = [
         change
         for change in list_candidates(finding, evaluator)
-        if list_blamable(design, change, overridden=overridden)
+        if list_blamable(design, change, overridden=overridden) and _may_bear_on(finding, change)
     ]
     blamed = find_responsible_options(
         design,
@@ -93,6 +94,12 @@ def verify_cause(finding: Finding, evaluator: FixEvaluator) -> Finding:
             if wait is not None:
                 blamed += verify_cause(wait, evaluator).blamed
     return finding._replace(reason=cause, blamed=blamed)
+
+
+def _may_bear_on(finding: Finding, change: ProposedChange) -> bool:
+    """Return whether a change can concern a cause. A timer only moves a lasting split's start."""
+    is_lasting_split = finding.harm == "split brain" and finding.is_lasting
+    return not (is_lasting_split and change.kind is ChangeKind.TIMER)
 
 
 def _isolate_wait(

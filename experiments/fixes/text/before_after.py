@@ -80,7 +80,8 @@ class Outlook(NamedTuple):
     Attributes:
         worse: the gravest faults that the steps make worse; ``more_worse`` counts the others.
         fatal_losses: the losses of hosts and sites that are fatal, unless ``worse`` says so.
-        more_fatal: the number of further faults with a fatal trial, which nothing else names.
+        other_fatal: the further faults with a fatal trial, which nothing else names; the most
+            frequent first.
     """
 
     table: OutcomeTable
@@ -88,7 +89,7 @@ class Outlook(NamedTuple):
     worse: Sequence[FaultEffect] = ()
     more_worse: int = 0
     fatal_losses: Sequence[FaultEffect] = ()
-    more_fatal: int = 0
+    other_fatal: Sequence[Fault] = ()
 
 
 class BeforeAfter:
@@ -136,13 +137,14 @@ class BeforeAfter:
 
         named = {effect.fault for effect in (*worse, *fatal_losses) if effect.harm in FATAL}
         named.update(_list_fatal_lines(table))
+        others = set(_list_fatal_faults(rows, final.design)) - named
         return Outlook(
             table=table,
             design=final.design,
             worse=worse,
             more_worse=len(all_worse) - len(worse),
             fatal_losses=fatal_losses,
-            more_fatal=len({*_list_fatal_faults(rows, final.design)} - named),
+            other_fatal=sorted(others, key=lambda fault: (-final.rates.per_year(fault), fault)),
         )
 
     def _list_columns(self, plan: Plan | None) -> dict[str, DesignTrials]:

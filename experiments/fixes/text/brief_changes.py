@@ -27,6 +27,9 @@ if TYPE_CHECKING:
     from sengu.experiments.fmea.verdict.verdict import DesignVerdict
     from sengu.models.base.system import ProposedChange
 
+MAIN_MARK: Final = "*"
+"""Follows the number of each of the `Plan.main_steps`."""
+
 _REASONS: Final = {
     DOWNTIME.name: "for less downtime",
     SPLIT_BRAIN.name: "against split brains",
@@ -39,9 +42,10 @@ def format_advice(plan: Plan, verdict: DesignVerdict) -> Iterator[str]:
     """Yield the steps, and the findings that they leave."""
     if plan.steps:
         yield ""
-        yield format_heading("Changes, in this order" if len(plan.steps) > 1 else "Change")
+        yield format_heading(_choose_heading(plan))
         for step in describe_steps(plan):
-            yield from _format_proposal(step.label, step, give_reason(step, plan), plan.settings)
+            mark = MAIN_MARK if step.is_main and len(plan.steps) > 1 else ""
+            yield from _format_proposal(step, mark, give_reason(step, plan), plan.settings)
         if plan.before_purchase:
             yield plan.before_purchase.text
     elif plan.findings or plan.errors:
@@ -50,6 +54,14 @@ def format_advice(plan: Plan, verdict: DesignVerdict) -> Iterator[str]:
 
     if plan.residual:
         yield from describe_open_findings(plan)
+
+
+def _choose_heading(plan: Plan) -> str:
+    if len(plan.steps) == 1:
+        return "Change"
+    if not plan.main_steps:
+        return "Changes, in this order"
+    return f"Changes, in this order ({MAIN_MARK} main steps, given the earlier ones)"
 
 
 def list_steps_so_far(plan: Plan) -> Iterator[str]:
@@ -129,12 +141,13 @@ def shorten_change(change: ProposedChange) -> str:
 
 
 def _format_proposal(
-    label: str, proposal: Proposal, reason: str, made: Sequence[str]
+    proposal: Proposal, mark: str, reason: str, made: Sequence[str]
 ) -> Iterator[str]:
     """Yield the change with its reason and its needs, and then its precautions.
 
-    ``made`` are the overrides of all steps.
+    ``mark`` follows its number. ``made`` are the overrides of all steps.
     """
+    label = proposal.label
     remedy = proposal.remedy
     text = shorten_change(remedy.change)
 
@@ -143,7 +156,8 @@ def _format_proposal(
         remarks.append(f"needs {join_words(needs)}")
     if remarks:
         text += f" ({'; '.join(remarks)})"
-    yield from format_fields([Field(label, [f"{text}."])])
+    field = Field(label + mark, [f"{text}."])
+    yield from format_fields([field], label_width=len(label + MAIN_MARK), gap=" ")
 
     precautions = [*list_precautions(remedy.steps)]
     for action in remedy.change.actions:

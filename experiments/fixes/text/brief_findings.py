@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.fields import Field, format_fields
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
-from sengu.experiments.fmea.findings.finding_wording import list_store_causes, name_harm
+from sengu.experiments.fmea.findings.finding_wording import IDLE_SPLIT, list_store_causes, name_harm
 from sengu.experiments.fmea.incidents.annual_share import combine_shares, describe_main_share
 from sengu.experiments.fmea.trials.clauses import describe_fault
 from sengu.experiments.fmea.trials.placements import INITIAL
@@ -55,12 +55,16 @@ def describe_causes(finding: Finding) -> Iterator[str]:
     moved = [index for index, cause in enumerate(shown) if cause.stores in placement.moves]
     premise_index = moved[0] if len(moved) == 1 else 0
 
+    lines = []
     for index, (stores, text) in enumerate(shown):
         label = stores or ("Also" if index else "Cause")
         premise = f"{placement.premise}, " if placement.moves and index == premise_index else ""
-        yield f"{label}: {premise}{text}."
+        lines.append(f"{label}: {premise}{text}.")
     if len(shown) < len(causes):
-        yield f"--all has {len(causes) - len(shown)} more causes."
+        lines.append(f"--all has {len(causes) - len(shown)} more causes.")
+    if finding.is_idle_split:
+        lines[-1] += f" {IDLE_SPLIT}"
+    yield from lines
 
 
 def _describe_share(finding: Finding) -> str:

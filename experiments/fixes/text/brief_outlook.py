@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.fields import Field, format_fields
 from sengu.experiments.decisions.materiality import SERIOUS_WRITES, judge_trials
@@ -30,7 +30,11 @@ if TYPE_CHECKING:
     from sengu.experiments.fixes.plan import Plan
     from sengu.experiments.fixes.text.before_after import FaultEffect, Outlook
     from sengu.experiments.fmea.findings.harm_coverage import HarmCoverage
+    from sengu.experiments.fmea.trials.fault import Fault
     from sengu.models.assembly.design.design import DesignSpec
+
+_MAX_FATAL_KINDS: Final = 2
+"""Heuristic: further kinds of fatal faults are only counted."""
 
 
 def format_outlook(outlook: Outlook, plan: Plan, coverage: Sequence[HarmCoverage]) -> Iterator[str]:
@@ -78,7 +82,7 @@ def _describe_worse(outlook: Outlook, plan: Plan) -> Iterator[str]:
 
 
 def _describe_fatal_faults(outlook: Outlook) -> tuple[list[str], list[str]]:
-    """Return the statements on fatal losses, and any that counts the other fatal faults."""
+    """Return the statements on fatal losses, and any that names the other fatal faults."""
     groups = _group_losses(outlook.fatal_losses, outlook.design)[:MAX_LOSSES]
     losses = []
     for group in groups:
@@ -87,8 +91,29 @@ def _describe_fatal_faults(outlook: Outlook) -> tuple[list[str], list[str]]:
         losses.append(f"When {event}, {_describe_harm(group[0])}{rate}.")
 
     named = {effect.fault for group in groups for effect in group}
-    count = outlook.more_fatal + len({effect.fault for effect in outlook.fatal_losses} - named)
-    return losses, [f"{pluralise(count, 'other fault')} can do lasting harm."] if count else []
+    other_losses = [effect.fault for effect in outlook.fatal_losses if effect.fault not in named]
+    others = list(dict.fromkeys((*other_losses, *outlook.other_fatal)))
+    return losses, [_describe_other_faults(others, outlook.design)] if others else []
+
+
+def _describe_other_faults(faults: Sequence[Fault], design: DesignSpec) -> str:
+    """Name the first kinds of some fatal faults, each with its targets, and count the rest."""
+    by_kind: dict[str, list[Fault]] = {}
+    for fault in faults:
+        by_kind.setdefault(build_label(fault, design).template, []).append(fault)
+
+    kinds = list(by_kind.values())[:_MAX_FATAL_KINDS]
+    events = [f"when {_name_faults(kind, design)}" for kind in kinds]
+    if unnamed := len(faults) - sum(map(len, kinds)):
+        events.append(f"in {pluralise(unnamed, 'more fault')}")
+
+    *first, last = events
+    listed = f"{', '.join(first)}, or {last}" if first else last
+    return f"Harm can also last {listed}."
+
+
+def _name_faults(faults: Sequence[Fault], design: DesignSpec) -> str:
+    return name_event(faults[0], design) if len(faults) == 1 else label_faults(faults, design)
 
 
 def _describe_gap(coverage: HarmCoverage, *, is_past: bool) -> str:

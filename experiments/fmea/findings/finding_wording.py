@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from sengu.experiments.simulation.trials.causes import HarmKind
 
 NOT_IDENTIFIED: Final = "not identified"
-
+IDLE_SPLIT: Final = "Clients rarely write to both masters."
 
 _HARM_NAMES: Final[Mapping[HarmKind, str]] = {
     "split brain": "Two masters",
@@ -103,6 +103,8 @@ def list_explanations(finding: Finding) -> list[tuple[str, str]]:
     explanations = _list_causes(finding)
     label, text = explanations.pop()
 
+    if finding.is_idle_split:
+        text += f" {IDLE_SPLIT}"
     if finding.is_shared_limit and finding.annual:
         text += " Sound designs share this limit."
     elif finding.is_shared_limit:

@@ -29,10 +29,10 @@ ANNUAL_HARMS: Final = (DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST)
 
 
 class UnexplainedSource(NamedTuple):
-    """The entry of a profile with the most harm that no finding explains.
+    """The fault with the most harm that no finding explains, in all entries of a profile.
 
     Attributes:
-        cause: its name in the profile, such as ``zone-cut``.
+        cause: the name of its costliest entry, such as ``zone-cut``.
         event: the fault on its main targets, as a clause, such as ``east-third is cut``. It is
             empty for the harm that follows no recent fault.
         share: its unexplained harm as a share of the annual total, from 0 to 1.
@@ -117,17 +117,45 @@ def _find_largest_gap(
     design: DesignSpec,
     profile: ProfileSpec,
 ) -> UnexplainedSource | None:
-    """Return the entry of the profile with the largest remainder, if any has one."""
-    amounts = {cause: sum(part.amount for part in parts) for cause, parts in remainders.items()}
-    cause = max(amounts, key=amounts.__getitem__)
+    """Return the fault with the largest remainder, if any has one."""
+    parts_of = {cause: _list_same_fault(cause, remainders, profile) for cause in remainders}
+    amounts = {cause: _sum_amounts(parts) for cause, parts in parts_of.items()}
+    cause = max(amounts, key=lambda cause: (amounts[cause], _sum_amounts(remainders[cause])))
     if amounts[cause] <= 0:
         return None
 
-    largest = max(part.amount for part in remainders[cause])
-    sources = [part.source for part in remainders[cause] if SIMILAR * part.amount >= largest]
-    targets = sorted(source.target for source in sources)
+    by_target = defaultdict[str, float](float)
+    for part in parts_of[cause]:
+        by_target[part.source.target] += part.amount
+    largest = max(by_target.values())
+    targets = sorted(target for target, amount in by_target.items() if SIMILAR * amount >= largest)
+    sources = [part.source for part in parts_of[cause] if part.source.target in targets]
 
     event = ""
     if cause != AFTERMATH:
         event = describe_source(sources, targets, design, profile, is_short=True)
     return UnexplainedSource(cause=cause, event=event, share=min(1.0, amounts[cause] / total))
+
+
+def _list_same_fault(
+    cause: str, remainders: Mapping[str, Sequence[_Remainder]], profile: ProfileSpec
+) -> list[_Remainder]:
+    """Return the remainders of an entry, and of all others with the same verb on such targets.
+
+    A disk stalls in both ``disk-stall`` and ``volume-outage``, for example.
+    """
+    spec = profile.faults.get(cause)
+    if spec is None:
+        return list(remainders[cause])
+
+    targets = {part.source.target for part in remainders[cause]}
+    parts: list[_Remainder] = []
+    for other, other_parts in remainders.items():
+        has_same_verb = other in profile.faults and profile.faults[other].fault == spec.fault
+        if has_same_verb and any(part.source.target in targets for part in other_parts):
+            parts += other_parts
+    return parts
+
+
+def _sum_amounts(parts: Iterable[_Remainder]) -> float:
+    return sum(part.amount for part in parts)

@@ -26,6 +26,7 @@ from sengu.experiments.annual.incident_rows import (
 from sengu.experiments.decisions.materiality import MANY_WRITES, NOTEWORTHY, is_material
 from sengu.experiments.fmea.trials.consequences import LONG_S
 from sengu.experiments.results.metrics import (
+    BOTH_WRITTEN,
     DATA_LOST,
     DOWNTIME,
     SPLIT_BRAIN,
@@ -133,6 +134,14 @@ class HarmGroup(NamedTuple):
     def has_known_hosts(self) -> bool:
         """Whether its incidents record the hosts that they affect; those of whole years do not."""
         return all(row.spared is not None for row in self.rows)
+
+    @property
+    def written_share(self) -> float:
+        """For split brains, the share of their time in which clients write to both masters."""
+        column = MEASURED.index(BOTH_WRITTEN.harm)
+        written_s = sum(row.per_year * float(row.harm[column]) for row in self.rows)
+        split_s = _sum_harm(self.rows, "split brain")
+        return written_s / split_s if split_s else 0.0
 
     def amount_of(self, metric: Metric) -> float:
         """Return its annual part of any harm; for the split-brain risk, its long split brains."""

@@ -4,10 +4,12 @@ from dataclasses import replace
 
 import pytest
 
+from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.overview.export import export_step
 from sengu.experiments.fixes.effects.credit import Credit
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.steps.step import PlanStep
+from sengu.experiments.fixes.text.brief_changes import format_advice
 from sengu.experiments.fixes.text.proposals import describe_steps
 from sengu.experiments.fmea.differences.remedy import Remedy
 from sengu.models.base.system import ProposedChange
@@ -49,3 +51,15 @@ def test_the_companions_of_a_main_step_are_main_steps() -> None:
     joint = {"joint_fix": last.settings}
     steps = (first, second._replace(**joint), third, last._replace(**joint))
     assert replace(plan, steps=steps).main_steps == (2, 4)
+
+
+def test_the_screen_marks_the_main_steps_in_their_order() -> None:
+    """If this fails, all steps look equal, or the mark moves the text and costs lines."""
+    screen = render_text(format_advice(plan_of(credited=(2,), needs={2: 4}), verdict=None))
+    assert screen.strip().splitlines() == [
+        "Changes, in this order (* main steps, given the earlier ones)",
+        "1  Set option 1.",
+        "2* Set option 2 (for A; needs step 4).",
+        "3  Set option 3.",
+        "4* Set option 4 (for step 2).",
+    ]

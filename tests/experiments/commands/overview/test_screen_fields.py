@@ -27,6 +27,7 @@ from sengu.experiments.fmea.trials.fault import Fault
 from sengu.experiments.fmea.trials.survey import FaultOutcome
 from sengu.experiments.fmea.verdict.survival import Survival
 from sengu.experiments.fmea.verdict.verdict import DesignVerdict, design_verdict
+from sengu.experiments.results.metrics import SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.spec.blocking_errors import BlockingError
 from sengu.experiments.spec.fault_names import is_named_by_user
 from sengu.experiments.spec.shipped import shipped
@@ -96,8 +97,9 @@ def test_a_precaution_is_omitted_if_a_step_automates_it(last_setting, is_printed
         ({"fixed_rules": ("a-rule",)}, {}, "1  Do it (for the error a-rule)."),
         ({"shortens_failover": True}, {}, "1  Do it (for a faster failover)."),
         ({"cures_losses": True}, {}, "1  Do it (to survive the loss of a host or site)."),
-        ({}, {"kind": ChangeKind.WRITE_GUARD}, "1  Do it (against split brains)."),
-        ({}, {"against": "lost writes"}, "1  Do it (for fewer lost writes)."),
+        ({"reduced_harm": SPLIT_BRAIN.name}, {}, "1  Do it (against split brains)."),
+        ({"reduced_harm": WRITES_LOST.name}, {}, "1  Do it (for fewer lost writes)."),
+        ({}, {"kind": ChangeKind.WRITE_GUARD, "against": "lost writes"}, "1  Do it."),
         (
             {"fixed_rules": ("sentinel-forgets-to-ping",)},
             {"fixes_defect": "sentinel-forgets-to-ping"},
@@ -105,8 +107,8 @@ def test_a_precaution_is_omitted_if_a_step_automates_it(last_setting, is_printed
         ),
     ],
 )
-def test_every_step_has_a_reason(fields, change, text):
-    """A step without a finding's letter would have to be taken on trust."""
+def test_a_reason_is_measured_or_needs_no_gain(fields, change, text):
+    """A step would have to be taken on trust, or claim a gain that was only intended."""
     remedy = Remedy(ProposedChange("Do it", ("a=1",), **change))
     plan = Plan(steps=(PlanStep(remedy, ("a=1",), example=None, **fields),))
     assert render_text(format_advice(plan, VERDICT)).strip() == f"Change\n{text}"
@@ -121,9 +123,7 @@ def test_a_step_keeps_its_purchase_and_its_precaution():
     risks = (caution("minor"), warn("in full", "take care"), warn_of_side_effect("aside"))
 
     advice = print_advice(risks)
-    assert (
-        "1  Do it (for less downtime; needs 1 more host and step 2).\n   Take care.\n2  " in advice
-    )
+    assert "1  Do it (needs 1 more host and step 2).\n   Take care.\n2  " in advice
     assert "minor" not in advice and "aside" not in advice
 
     comments = list(list_warning_comments(make_plan(risks)))

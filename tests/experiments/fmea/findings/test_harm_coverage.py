@@ -10,7 +10,7 @@ from sengu.experiments.annual.harm import to_vector
 from sengu.experiments.annual.incident_rows import IncidentRow
 from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design, parse_design
-from sengu.experiments.fixes.text.brief_findings import format_brief_findings
+from sengu.experiments.fixes.text.brief_findings import describe_causes, format_brief_findings
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.explanation import build_explanation
 from sengu.experiments.fmea.findings.finding_builder import describe_harm
@@ -19,7 +19,13 @@ from sengu.experiments.fmea.findings.harm_coverage import measure_coverage
 from sengu.experiments.fmea.incidents.annual_share import AnnualShare
 from sengu.experiments.fmea.incidents.examples import find_example
 from sengu.experiments.fmea.incidents.harm_groups import HarmGroup
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
+from sengu.experiments.results.metrics import (
+    BOTH_WRITTEN,
+    DOWNTIME,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WRITES_LOST,
+)
 from sengu.models.base.stores.cause import NO_CAUSE
 from tests.support.single_faults import HOST_CRASHES, analyse_under, survey
 
@@ -80,6 +86,39 @@ def test_the_largest_source_without_a_finding_is_named(lone_year, rank, explaine
     assert coverage.explained == pytest.approx(explained, abs=0.01)
     assert coverage.is_mostly_unexplained == (explained < 0.5)
     assert coverage.largest_gap == (cause, event, pytest.approx(1 - explained, abs=0.01))
+
+
+def test_an_unexplained_fault_counts_in_all_entries_of_the_profile():
+    """The screen would give half of a fault's share, or name a lesser fault instead."""
+    rate = {"every": "1y", "source": "assumed"}
+    faults = {
+        "crash": {"fault": "down", "on": ["w"], "lasts": "4h", **rate},
+        "pause": {"fault": "hang", "on": ["a"], "lasts": "3h", **rate},
+        "migration": {"fault": "hang", "on": ["a"], "lasts": "2h", **rate},
+        "web-pause": {"fault": "hang", "on": ["w"], "lasts": "1h", **rate},
+    }
+    profile = sengu.profile({"title": "Made up", "faults": faults}).spec
+    _, year = analyse_under(LONE, profile)
+
+    (coverage,) = measure_coverage([], year, LONE.spec, profile)
+    assert coverage.largest_gap == ("pause", "a hangs", pytest.approx(0.5, abs=0.01))
+
+
+@pytest.mark.parametrize(("written_s", "is_idle"), [(0.0, True), (80.0, True), (100.0, False)])
+def test_a_split_brain_says_if_clients_rarely_write_to_both(written_s, is_idle):
+    """A second master that nobody uses would look as harmful as one that loses writes."""
+    source = IncidentSource("cut-off", "a", per_year=1.0)
+    harm = to_vector({SPLIT_BRAIN.harm: 900.0, BOTH_WRITTEN.harm: written_s}, ())
+    row = IncidentRow(source, 0.2, harm, lasts_s=None)
+    group = HarmGroup(source, "split brain", True, 180.0, rows=[row], targets=("a",))
+
+    (outcome,) = survey(SENTINEL, "isolate a")
+    finding = describe_harm(outcome, "split brain", SENTINEL.spec)
+    finding = finding._replace(annual=AnnualShare(group, {"split brain": 180.0}))
+
+    sentence = "Clients rarely write to both masters."
+    assert list(describe_causes(finding))[-1].endswith(sentence) == is_idle
+    assert finding.explanations[-1][1].endswith(sentence) == is_idle
 
 
 def test_a_finding_without_a_cause_explains_nothing(lone_year):

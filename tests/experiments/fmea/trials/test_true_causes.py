@@ -101,6 +101,16 @@ def test_the_sysctl_that_decides_the_mean_outage_is_blamed():
     assert [option.key for option in verified.blamed] == ["tcp-retries2"]
 
 
+@pytest.mark.parametrize("interval", ["20s", "60s"])
+def test_no_timer_is_blamed_for_a_lasting_split_brain(interval):
+    """A reader would tune the interval, which only decides when the second master appears."""
+    design = Design.of(MYSQL, [f"mysqlfailover.monitor.interval={interval}"])
+    (outcome,) = survey(design, "isolate db1")
+    finding = describe_harm(outcome, "split brain", design.spec)
+    (verified,) = verify_causes([finding], FixEvaluator(design, map, [outcome]))
+    assert verified.cause.endswith("nothing fences the old master.")
+
+
 def test_a_timer_is_named_beside_a_longer_outage():
     """A wait of two minutes would be blamed on Sentinel, without the setting."""
     design = parse_design("""
