@@ -1,11 +1,15 @@
-"""Look for a standard fix among the changes from which the search for steps chooses."""
+"""Look for a standard fix among the candidates of the search, or among its steps."""
 
 from functools import reduce
 
+import sengu
 from sengu.experiments.api.designs import Design
+from sengu.experiments.commands.faults.answer import analyse_design
+from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.candidates.changes import add_joint_changes, candidate_fixes
 from sengu.experiments.fixes.causes.finding_trials import reduces
 from sengu.experiments.fixes.causes.verification import verify_cause
+from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.search.recipe import build_recipe
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.finding import Finding
@@ -36,3 +40,22 @@ def find_fix(finding: Finding, evaluator: FixEvaluator, *words: str) -> Proposed
     recipe = build_recipe(evaluator)
     whole = reduce(combine, recipe.changes)._replace(settings=recipe.settings)
     return whole if is_the_fix(whole) else None
+
+
+def advise(design: Design, fault: str) -> Plan:
+    """Run the whole search, under a profile with only one fault, such as ``down a``."""
+    verb, target = fault.split()
+    entry = {"fault": verb, "on": [target], "mtbf": "2y"}
+    if verb != "kill":
+        entry["mttr"] = "30min"
+    profile = sengu.profile({"faults": {"only": entry}}).spec
+
+    faults = analyse_design(design, workers=1, profile=profile)
+    findings = faults._analysis.findings
+    return plan_changes(faults._evaluator, findings, faults._year, with_details=False)
+
+
+def find_missing(plan: Plan, *words: str) -> list[str]:
+    """Return the words that are in neither the texts nor the overrides of a plan's steps."""
+    text = " ".join([*(step.remedy.change.text for step in plan.steps), *plan.settings])
+    return [word for word in words if word not in text]

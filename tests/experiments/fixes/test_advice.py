@@ -25,7 +25,7 @@ from tests.support.single_faults import (
     rank_weaknesses,
     survey,
 )
-from tests.support.standard_fixes import examine, find_fix
+from tests.support.standard_fixes import advise, examine, find_fix, find_missing
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -139,6 +139,26 @@ def test_a_missing_part_is_named_and_added(design, fault, harm, cause, setting):
     finding, evaluator = examine(design, fault, harm)
     assert cause in finding.cause
     assert find_fix(finding, evaluator, setting)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("design", "fault", "setting"),
+    [
+        (SLOW_SENTINEL, "down a", "down-after-milliseconds=5s"),
+        (RESOLVED_ONCE, "down a", "runtime=libc"),
+        (SHARED_HOST, "down a", "sentinel.shop.processes"),
+        (API, "hang api1@api1", "interval=5s"),
+        (UNPROMOTABLE, "down a", "priorities.b=100"),
+        (Design.of(SENTINEL, ["sentinel={}"]), "down a", "quorum: 2"),
+        (MANUAL_MYSQL, "down a", "orchestrator"),
+        (STATIC_API, "hang api1@api1", "consul-template"),
+    ],
+)
+def test_the_standard_fix_is_advised(design, fault, setting):
+    """If this fails, the usual fix is a candidate, but the search does not choose it."""
+    plan = advise(design, fault)
+    assert not find_missing(plan, setting), plan.settings
 
 
 @pytest.mark.parametrize(

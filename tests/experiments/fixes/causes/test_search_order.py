@@ -8,7 +8,7 @@ from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.fixes.causes.verification import verify_causes
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from tests.support.single_faults import HOST_CRASHES, rank_weaknesses, survey
-from tests.support.standard_fixes import examine, find_fix
+from tests.support.standard_fixes import advise, examine, find_fix, find_missing
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -44,9 +44,7 @@ hosts: [lb1, web1, web2]
 haproxy: {lb: [lb1]}
 applications: {front: {instances: [lb1], calls: [web]}, web: [web1, web2]}
 """
-
-
-@pytest.mark.parametrize(
+STANDARD_FIXES = pytest.mark.parametrize(
     ("text", "fault", "settings"),
     [
         (MASKED, "down a", ["recover-master-cluster-filters=yes", "net-timeout=4s"]),
@@ -55,9 +53,20 @@ applications: {front: {instances: [lb1], calls: [web]}, web: [web1, web2]}
     ],
     ids=["advice", "all clients", "http check"],
 )
+
+
+@STANDARD_FIXES
 def test_the_standard_fix_is_among_the_changes(text, fault, settings):
     """No fix would be found, where each part of it gains nothing alone."""
     assert find_fix(*examine(parse_design(text), fault), *settings)
+
+
+@pytest.mark.slow
+@STANDARD_FIXES
+def test_the_standard_fix_is_advised_whole(text, fault, settings):
+    """The search would miss a fix of which each part gains nothing alone."""
+    plan = advise(parse_design(text), fault)
+    assert not find_missing(plan, *settings), plan.settings
 
 
 def test_two_sentinels_on_one_of_two_hosts_get_a_third_host():
