@@ -34,6 +34,7 @@ from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.assessment import DesignAssessment, assess_design
 from sengu.experiments.fixes.plan import Plan
+from sengu.experiments.fixes.text.before_after import BeforeAfter
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.finding import SHOWN
 from sengu.experiments.fmea.tables.source_table import list_share_rows
@@ -167,13 +168,14 @@ def _handle_findings(board: BoardState, body: Body, send: Send) -> None:
 
 def _handle_steps(board: BoardState, body: Body, send: Send) -> None:
     """Search for the steps of `sengu FILE`, and send each draft."""
-    evaluator, (_, findings, year) = _assess(board, body)
+    evaluator, (verdict, findings, year) = _assess(board, body)
 
-    def send_plan(plan: Plan, *, is_final: bool = False) -> None:
-        send(serialise_plan(plan, is_final=is_final))
+    def send_draft(plan: Plan) -> None:
+        send(serialise_plan(plan))
 
-    plan = plan_changes(evaluator, findings, year, send_plan, with_details=False)
-    send_plan(plan, is_final=True)
+    plan = plan_changes(evaluator, findings, year, send_draft, with_details=False)
+    outlook = BeforeAfter(evaluator, verdict, findings).summarise(plan)
+    send(serialise_plan(plan, outlook))
 
 
 def _handle_year(board: BoardState, body: Body, send: Send) -> None:
@@ -186,7 +188,9 @@ def _handle_year(board: BoardState, body: Body, send: Send) -> None:
     rates, current = [], None
     for estimate in board.simulator.estimate_year(design.spec, profile.spec):
         rates = [*list_main_rates(estimate, profile.spec, body["rates"])]
-        current = estimate.rescale_to(list_sources(design.spec, edited_profile))
+        current = estimate
+        if edited_profile != profile.spec:  # Rescaled figures have no distribution of years.
+            current = estimate.rescale_to(list_sources(design.spec, edited_profile))
         send({"columns": [build_rows(design.spec, current)], "rates": rates})
     if edited_profile != profile.spec:
         *_, current = board.simulator.estimate_year(design.spec, edited_profile)

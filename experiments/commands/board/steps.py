@@ -6,21 +6,22 @@ from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.config_files.base.instructions import format_steps
 from sengu.experiments.fixes.text.brief_changes import describe_open_findings, give_reason
+from sengu.experiments.fixes.text.brief_outlook import list_outlook
 from sengu.experiments.fixes.text.proposals import (
     Proposal,
     describe_steps,
-    describe_unchanged_errors,
 )
 from sengu.experiments.fmea.tables.annual_rows import list_annual_rows
 
 if TYPE_CHECKING:
     from sengu.experiments.fixes.plan import Plan
+    from sengu.experiments.fixes.text.before_after import Outlook
 
 
-def serialise_plan(plan: Plan, *, is_final: bool) -> dict[str, Any]:
+def serialise_plan(plan: Plan, outlook: Outlook | None = None) -> dict[str, Any]:
     """Return the steps, the year without and with them, and what remains.
 
-    The ``settings`` of a step include those of the earlier steps.
+    The ``settings`` of a step include those of the earlier steps. A draft has no ``outlook``.
     """
     steps = [
         {
@@ -36,16 +37,14 @@ def serialise_plan(plan: Plan, *, is_final: bool) -> dict[str, Any]:
     remarks = []
     if plan.before_purchase:
         remarks.append(plan.before_purchase.text)
-    if plan.effect and plan.effect.cost:
-        remarks.append(f"Cost: per year, {plan.effect.cost}.")
     if plan.residual:
-        remarks += plan.residual.describe(details="the exported review")
         remarks += describe_open_findings(plan)
-    if is_final:
-        remarks += describe_unchanged_errors(plan)
+    if outlook:
+        for label, texts in list_outlook(outlook, plan, coverage=()):
+            remarks += [f"{label}: {text}" for text in texts]
 
     year = list_annual_rows([plan.effect.before, plan.effect.after]) if plan.effect else []
-    return {"steps": steps, "year": year, "remarks": remarks, "is_final": is_final}
+    return {"steps": steps, "year": year, "remarks": remarks, "is_final": outlook is not None}
 
 
 def _describe_step(step: Proposal, plan: Plan) -> str:

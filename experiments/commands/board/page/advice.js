@@ -41,7 +41,10 @@ function apply(count) {
   });
 }
 
-function renderStep({ text, is_main, remarks, lines }, index) {
+const isMarked = (step) => step.is_main && search.plan.steps.length > 1;
+
+function renderStep(step, index) {
+  const { text, remarks, lines } = step;
   const count = index + 1, isApplied = count <= countApplied();
   const label = count > countApplied() + 1 ? `Apply 1 to ${count}` : "Apply";
   const action = button(isApplied ? "Applied" : label, () => apply(count), {
@@ -50,7 +53,7 @@ function renderStep({ text, is_main, remarks, lines }, index) {
   return make(
     "div",
     { className: "step" },
-    make("p", {}, action, " ", make("b", {}, `${count}${is_main ? "*" : ""} `), joinUnits(text)),
+    make("p", {}, action, " ", make("b", {}, `${count}${isMarked(step) ? "*" : ""} `), joinUnits(text)),
     ...remarks.map((remark) => hint(joinUnits(remark))),
     lines.length > 0 && make("pre", { className: "steps" }, lines.join("\n")),
   );
@@ -75,7 +78,7 @@ export function drawAdvice() {
     $("advice"),
     title,
     !is_final && row(make("progress", {}), progress, button("Stop", () => cancel("steps"))),
-    steps.some((step) => step.is_main) && hint("* marks the main steps."),
+    steps.some(isMarked) && hint("* main steps, given the earlier ones"),
     ...steps.map(renderStep),
     is_final && !steps.length && make("p", {}, "No change is recommended."),
     year.length > 0 && renderYear(year),
