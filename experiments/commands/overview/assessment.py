@@ -17,12 +17,14 @@ from sengu.experiments.commands.overview.export import (
 )
 from sengu.experiments.fixes.text.proposals import describe_steps, list_saved_settings
 from sengu.experiments.fmea.differences.violations import list_violations
+from sengu.experiments.study.plan import DEFAULT_YEARS
 
 if TYPE_CHECKING:
     from sengu.experiments.api.progress import Part
     from sengu.experiments.commands.faults.answer import Faults
     from sengu.experiments.commands.overview.records import ScreenRecords
     from sengu.experiments.commands.run.answer import Results
+    from sengu.experiments.commands.run.promises import SloRequest
 
 
 class Assessment(Answer):
@@ -47,6 +49,7 @@ class Assessment(Answer):
         self.profile = profile
         self.findings = list(records.assessment.findings)
         self._plan = records.plan
+        self._year = records.assessment.year
         self._screen = screen
         self._list_faults = list_faults
         self._arguments = arguments
@@ -60,7 +63,14 @@ class Assessment(Answer):
     @cached_property
     def estimate(self) -> Results:
         """The annual figures of the unchanged design, as `sengu.run` returns them."""
-        return estimate_quietly(self.design, self.profile, self._workers)
+        return self._estimate()
+
+    def _estimate(self, slo: SloRequest | None = None) -> Results:
+        # With frequent faults, the screen falls back on fewer whole years than `sengu.run` does.
+        year = self._year
+        is_shortened = year.fallback and year.sample_size != DEFAULT_YEARS
+        years = year.sample_size if is_shortened else None
+        return estimate_quietly(self.design, self.profile, self._workers, slo, years)
 
     @property
     def errors(self) -> list[dict[str, Any]]:

@@ -14,14 +14,23 @@ if TYPE_CHECKING:
 
 
 def estimate_quietly(
-    design: Design, profile: Profile, workers: int, slo: SloRequest | None = None
+    design: Design,
+    profile: Profile,
+    workers: int,
+    slo: SloRequest | None = None,
+    years: int | None = None,
 ) -> Results:
-    """Return the results of `sengu.run`. The screen has simulated their incidents already."""
+    """Return the results of `sengu.run`. The screen has simulated their incidents already.
+
+    ``years`` is the number of whole years, if the screen has simulated those instead.
+    """
     from sengu.experiments.commands.run.question import run
 
     options = {"slo": slo.share, "at_most": slo.at_most} if slo else {}
     with send_output_to(None):
-        results: Results = vars(run)["question"].ask(design, profile, workers=workers, **options)
+        results: Results = vars(run)["question"].ask(
+            design, profile, years=years, workers=workers, **options
+        )
     return results
 
 

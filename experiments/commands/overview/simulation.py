@@ -173,9 +173,10 @@ class FirstLook:
         from sengu.experiments.commands.run.promises import SloRequest
 
         slo = SloRequest(share, at_most)
-        results = estimate_quietly(self._design, self._profile, self._workers, slo)
-        if assessment:
-            assessment.estimate = results
+        if assessment is None:
+            results = estimate_quietly(self._design, self._profile, self._workers, slo)
+        else:
+            results = assessment.estimate = assessment._estimate(slo)
         return report_slo(results, slo)
 
     def _make_report(self, violations: Sequence[Violation], *, everything: bool) -> Report:

@@ -26,6 +26,7 @@ from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.study.analysis.promise import AT_MOST
 from sengu.experiments.study.decision import DEFAULT_MARGIN
+from sengu.experiments.study.plan import DEFAULT_YEARS
 from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.models.base import local_shell
 from sengu.models.script.blocks import format_script_options
@@ -37,7 +38,6 @@ _DEFAULT_RUNS: Final = 240
 """The default number of runs over all designs and profiles; at most two minutes on two cores."""
 
 _MIN_DEFAULT_YEARS: Final = 30
-_MAX_DEFAULT_YEARS: Final = 200
 
 
 @dataclass(frozen=True)
@@ -150,7 +150,7 @@ def _add_default_years(request: StudyRequest, point_count: int) -> StudyRequest:
         return request
 
     years = _DEFAULT_RUNS // max(1, point_count)
-    return replace(request, years=min(_MAX_DEFAULT_YEARS, max(_MIN_DEFAULT_YEARS, years)))
+    return replace(request, years=min(DEFAULT_YEARS, max(_MIN_DEFAULT_YEARS, years)))
 
 
 def _format_sources(designs: Sequence[DesignLike], profiles: Sequence[ProfileLike]) -> list[str]:
