@@ -35,6 +35,7 @@ overlooked.py     timers in files that no reader understood
 summary.py        the "Read as" line: programs, hosts and guesses
 rules/            rules on the settings of several programs
 instructions.py   the steps that turn one design into another
+host_steps.py     those for hosts; server_lists.py: for the addresses that other programs keep
 lint.py           all rules, including the comparison of servers
 from_design.py    the files equivalent to a design, so that the same rules apply
 """

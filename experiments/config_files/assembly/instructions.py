@@ -6,14 +6,20 @@ that a simulated result relied on.
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import groupby
 from operator import attrgetter
 from pathlib import PurePath
 from pkgutil import resolve_name
 from typing import TYPE_CHECKING, Any, Final
 
+from sengu.experiments.config_files.assembly.host_steps import (
+    find_replaced_hosts,
+    list_host_steps,
+    list_program_steps,
+)
+from sengu.experiments.config_files.assembly.server_lists import list_update_steps
 from sengu.experiments.config_files.base.instructions import (
     BlockChange,
     MissingTextError,
@@ -28,6 +34,7 @@ from sengu.experiments.config_files.base.instructions import (
     require,
 )
 from sengu.experiments.config_files.base.places import Place, format_places
+from sengu.experiments.config_files.base.targets import State, Target, identify
 from sengu.models.base.spec.quantities import file_key
 
 if TYPE_CHECKING:
@@ -91,7 +98,7 @@ def list_steps(
 
     ``deployment`` has the files of the first design. ``with_commands`` is for `sengu tune`.
     """
-    steps = [*_list_host_steps(before, after)]
+    steps = [*list_host_steps(before, after)]
     changes = sorted(_list_changes(before, after), key=lambda item: [*PACKAGES].index(item[0]))
     for block, change in changes:
         restarts, options = change.split("restart")
@@ -112,13 +119,27 @@ def list_steps(
         supervisor = find_renderer(block).supervisor
         if supervisor and any(restarts.values()) and not (change.is_new or services):
             steps.append(supervisor)
-        steps += _list_front_steps(after, block, change)
-        steps += _list_registrations(before, after, change)
         steps += _list_risks(find_renderer(block), change)
-    return tuple(
-        heading._replace(lines=tuple(line for step in same for line in step.lines))
-        for heading, same in groupby(dict.fromkeys(steps), lambda step: step._replace(lines=()))
-    )
+
+    steps += list_program_steps(before, after)
+    steps += list_update_steps(before, after)
+    steps += _list_operator_steps(before, after)
+    return _merge(steps)
+
+
+def _merge(steps: Iterable[Step]) -> tuple[Step, ...]:
+    """Drop repeated steps, and join the lines of consecutive ones that have the same heading."""
+    targets = defaultdict[Step, frozenset[Target]](frozenset)
+    for step in steps:
+        targets[step._replace(targets=frozenset())] |= step.targets
+
+    merged = []
+    for heading, group in groupby(targets, lambda step: step._replace(lines=())):
+        same = [*group]
+        lines = tuple(line for step in same for line in step.lines)
+        stated = frozenset(target for step in same for target in targets[step])
+        merged.append(heading._replace(lines=lines, targets=stated))
+    return tuple(merged)
 
 
 def _find_program(block: str) -> ConfiguredProgram | None:
@@ -141,11 +162,7 @@ def _find_manager(design: DesignSpec, block: str, name: str) -> Renderer:
 def _list_changes(before: DesignSpec, after: DesignSpec) -> Iterator[tuple[str, BlockChange]]:
     """Yield each block that differs, or whose voters or servers move to another site."""
     old_specs = {place: spec for place, _, spec in before.blocks()}
-    moved = {
-        host
-        for host in before.hosts.keys() & after.hosts.keys()
-        if before.hosts[host].site != after.hosts[host].site and not after.hosts[host].pod
-    }
+    moved = find_replaced_hosts(before, after)
     for place, name, new in after.blocks():
         block, old = file_key(str(place[0])), old_specs.get(place)
         if block not in PACKAGES or (old is None and new is None):
@@ -159,10 +176,39 @@ def _list_changes(before: DesignSpec, after: DesignSpec) -> Iterator[tuple[str, 
             host for host in old_hosts if hosts[host] < old_hosts[host] or host in moved
         )
         values = _find_differences(old, new)
+        if old and added:
+            values = {**_find_host_settings(find_renderer(block), new, added, moved), **values}
+
         if values or added:
-            version = str(getattr(new, "version", ""))
-            placement = tuple(hosts), added, removed
-            yield block, BlockChange(name, values, version, *placement, old, new, after)
+            change = BlockChange(
+                name=name,
+                values=values,
+                version=str(getattr(new, "version", "")),
+                hosts=tuple(hosts),
+                added=added,
+                removed=removed,
+                old=old,
+                new=new,
+                design=after,
+                path=f"{block}.{name}" if name else block,
+            )
+            yield block, change
+
+
+def _find_host_settings(
+    renderer: Renderer, spec: StrictModel, added: Collection[str], moved: Collection[str]
+) -> Values:
+    """Return the unchanged values that a new host lacks, even with the others' configuration.
+
+    They belong to the host that it replaces, or to the operating system.
+    """
+    stated = spec.model_dump(mode="json", by_alias=True, exclude_defaults=True)
+    values = {}
+    for path, value in _walk(stated):
+        is_of_replaced_host = len(path) > 1 and path[1] in added and path[1] in moved
+        if path[0] in renderer.host_settings or is_of_replaced_host:
+            values[path] = value
+    return values
 
 
 def _find_differences(old: StrictModel | None, new: StrictModel | None) -> Values:
@@ -181,15 +227,16 @@ def _find_differences(old: StrictModel | None, new: StrictModel | None) -> Value
 
 
 def _flatten(spec: StrictModel | None, *, exclude_unset: bool) -> dict[Path, Any]:
-    def walk(node: Mapping[str, Any], parent: Path) -> Iterator[tuple[Path, Any]]:
-        for key, value in node.items():
-            if isinstance(value, dict) and key != "restart":
-                yield from walk(value, (*parent, key))
-            else:
-                yield (*parent, key), value
-
     data = spec.model_dump(mode="json", by_alias=True, exclude_unset=exclude_unset) if spec else {}
-    return dict(walk(data, ()))
+    return dict(_walk(data))
+
+
+def _walk(node: Mapping[str, Any], parent: Path = ()) -> Iterator[tuple[Path, Any]]:
+    for key, value in node.items():
+        if isinstance(value, dict) and key != "restart":
+            yield from _walk(value, (*parent, key))
+        else:
+            yield (*parent, key), value
 
 
 def _list_all_programs(design: DesignSpec, block: str, name: str) -> list[PlacedProgram]:
@@ -207,26 +254,6 @@ def _list_programs(design: DesignSpec, block: str, name: str) -> list[PlacedProg
     return [program for program in programs if program.text] or programs
 
 
-def _list_host_steps(before: DesignSpec, after: DesignSpec) -> Iterator[Step]:
-    """Yield the hosts to add or move, and the virtual IPs to reserve."""
-    for name, host in after.hosts.items():
-        is_new = name not in before.hosts
-        if host.pod and not is_new and host.site != before.hosts[name].site:
-            rule = "topologyKey: topology.kubernetes.io/zone"
-            yield Step("in the pods' required anti-affinity rule", (rule,), "the manifest")
-        elif not host.pod and (is_new or host.site != before.hosts[name].site):
-            subject = f"a new host, here called {name}," if is_new else f"a replacement of {name}"
-            state = f"{subject} is at {host.site}"
-            if host.site not in before.sites:
-                state += ", which shares neither power nor network with the other sites"
-            if before.consul and after.consul and name not in after.consul.servers:
-                state += "; it runs a Consul client agent, and resolves names as the others do"
-            yield require(state)
-    for name in (name for name in after.address if name not in before.address):
-        hosts = ", ".join(after.address[name].hosts)
-        yield require(f"the master has a virtual IP, {name}, in the subnet of {hosts}")
-
-
 def _list_compose_steps(
     programs: list[PlacedProgram], restarts: Values, deployment: Deployment | None
 ) -> Iterator[Step]:
@@ -241,7 +268,8 @@ def _list_compose_steps(
     if marks:
         places = format_places([Place(mark.source, mark.line) for mark in marks])
         text = f"in the services at {places}; needs new containers. Docker chooses the delay"
-        yield Step(text, ("restart: unless-stopped",), PurePath(marks[0].source).name)
+        file = PurePath(marks[0].source).name
+        yield Step(text, ("restart: unless-stopped",), file, targets=_list_supervised(programs))
 
 
 def _list_supervisor_steps(
@@ -261,7 +289,14 @@ def _list_supervisor_steps(
             "needs no restart"
         )
         delay = () if change.is_new else (f"RestartSec={_format_restart(change.new, path)}",)
-        yield Step(text, ("[Service]", "Restart=always", *delay), f"{unit}.service")
+        lines = ("[Service]", "Restart=always", *delay)
+        yield Step(text, lines, f"{unit}.service", targets=_list_supervised(own))
+
+
+def _list_supervised(programs: Iterable[PlacedProgram]) -> frozenset[Target]:
+    return frozenset(
+        Target(State.SUPERVISED, identify(program), program.host) for program in programs
+    )
 
 
 def _format_restart(block: StrictModel, path: Path) -> str:
@@ -271,48 +306,15 @@ def _format_restart(block: StrictModel, path: Path) -> str:
     return f"{delay_s:g}s" if delay_s >= 1 else f"{1000 * delay_s:g}ms"
 
 
-def _list_front_steps(design: DesignSpec, block: str, change: BlockChange) -> Iterator[Step]:
-    """Yield the lists of servers that must follow a change of a store's members."""
-    fronts = [
-        f"HAProxy's {listen}"
-        for proxy in design.haproxy.values()
-        for listen, section in proxy.listen.items()
-        if section.of == change.name
-    ]
-    if change.name in design.proxysql:
-        fronts.append("ProxySQL's mysql_servers")
-    fronts += [
-        f"the hosts that {name} connects to"
-        for name, application in design.applications.items()
-        if (use := application.stores.get(change.name)) and use.resolver in ("hosts", "first-host")
-    ]
-    serves = any(
-        program.system.stores_data or block == "applications"
-        for program in _list_programs(design, block, change.name)
-        if program.host in change.added and not design.hosts[program.host].pod
-    )
-    if fronts and serves:
-        yield require(f"{' and '.join(fronts)} must include {', '.join(change.added)}")
-
-
-def _list_registrations(
-    before: DesignSpec, after: DesignSpec, change: BlockChange
-) -> Iterator[Step]:
-    """Yield the Consul services that a block's new servers or instances must register.
-
-    The step of a new service already covers all of its hosts.
-    """
-    if before.consul is None or after.consul is None:
-        return
-
-    for name, service in after.consul.services.items():
-        is_published = service.of == change.name and name in before.consul.services
-        blocks = (after.redis.get(service.of), after.applications.get(service.of))
-        if is_published and change.added and any(change.new is block for block in blocks):
-            yield require(
-                f"Consul's agent on {', '.join(change.added)} registers the service {name}, with "
-                "the same tags and check as on its other hosts"
-            )
+def _list_operator_steps(before: DesignSpec, after: DesignSpec) -> Iterator[Step]:
+    """Yield the manual failovers that come with a first replica, or go with a failover manager."""
+    old, new = (each.operator.promote_by_hand if each.operator else () for each in (before, after))
+    for store in new:
+        if store not in old:
+            yield require(f"if the master of {store} is lost, an operator promotes a replica")
+    for store in old:
+        if store not in new:
+            yield require(f"operators leave the failover of {store} to its manager")
 
 
 def _list_risks(renderer: Renderer, change: BlockChange) -> Iterator[Step]:

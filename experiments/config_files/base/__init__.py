@@ -26,6 +26,7 @@ differences.py    options whose values differ between the servers of a group
 groups.py         entries of the inventory: the instances of one program
 local_scripts.py  scripts that were copied along with a configuration file
 instructions.py   the text of a change; hook_instructions.py: that of a hook
+targets.py        what a step makes true on a host, as data
 places.py         the lines that decide the value of an option
 findings.py       lint rules and their findings
 edits.py          line edits that preserve formatting

@@ -60,4 +60,5 @@ def describe_power_control(change: BlockChange, *, aborts: bool) -> Iterator[Ste
         yield caution("a host that loses power with its controller blocks the failover")
     if change.values.get(("fencing", "power-control")) == "out-of-band":
         yield warn_of_side_effect(_HEALTHY_MASTER)
-        yield require("the fencing script reaches the power controller without the hosts' network")
+        state = "the fencing script reaches the power controller without the hosts' network"
+        yield require(f"{state}, for each server of {getattr(change.new, 'of', change.name)}")

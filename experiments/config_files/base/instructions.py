@@ -21,6 +21,7 @@ from pkgutil import resolve_name
 from typing import TYPE_CHECKING, Any, ClassVar, Final, NamedTuple
 
 from sengu.experiments.config_files.base.places import Place, find_places, format_places
+from sengu.experiments.config_files.base.targets import State, Target
 from sengu.sim.clock import NS_PER_S, parse_duration
 
 if TYPE_CHECKING:
@@ -57,6 +58,7 @@ class Step(NamedTuple):
         precaution: what an operator must do to avoid that harm. The first screen prints only this,
             so it is a whole sentence, without the capital and the full stop.
         is_limit: the text states an intended refusal of writes.
+        targets: the hosts, programs and registrations that the text asks for.
     """
 
     text: str
@@ -65,6 +67,7 @@ class Step(NamedTuple):
     is_risk: bool = False
     precaution: str = ""
     is_limit: bool = False
+    targets: frozenset[Target] = frozenset()
 
     @property
     def comment(self) -> str:
@@ -95,6 +98,7 @@ class BlockChange(NamedTuple):
         deployment: the configuration files from which the design was drafted, if any.
         program: the reader of this block's files, if there is a deployment.
         with_commands: whether to include the commands of `sengu tune`.
+        path: the path of the block in the design, such as ``redis.cache``.
     """
 
     name: str
@@ -109,6 +113,7 @@ class BlockChange(NamedTuple):
     deployment: Deployment | None = None
     program: ConfiguredProgram | None = None
     with_commands: bool = False
+    path: str = ""
 
     @property
     def is_new(self) -> bool:
@@ -124,6 +129,11 @@ class BlockChange(NamedTuple):
     def where(self) -> str:
         """The hosts, as a phrase."""
         return f"on {', '.join(self.hosts) or 'each host'}"
+
+    @property
+    def member_targets(self) -> frozenset[Target]:
+        """The targets of a text that names the hosts that gain and lose a program."""
+        return State.RUNS.on(self.path, self.added) | State.STOPPED.on(self.path, self.removed)
 
     def split(self, *keys: str) -> tuple[Values, BlockChange]:
         """Return the values whose path has one of these keys, and the change without them."""
@@ -157,7 +167,9 @@ class Renderer:
         joining, leaving: what is true once programs are added or removed on ``{hosts}``.
         procedure: the link to the program's own procedure for that.
         by_host: the option for each key that maps hosts to their values.
-        advice: the target state for each key that is no real option, with its ``{value}``.
+        host_settings: the keys that a copy of its configuration does not bring to a new host.
+        advice: the target state for each key that is no real option, with its ``{value}``, and
+            the last ``{key}`` of its path.
         warnings: for each option, how turning it on can stop a healthy system. A lint rule that
             advises the option prints the same text.
         precautions: the precaution for each of these warnings.
@@ -186,6 +198,7 @@ class Renderer:
     leaving: ClassVar[str] = "it no longer runs on {hosts}"
     procedure: ClassVar[str] = ""
     by_host: ClassVar[Mapping[str, str]] = {}
+    host_settings: ClassVar[tuple[str, ...]] = ()
     advice: ClassVar[Mapping[str, str]] = {}
     warnings: ClassVar[Mapping[str, str]] = {}
     precautions: ClassVar[Mapping[str, str]] = {}
@@ -272,7 +285,7 @@ class Renderer:
         for path, value in described.items():
             key = next(key for key in reversed(path) if key in self.advice)
             word = ("off", "on")[value] if isinstance(value, bool) else value
-            yield require(self.advice[key].format(value=word))
+            yield require(self.advice[key].format(value=word, key=path[-1]))
 
     def warn_about(self, key: str) -> Step:
         """Return the warning for turning an option on."""
@@ -332,7 +345,7 @@ class Renderer:
             if names := [f"the {age} {host}" if host in replaced else host for host in hosts]:
                 states.append(text.format(hosts=", ".join(names), name=change.name))
         if states:
-            yield require("; ".join(states), self.procedure)
+            yield require("; ".join(states), self.procedure, targets=change.member_targets)
 
     def apply(self, change: BlockChange) -> Iterator[Step]:
         """Yield the steps that set some options."""
@@ -402,6 +415,12 @@ def phrase_in_words(key: str, value: object) -> str:
     return f"{key} to {('no', 'yes')[value] if isinstance(value, bool) else value}"
 
 
+def join_names(names: Iterable[str]) -> str:
+    """Return one or more names as in "a, b and c"."""
+    *others, last = names
+    return f"{', '.join(others)} and {last}" if others else last
+
+
 def name_address(host: str) -> str:
     """Return the placeholder for the address of a host, such as ``ADDRESS_WEB1``."""
     return "ADDRESS_" + re.sub(r"\W", "_", host).upper()
@@ -467,10 +486,16 @@ def load_renderer(package: str) -> Renderer:
     return renderer
 
 
-def require(state: str, procedure: str = "", *, precaution: str = "") -> Step:
+def require(
+    state: str,
+    procedure: str = "",
+    *,
+    precaution: str = "",
+    targets: frozenset[Target] = frozenset(),
+) -> Step:
     """Return what must be true after a structural change, with the link to its procedure."""
     text = f"{state}. See {procedure}" if procedure else state
-    return Step(AFTERWARDS + text, precaution=precaution)
+    return Step(AFTERWARDS + text, precaution=precaution, targets=targets)
 
 
 def warn(text: str, precaution: str = "") -> Step:

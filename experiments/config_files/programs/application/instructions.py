@@ -84,6 +84,9 @@ class _ApplicationRenderer(Renderer):
             driver = find_driver(change.design, target, new.client) if kind == "stores" else None
 
             if key in ("resolver", "lookup"):
+                if new.resolver not in _RESOLVERS:
+                    raise MissingTextError(f"the resolver {new.resolver}")
+
                 role = find_role_option(driver)
                 state = _RESOLVERS[new.resolver].format(store=target, role=role, lookup=new.lookup)
                 yield require(f"the clients of {change.name} {state}")

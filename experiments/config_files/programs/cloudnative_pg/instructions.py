@@ -12,6 +12,7 @@ from sengu.experiments.config_files.base.instructions import (
     Step,
     format_yaml,
     nest,
+    require,
 )
 from sengu.experiments.config_files.programs.cloudnative_pg.reader import NESTED_OPTIONS
 from sengu.experiments.config_files.programs.postgresql.instructions import PostgresqlRenderer
@@ -24,9 +25,20 @@ def _edit_cluster(change: BlockChange, fields: Mapping[str, str]) -> Step:
     return Step(text, format_yaml({"spec": spec}), "cluster.yaml")
 
 
+def _describe_nodes(change: BlockChange, subject: str) -> Iterator[Step]:
+    """Yield where some pods run, if the design puts them on machines and one of those changes."""
+    machines = [host for host in change.hosts if not change.design.hosts[host].pod]
+    if not machines or not (change.added or change.removed):
+        return
+
+    state = f"{subject} run on the nodes {', '.join(machines)}"
+    if change.removed:
+        state += f", and not on the former {', '.join(change.removed)}"
+    yield require(state, targets=change.member_targets)
+
+
 class _ClusterRenderer(Renderer):
     members = ("operator",)
-    joining = "the operator's Deployment has replicas: 2, with anti-affinity between nodes"
     title = "CloudNativePG"
     releases = RELEASES
     # In 1.27, failoverQuorum is an annotation (release notes of 1.28).
@@ -34,6 +46,16 @@ class _ClusterRenderer(Renderer):
         "data-durability": HAS_DATA_DURABILITY.first[0],
         "failover-quorum": "1.28.0",
     }
+
+    def change_members(self, change: BlockChange) -> Iterator[Step]:
+        count = len(change.new.operator)
+        if count > len(change.old.operator):
+            state = (
+                f"the operator's Deployment has replicas: {count}, with anti-affinity between nodes"
+            )
+            yield require(state, targets=change.member_targets)
+        if count:
+            yield from _describe_nodes(change, "the operator's pods")
 
     def name(self, path: Path, version: str = "") -> str:
         option = path[-1]
@@ -59,7 +81,9 @@ class _ServerRenderer(PostgresqlRenderer):
 
     def change_members(self, change: BlockChange) -> Iterator[Step]:
         if change.added or change.removed:
-            yield _edit_cluster(change, {"instances": str(len(change.hosts))})
+            step = _edit_cluster(change, {"instances": str(len(change.hosts))})
+            yield step._replace(targets=change.member_targets)
+            yield from _describe_nodes(change, f"the instances of {change.name}")
 
     def apply(self, change: BlockChange) -> Iterator[Step]:
         options = self.spell(change).items()

@@ -10,6 +10,7 @@ from typing import Any, ClassVar, Final
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.instructions import (
     BlockChange,
+    MissingTextError,
     Path,
     Renderer,
     Step,
@@ -20,6 +21,7 @@ from sengu.experiments.config_files.base.instructions import (
     to_json_value,
 )
 from sengu.experiments.config_files.base.places import Place, find_places, format_places
+from sengu.experiments.config_files.base.targets import State
 from sengu.experiments.config_files.programs.consul.reader import CONSUL_FILES
 from sengu.experiments.config_files.programs.consul.services import registrations
 from sengu.models.base.spec.quantities import file_key
@@ -52,7 +54,7 @@ class _ConsulRenderer(Renderer):
         "servers.html.md"
     )
     advice: ClassVar = {
-        "external-nodes": "the master, {value}, is registered as a node without an agent "
+        "external-nodes": "the master, {value}, is registered as the node {key}, without an agent "
         "(PUT /v1/catalog/register)",
         "exit-code": "the script of the check exits with {value} when it fails",
         "script": "the script of the check is the variant {value} of docs/models/consul.md",
@@ -67,13 +69,16 @@ class _ConsulRenderer(Renderer):
 
     def change_members(self, change: BlockChange) -> Iterator[Step]:
         if change.is_new:
-            state = f"Consul servers run {change.where}, and an agent on every other host"
-            yield require(state, self.procedure)
-            return
+            clients = [host for host in change.design.hosts if host not in change.hosts]
+            state = f"Consul servers run {change.where}"
+            yield require(state, self.procedure, targets=change.member_targets)
+        else:
+            clients = [host for host in change.removed if host not in change.hosts]
+            yield from super().change_members(change)
 
-        yield from super().change_members(change)
-        if former := [host for host in change.removed if host not in change.added]:
-            yield require(f"Consul runs as a client agent on {', '.join(former)}")
+        if clients:
+            state = f"Consul runs as a client agent on {', '.join(clients)}"
+            yield require(state, targets=State.AGENT.on("consul", clients))
 
     def write(self, change: BlockChange) -> Iterator[Step]:
         allows_stale = change.values.get(("dns-config", "allow-stale"))
@@ -105,12 +110,26 @@ class _ConsulRenderer(Renderer):
         for service, check in checks.items():
             is_new_service = ("services", service, "of") in change.values
             if is_new_service:
-                options = ", ".join(f"{name} {value}" for name, value in check.items())
-                yield require(f"each host of {service} registers it, with an HTTP check: {options}")
+                yield _describe_service(change, service, check)
             else:
                 text = f"in the check of the service {service} in {{}}; {self.activation}"
                 places = _locate_checks(change, service, check)
                 yield from _edit(text, check, places, "service.json")
+
+
+def _describe_service(change: BlockChange, name: str, check: Mapping[str, object]) -> Step:
+    """Return the registration of a new service, which is that of an application."""
+    service = change.new.services[name]
+    if service.check:
+        raise MissingTextError("the script of a new check")
+
+    hosts = dict.fromkeys(change.design.applications[service.of].instances.values())
+    options = ", ".join(f"{key} {value}" for key, value in check.items())
+    return require(
+        f"Consul's agent on {', '.join(hosts)} registers the service {name} for {service.of}, "
+        f"with an HTTP check: {options}",
+        targets=State.LISTED.on(f"consul.services.{name}", hosts),
+    )
 
 
 def _to_agent_path(path: Path) -> Path:

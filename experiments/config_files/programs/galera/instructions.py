@@ -14,6 +14,7 @@ from sengu.experiments.config_files.base.instructions import (
     require,
 )
 from sengu.experiments.config_files.base.places import Place, find_places
+from sengu.experiments.config_files.base.targets import State
 from sengu.experiments.config_files.programs.galera.reader import nodes, provider_option_name
 
 _MANUAL: Final = "https://galeracluster.com/library/documentation"
@@ -45,9 +46,12 @@ class _GaleraRenderer(Renderer):
     def change_members(self, change: BlockChange) -> Iterator[Step]:
         arbitrators = [host for host in change.added if host in change.new.garbd]
         if arbitrators:
-            state = f"garbd on {', '.join(arbitrators)} is a member, and starts at each boot"
+            state = f"garbd on {', '.join(arbitrators)} is a member"
             link = f"{_MANUAL}/arbitrator.html"
-            yield require(f"{state}. The host receives all replication traffic", link)
+            targets = State.RUNS.on(change.path, arbitrators)
+            yield require(
+                f"{state}. The host receives all replication traffic", link, targets=targets
+            )
 
         nodes_added = tuple(host for host in change.added if host not in arbitrators)
         yield from super().change_members(change._replace(added=nodes_added))

@@ -46,10 +46,12 @@ class _GroupRenderer(MySqlRenderer):
             return
 
         yield warn(NEW_MEMBER_WARNING, "add the member with MySQL Shell, or Router ignores it")
-        yield require(
-            f"the group and the cluster's metadata have the members {', '.join(change.hosts)}",
-            "https://dev.mysql.com/doc/mysql-shell/8.0/en/add-instances-cluster.html",
-        )
+        state = f"the group and the cluster's metadata have the members {', '.join(change.hosts)}"
+        if change.removed:
+            state += f", and not the former one on {', '.join(change.removed)}"
+
+        link = "https://dev.mysql.com/doc/mysql-shell/8.0/en/add-instances-cluster.html"
+        yield require(state, link, targets=change.member_targets)
 
     def commands(self, change: BlockChange) -> Iterator[Step]:
         """Yield ``SET PERSIST``, which also overrides ``my.cnf`` after a restart."""

@@ -111,7 +111,10 @@ class _HaproxyRenderer(Renderer):
         elif section.check == "httpchk":
             yield from self._write_http_check(change, section, place)
         elif section.check == "connect":
-            yield require(f"{place} of {self.file} has no option line")
+            yield require(
+                f"{place} of {self.file} only connects: neither it nor defaults has an option, "
+                "tcp-check or http-check line that defines a check"
+            )
         else:
             raise MissingTextError(section.check)
 

@@ -78,12 +78,17 @@ class MySqlRenderer(Renderer):
     switch = ("OFF", "ON")
     units: ClassVar = {_TIMEOUT: "ms"}
     members: ClassVar[tuple[str, ...]] = ("master", "slaves")
-    joining = "a replica on {hosts}, with a new server_id, replicates from the master"
+    joining = (
+        "a replica on {hosts}, with the options and accounts of the others but a new server_id, "
+        "replicates from the master"
+    )
     leaving = "{hosts} has no replica, and its monitor does not list it"
     procedure = f"{MANUAL}/8.4/en/replication-howto-additionalslaves.html"
     advice: ClassVar = {
         "rpl-user": "on every server, also on the replicas, the replication account is {value}",
         "published": "the failover's scripts register the master's name in Consul's catalogue",
+        "master-name": "the failover's scripts register the master in Consul as the node {value}",
+        "slave-name": "they remove the promoted replica's node in Consul, {value}, if it has one",
         "typo": "the stray brace in the name that register-master-db.sh registers is {value}",
     }
     warnings: ClassVar = {"read-only": READ_ONLY_WARNING, "super-read-only": READ_ONLY_WARNING}

@@ -25,6 +25,7 @@ from sengu.experiments.config_files.base.instructions import (
     warn_of_side_effect,
 )
 from sengu.experiments.config_files.programs.mysqlfailover.registration import write_register_retry
+from sengu.experiments.config_files.programs.mysqlfailover.script_paths import name_script
 from sengu.models.base.fencing.names import POWER_OFF
 from sengu.models.mysqlfailover.restart import FORCE, INSTRUCTION, SIGNAL
 
@@ -34,7 +35,6 @@ _SYSCTLS: Final = ("tcp-retries2", "tcp-syn-retries")
 _SYSCTL_FILE: Final = PurePosixPath("/etc/sysctl.d/90-mysqlfailover.conf")
 """Debian 13 no longer reads ``/etc/sysctl.conf`` at boot (its release notes)."""
 
-_SCRIPTS: Final = PurePosixPath("/usr/local/bin")
 _WITH_VALUE: Final[Mapping[str, object]] = {
     "daemon": "start",
     "discover-slaves-login": "USER:PASSWORD",
@@ -47,13 +47,17 @@ class _MysqlFailoverRenderer(Renderer):
     activation = f"needs a restart: {INSTRUCTION}"
     flags = ("force", "pedantic", *_WITH_VALUE)
     members = ("host",)
-    joining = "mysqlfailover runs on {hosts}, and its accounts are valid from there"
+    host_settings = (*_SYSCTLS, "register-retry")
+    joining = (
+        "mysqlfailover runs on {hosts} with the same command and scripts, and its accounts are "
+        "valid from there"
+    )
     leaving = (
         f"it was ended with {SIGNAL} on {{hosts}}, and the new instance was started once with "
         f"{FORCE}, or it is in fail mode"
     )
     advice: ClassVar = {
-        "slaves": "mysqlfailover runs with all replicas in --slaves",
+        "slaves": "mysqlfailover runs with all replicas in --slaves. That " + activation,
         "ping-answered": "ICMP echo is {value} between mysqlfailover and the servers",
     }
     warnings: ClassVar = {
@@ -100,6 +104,14 @@ class _MysqlFailoverRenderer(Renderer):
         if kept:
             yield from super().write(change._replace(values=kept))
 
+    def edit(
+        self, change: BlockChange, lines: tuple[str, ...], section: str = "", *, position: str = ""
+    ) -> Step:
+        step = super().edit(change, lines, section, position=position)
+        if len(change.design.mysqlfailover) > 1:
+            return step._replace(text=f"for {change.new.of}, {step.text}")
+        return step
+
     def format_lines(self, change: BlockChange) -> tuple[str, ...]:
         flags = []
         for path, setting in change.values.items():
@@ -119,7 +131,7 @@ class _MysqlFailoverRenderer(Renderer):
         if not actions:
             return
 
-        script = _SCRIPTS / actions[0]
+        script = name_script(change, actions[0])
         subject = f"{script} {change.where} is an executable script"
         link = f"{_SOURCE}/mysql/utilities/common/topology.py"
         yield from describe_script(change, hook, subject, link)
@@ -130,10 +142,10 @@ class _MysqlFailoverRenderer(Renderer):
             f"--{hook} takes one command, without a shell, so the script must end by running any "
             "previous one with the same arguments"
         )
-        yield from super().write(change._replace(values={(hook,): str(script)}))
+        yield from super().write(change._replace(values={(hook,): script}))
 
     def _write_fail_check(self, change: BlockChange) -> Iterator[Step]:
-        script = _SCRIPTS / change.new.exec_fail_check
+        script = name_script(change, change.new.exec_fail_check)
         yield warn(
             "until the first failover, the tool passes UNKNOWN as the master, and a check that "
             "trusts that fails a healthy master over",
@@ -144,7 +156,7 @@ class _MysqlFailoverRenderer(Renderer):
             f"query, and exits with 1 without a reply in {change.new.fencing.timeout / 1e9:g} s",
             f"{_SOURCE}/scripts/mysqlfailover.py",
         )
-        yield from super().write(change._replace(values={("exec-fail-check",): str(script)}))
+        yield from super().write(change._replace(values={("exec-fail-check",): script}))
         if change.deployment:  # The files do not show the tool's version.
             yield Step("--exec-fail-check needs mysqlfailover 1.6.2 or later; 1.5.3 never runs it")
 
@@ -168,8 +180,13 @@ def _describe_exit_code(change: BlockChange) -> Iterator[Step]:
     ignores_exit_code = spec.survives_scripts or not spec.aborts_unfenced
     if affects_fencing and ignores_exit_code:
         tool = "1.6.5" if spec.survives_scripts else "without --script-threshold, the tool"
-        remedy = "the hook must kill the tool" if spec.aborts_unfenced else "it still promotes"
-        yield Step(f"{tool} ignores the hook's exit code: if fencing fails, {remedy}")
+        reason = f"{tool} ignores the hook's exit code"
+        if spec.aborts_unfenced:
+            yield require(f"if fencing fails, the hook kills the tool, because {reason}")
+        elif change.old and change.old.aborts_unfenced and spec.survives_scripts:
+            yield require("if fencing fails, the hook no longer kills the tool, so it promotes")
+        else:
+            yield Step(f"{reason}: if fencing fails, it still promotes")
 
 
 RENDERER: Final = _MysqlFailoverRenderer()

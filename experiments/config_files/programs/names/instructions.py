@@ -5,7 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import ClassVar, Final
 
-from sengu.experiments.config_files.base.instructions import BlockChange, Step, format_with_suffix
+from sengu.experiments.config_files.base.instructions import (
+    BlockChange,
+    Step,
+    format_with_suffix,
+    require,
+)
 from sengu.experiments.config_files.programs.resolver.instructions import ResolverRenderer
 
 
@@ -17,6 +22,11 @@ class _NamesRenderer(ResolverRenderer):
         "init": "on every host, consul-template writes the passing instances into the hosts file, "
         "and restarts dnsmasq with {value}",
     }
+
+    def steps(self, change: BlockChange) -> Iterator[Step]:
+        if change.new is None:
+            return iter([require("no client needs dnsmasq or consul-template, so they may go")])
+        return super().steps(change)
 
     def write(self, change: BlockChange) -> Iterator[Step]:
         waits, others = change.split("wait")

@@ -59,7 +59,9 @@ WILDCARD_WARNING: Final = "* allows a failover in every cluster that Orchestrato
 
 class _OrchestratorRenderer(Renderer):
     file = "orchestrator.conf.json"
-    joining = "Orchestrator runs on {hosts}, with the same configuration and its own backend"
+    joining = (
+        "Orchestrator runs on {hosts}, with the same configuration and scripts, and its own backend"
+    )
     procedure = f"{_MANUAL}/deployment-raft.md"
     advice: ClassVar = {
         "promotion-rules": "the server is not in PromotionIgnoreHostnameFilters, and "
@@ -128,6 +130,7 @@ class _OrchestratorRenderer(Renderer):
                 f"Orchestrator runs {change.where}, and has discovered the master. It does not "
                 "move clients: they must find the new master",
                 f"{_MANUAL}/install.md",
+                targets=change.member_targets,
             )
         else:
             yield from super().change_members(change)

@@ -107,6 +107,7 @@ class _PatroniRenderer(_YamlRenderer):
     """Patroni, whose durations are integers (``_safe_copy_dynamic_configuration``)."""
 
     saves_commands = True
+    host_settings = ("watchdog",)
     title = "Patroni"
     renamed_in = _SAYS_PRIMARY.first[0]
     releases = RELEASES
@@ -158,7 +159,10 @@ class _PatroniRenderer(_YamlRenderer):
         tags, others = change.split("tags")
         watchdog, dynamic = others.split("watchdog")
 
-        if watchdog:
+        if watchdog and change.old and change.old.watchdog == change.new.watchdog:
+            state = f"postgres can open a watchdog device on {', '.join(change.added)}"
+            yield require(f"{state}, also after a reboot", f"{_MANUAL}/watchdog.rst")
+        elif watchdog:
             if change.new.watchdog.mode == "required":
                 yield warn(DEVICE_WARNING, _DEVICE_PRECAUTION)
             if self.predates(change, *RELOADS_WATCHDOG.first) is not False:
@@ -180,9 +184,18 @@ class _ServerRenderer(_YamlRenderer, PostgresqlRenderer):
     """PostgreSQL under Patroni, which overwrites ``postgresql.conf``."""
 
     switch = ('"off"', '"on"')  # In YAML, a bare on is true.
-    joining = "Patroni runs a replica on {hosts}, with its own name and addresses"
+    joining = (
+        "Patroni runs a replica on {hosts}, with the others' configuration, but its own name and "
+        "addresses"
+    )
     leaving = "{hosts} is no longer a member"
     procedure = f"{_MANUAL}/replica_bootstrap.rst"
+
+    def change_members(self, change: BlockChange) -> Iterator[Step]:
+        """Yield the members, each of which is a Patroni with its server."""
+        patroni = change._replace(path=f"patroni.{change.name}")
+        for step in super().change_members(change):
+            yield step._replace(targets=step.targets | patroni.member_targets)
 
     def name(self, path: Path, version: str = "") -> str:
         return f"postgresql.parameters.{super().name(path)}"

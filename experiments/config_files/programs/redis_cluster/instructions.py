@@ -42,7 +42,11 @@ class _RedisClusterRenderer(RedisRenderer):
         for number, (master, *replicas) in enumerate(change.new.shards, 1):
             hosts = ", ".join(replicas)
             shards.append(f"shard {number} has its master on {master} and replicas on {hosts}")
-        yield require("; ".join(shards), self.procedure)
+        if change.removed:
+            shards.append(
+                f"the cluster has forgotten any other node on {', '.join(change.removed)}"
+            )
+        yield require("; ".join(shards), self.procedure, targets=change.member_targets)
 
     def list_sections(
         self, change: BlockChange, deployment: Deployment, path: Path

@@ -109,7 +109,7 @@ class _SentinelRenderer(Renderer):
     overrides_file = True
     saves_commands = True
     members = ("processes",)
-    joining = "a Sentinel on {hosts} monitors the master as the others do, and clients know it"
+    joining = "a Sentinel on {hosts} monitors the master as the others do, with their options"
     # sentinelGetLeader counts every Sentinel that was ever seen.
     leaving = "the others have forgotten the Sentinel on {hosts}"
     procedure = f"{MANUAL}/sentinel.md#adding-or-removing-sentinels"
@@ -141,6 +141,7 @@ class _SentinelRenderer(Renderer):
             f"Sentinels {change.where} monitor the master under the name {change.name}, with "
             f"{options}. With a password, every server has masterauth, the master too",
             f"{MANUAL}/sentinel.md#configuring-sentinel",
+            targets=change.member_targets,
         )
 
     def locate(self, change: BlockChange, path: Path) -> Iterable[Place]:

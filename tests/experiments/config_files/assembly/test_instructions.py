@@ -27,6 +27,7 @@ from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.system import ProposedChange
 from tests.support.paths import ROOT
 from tests.validation.advice.trial import parse_files
+from tests.validation.fixes.completeness import find_omissions
 from tests.validation.fixes.kinds import (
     RESULTS,
     Fix,
@@ -56,6 +57,7 @@ def check(fix: Fix, table: dict[str, dict[str, str]]) -> None:
     assert not [step for step in fix.steps if NO_TEXT in step.text], fix.kind
     result = run_round_trip(fix)
     assert result in RESULTS, fix.kind
+    assert find_omissions(fix.before.spec, fix.after.spec) == [], fix.kind
     assert fix.kind in table, REGENERATE
     assert (fix.lines, result) == (list_lines(table[fix.kind]), table[fix.kind]["round trip"])
 
@@ -128,7 +130,8 @@ def test_every_setting_of_a_change_shows_in_its_text() -> None:
     for fix in list_fixes():
         for setting in fix.change.settings:
             partial_fix = fix.omit(setting)
-            if partial_fix and partial_fix.steps == fix.steps and not NEEDS_NO_TEXT.search(setting):
+            is_same = partial_fix and format_steps(partial_fix.steps) == format_steps(fix.steps)
+            if is_same and not NEEDS_NO_TEXT.search(setting):
                 unprinted.append((fix.kind, setting))
     assert unprinted == []
 
