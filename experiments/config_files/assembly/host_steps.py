@@ -9,8 +9,9 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.experiments.config_files.base.instructions import Step, join_names, require
+from sengu.experiments.config_files.base.instructions import Step, require
 from sengu.experiments.config_files.base.targets import State, Target, identify
+from sengu.experiments.phrases import join_words
 from sengu.models.base.spec.quantities import file_key
 
 if TYPE_CHECKING:
@@ -146,7 +147,7 @@ def _name_programs(programs: Sequence[PlacedProgram]) -> str:
             names.append(program.group)
         else:
             names.append(program.system.singular if program.text else program.process)
-    return join_names(dict.fromkeys(names))
+    return join_words([*dict.fromkeys(names)])
 
 
 def _has_supervisor(design: DesignSpec, program: PlacedProgram) -> bool:

@@ -11,8 +11,9 @@ from collections.abc import Collection, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.experiments.config_files.assembly.host_steps import find_replaced_hosts
-from sengu.experiments.config_files.base.instructions import Step, join_names, require
+from sengu.experiments.config_files.base.instructions import Step, require
 from sengu.experiments.config_files.base.targets import State, Target
+from sengu.experiments.phrases import join_words
 from sengu.models.base.fencing.names import list_actions
 from sengu.models.mysqlfailover.restart import INSTRUCTION
 
@@ -86,7 +87,7 @@ def list_update_steps(before: DesignSpec, after: DesignSpec) -> Iterator[Step]:
         if edit.removed:
             demands.append(f"drop {edit.name_removed()}")
 
-        subjects = join_names(dict.fromkeys(each.subject for each in lists))
+        subjects = join_words([*dict.fromkeys(each.subject for each in lists)])
         state = f"{subjects} must {', and '.join(demands)}"
         targets = frozenset[Target]().union(*(edit.list_targets(each.path) for each in lists))
         yield require(f"{state}. {note}" if note else state, targets=targets)

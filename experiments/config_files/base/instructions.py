@@ -415,12 +415,6 @@ def phrase_in_words(key: str, value: object) -> str:
     return f"{key} to {('no', 'yes')[value] if isinstance(value, bool) else value}"
 
 
-def join_names(names: Iterable[str]) -> str:
-    """Return one or more names as in "a, b and c"."""
-    *others, last = names
-    return f"{', '.join(others)} and {last}" if others else last
-
-
 def name_address(host: str) -> str:
     """Return the placeholder for the address of a host, such as ``ADDRESS_WEB1``."""
     return "ADDRESS_" + re.sub(r"\W", "_", host).upper()

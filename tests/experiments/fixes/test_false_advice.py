@@ -194,7 +194,7 @@ def test_a_search_claims_no_outage_beyond_its_trial():
     ("settings", "words"),
     [
         (["version=1.6.5"], "1.6.5 ignores the hook's exit code: if fencing fails, it still"),
-        (["version=1.6.5", "fencing.on-failure=abort"], "the hook must kill the tool"),
+        (["version=1.6.5", "fencing.on-failure=abort"], "the hook kills the tool"),
         (["version=1.6.2"], "without --script-threshold, the tool ignores the hook's exit code"),
     ],
 )

@@ -292,7 +292,7 @@ def _list_changed_settings(before: DesignSpec, after: DesignSpec) -> dict[Path, 
     changed = {}
     for path in {**new, **old}:
         is_needless = _NEEDLESS.search(".".join(path)) or _follows_another(path, old, new)
-        if is_needless or _lists_members(path, members):
+        if is_needless or _lists_members(path, members) or _restates_default(before, after, path):
             continue
 
         if path not in new:
@@ -303,6 +303,14 @@ def _list_changed_settings(before: DesignSpec, after: DesignSpec) -> dict[Path, 
         elif (previous := _find_previous(before, after, path)) != new[path]:
             changed[path] = previous
     return changed
+
+
+def _restates_default(before: DesignSpec, after: DesignSpec, path: Path) -> bool:
+    """Return whether a monitor's ``on-failure`` only says what the tool did without it."""
+    if path[0] != "mysqlfailover" or path[-1] != "on_failure":
+        return False
+    old, new = (design.mysqlfailover[path[1]] for design in (before, after))
+    return old.aborts_unfenced == new.aborts_unfenced
 
 
 def _list_twins(design: DesignSpec, path: Path) -> list[Path]:

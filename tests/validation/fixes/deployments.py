@@ -16,11 +16,13 @@ from tests.validation.advice.trial import A, B, C
 class Files(NamedTuple):
     """The files of a deployment by name, and the versions of its programs.
 
-    A file in a directory belongs to the host of that name.
+    A file in a directory belongs to the host of that name. ``has_old_names`` is whether the real
+    MySQL predates 8.0.26, which its operator knows even if sengu does not.
     """
 
     texts: Mapping[str, str]
     versions: Mapping[str, str] = {}
+    has_old_names: bool = False
 
 
 def _unit(command: str) -> str:

@@ -18,13 +18,16 @@ from sengu.experiments.config_files.programs.patroni.instructions import DYNAMIC
 _OWN_NAMES: Final = {DYNAMIC_FILE: "patroni.yml"}
 
 
-def apply_steps(files: Mapping[str, str], steps: Sequence[Step]) -> dict[str, str]:
+def apply_steps(
+    files: Mapping[str, str], steps: Sequence[Step], *, has_old_names: bool = False
+) -> dict[str, str]:
     """Return the files after the steps. Commands, and steps for other files, change nothing.
 
-    Of two spellings for MySQL, it takes the newer one.
+    Of two spellings for MySQL, it takes the newer one, unless the servers have the old names.
     """
     has_both = any(step.lines and step.text.startswith(SINCE_NEW_NAMES) for step in steps)
-    skipped = (BEFORE_NEW_NAMES,) if has_both else ()
+    other_release = SINCE_NEW_NAMES if has_old_names else BEFORE_NEW_NAMES
+    skipped = (other_release,) if has_both else ()
 
     texts = dict(files)
     for step in steps:

@@ -106,7 +106,8 @@ def _list_steps(files: Files | None, before: Design, after: Design) -> tuple[Ste
 
 
 def _edit(files: Files, before: Design, after: Design) -> Files:
-    return files._replace(texts=apply_steps(files.texts, _list_steps(files, before, after)))
+    steps = _list_steps(files, before, after)
+    return files._replace(texts=apply_steps(files.texts, steps, has_old_names=files.has_old_names))
 
 
 def _change(design: Design, *settings: str) -> Design | None:

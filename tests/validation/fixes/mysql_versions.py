@@ -164,7 +164,7 @@ def list_trials(release: Release) -> list[Trial]:
     Fixes share a start only if they load the same plugins, so that a missing one shows.
     """
     deployments = {
-        f"{name} {bool(versions)}": Files(texts, versions)
+        f"{name} {bool(versions)}": Files(texts, versions, release.predates("8.0.26"))
         for name, texts in _list_deployments(release).items()
         for versions in ({release.program: release.version}, {})
     }
