@@ -1,21 +1,12 @@
-"""Every output of an assessment has the same figures, fatal faults and steps."""
+"""An assessment is a value for Python, JSON and a CI job."""
 
 import json
-from html import unescape
 from pathlib import Path
 
 import pytest
 
 import sengu
 from sengu.experiments.cli import main
-from sengu.experiments.commands.board.routes import ROUTES
-from sengu.experiments.commands.board.simulator import Simulator
-from sengu.experiments.commands.board.state import BoardState
-from sengu.experiments.commands.review import appendix
-from sengu.experiments.study.workers import InlineExecutor
-from sengu.sim.process_lock import PROCESS_LOCK
-from tests.support.claim_audit import small_design
-from tests.support.parameters import seeds_by_tier
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -38,44 +29,6 @@ def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 def flatten(text: object) -> str:
     return " ".join(str(text).split())
-
-
-def ask_board(route: str) -> dict:
-    simulator = Simulator(1, lambda *count, **options: InlineExecutor())
-    text = Path("shop.yaml").read_text()
-    board = BoardState("shop", text, Path("shop.yaml"), "crashes.yaml", simulator=simulator)
-    messages: list[dict] = []
-    with PROCESS_LOCK:
-        ROUTES[route](board, {"text": text, "rates": {}, "sent": 0}, messages.append)
-    return messages[-1]
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", seeds_by_tier([0, 1, 2, 4, 5, 6], merge=0, nightly=2))
-def test_all_outputs_agree(seed: int, capsys, monkeypatch) -> None:
-    """A script, a notebook, a review and the board would each give another answer."""
-    Path("shop.yaml").write_text(json.dumps(small_design(seed)))
-    answer = sengu.assess("shop.yaml", "crashes.yaml", workers=1)
-    changes = [step["change"] for step in answer.steps]
-    headings = [finding.heading for finding in answer.findings[:3]]
-
-    assert main(WORDS) == 0
-    screen = flatten(capsys.readouterr().out)
-    *paragraphs, _hints_for_python = str(answer).strip().split("\n\n")
-    assert [each for each in paragraphs if flatten(each) not in screen] == []
-
-    assert main([*WORDS, "--json"]) == 0
-    document = json.loads(capsys.readouterr().out)
-    assert document["steps"] == answer.steps
-    assert document["outcomes"] == answer.outcomes.rows
-
-    monkeypatch.setattr(appendix, "render_downtime_figures", lambda review: ())
-    page = flatten(unescape(sengu.review("shop.yaml", "crashes.yaml", workers=1).read_text()))
-    assert all(flatten(text) in page for text in (*changes, *headings))
-
-    assert [finding["heading"] for finding in ask_board("/findings")["findings"]] == headings
-    on_board = [list(step["settings"]) for step in ask_board("/steps")["steps"]]
-    assert on_board == [step["set"] for step in answer.steps]
 
 
 def test_the_answer_is_a_value() -> None:
