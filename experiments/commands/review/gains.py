@@ -31,11 +31,6 @@ class AnnualChange(NamedTuple):
     after: str
     is_better: bool
 
-    @property
-    def text(self) -> str:
-        """The change as the object of a verb: ``downtime from 11 min to 29 s``."""
-        return f"{self.name} from {self.before} to {self.after}"
-
 
 def select_milestones(plan: Plan) -> list[int]:
     """Return the numbers of the steps after which a year is estimated, in their order.

@@ -8,19 +8,27 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from markupsafe import Markup
 
 from sengu.experiments.annual.distribution import DrawnYears
-from sengu.experiments.commands.review.gains import list_annual_changes
+from sengu.experiments.commands.review.gains import AnnualChange, list_annual_changes
 from sengu.experiments.commands.review.step_table import name_steps
 from sengu.experiments.commands.review.verdict import describe_slo, summarise_design
+from sengu.experiments.figures.drawings.drawing import (
+    Drawing,
+    build_arrows,
+    build_host_shapes,
+    build_initial_scene,
+)
 from sengu.experiments.fixes.effects.before_purchase import SHOWN_HARMS
 from sengu.experiments.fixes.text.brief_changes import describe_open_findings
 from sengu.experiments.fixes.text.brief_outlook import list_outlook
 from sengu.experiments.fixes.text.proposals import POWER_CONTROL, count_purchases, describe_price
-from sengu.experiments.phrases import capitalise_first, join_words, pluralise
+from sengu.experiments.phrases import capitalise_first, join_first, join_words, pluralise
+from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
 from sengu.experiments.study.analysis.annual_slo import estimate_slo
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
+    from sengu.experiments.figures.drawings.scene import Scene
     from sengu.experiments.fixes.plan import Plan
 
 UNFINISHED: Final = (
@@ -35,7 +43,19 @@ _METRIC_OF_HARM: Final = {
 }
 
 _TITLE_GAINS: Final = 2
-"""Heuristic: the gains that the title names."""
+_MAX_ERRORS: Final = 2
+"""Heuristic: the gains that the title names, and the remaining errors that the sheet names."""
+
+_MOST: Final = 0.75
+_WIDE_RATIO: Final = 3
+"""Heuristic: the title names a store with this share of the lost writes, and the upper bound of a
+risk that is this many times its estimate."""
+
+_ARROWS: Final = {
+    "requests": "Green arrows: requests.",
+    "replication": "Black arrows: replication.",
+    "stopped": "Dotted line: replication has stopped.",
+}
 
 _FONT_SIZES_PT: Final = (9.5, 6.5)
 _ROOMY_CHARACTERS: Final = 2300
@@ -89,13 +109,33 @@ def _recommend_steps(review: Review) -> str:
     ranking = [_METRIC_OF_HARM.get(finding.harm) for finding in review.findings] + [*SHOWN_HARMS]
     changes.sort(key=lambda change: ranking.index(change.harm))
 
-    gains = [change.text for change in changes if change.is_better]
-    rises = [change.text for change in changes if not change.is_better]
+    gains = [_describe_change(review, change) for change in changes if change.is_better]
+    rises = [_describe_change(review, change) for change in changes if not change.is_better]
     if not gains:
         return f"{title} against single faults; an average year shows no clear gain"
 
     title += f" to cut annual {', and '.join(gains[:_TITLE_GAINS])}"
     return f"{title}, but accept {join_words(rises)}" if rises else title
+
+
+def _describe_change(review: Review, change: AnnualChange) -> str:
+    """Return a change as the object of a verb, with what its two figures would hide."""
+    assert review.changes.effect is not None
+    before, after = review.changes.effect
+
+    name = change.name
+    if change.harm == WRITES_LOST and len(before.stores) > 1:
+        lost = {store: before.mean_of(WRITES_LOST.of_store(store)) for store in before.stores}
+        store = max(lost, key=lambda store: lost[store])
+        if lost[store] > _MOST * sum(lost.values()):
+            name += f" (mostly of {store})"
+
+    text = f"{name} from {change.before} to {change.after}"
+    if change.harm == SPLIT_BRAIN_RISK:
+        risk = after.risk(review.plan.long_split_brain_s)
+        if risk.estimate and risk.high and risk.high > _WIDE_RATIO * risk.estimate:
+            text += f" (at most {format_percent(risk.high)})"
+    return text
 
 
 def _summarise_price(review: Review) -> str:
@@ -139,7 +179,7 @@ def list_drawbacks(review: Review) -> Iterator[tuple[str, str]]:
     plan = review.changes
     worse, *remaining = list_outlook(review.outlook, plan, coverage=())
     if plan.steps:
-        for text in worse.values or ["Nothing, among the simulated faults and the annual figures."]:
+        for text in worse.values or ["No simulated fault or annual figure; load is not simulated."]:
             yield worse.label, text
 
     for label, texts in remaining:
@@ -149,6 +189,12 @@ def list_drawbacks(review: Review) -> Iterator[tuple[str, str]]:
     if plan.residual:
         for text in describe_open_findings(plan):
             yield remaining[0].label, text
+
+    # The first screen only counts these, because it has listed them at its top.
+    errors = plan.residual.errors if plan.residual else plan.errors
+    if titles := list(dict.fromkeys(each.error.title for each in errors if not each.is_new)):
+        yield "Errors left", f"{join_first(titles, _MAX_ERRORS)}."
+
     if plan.alternative:
         yield "Alternative", _describe_alternative(plan)
 
@@ -161,6 +207,17 @@ def _describe_alternative(plan: Plan) -> str:
     if alternative.costs:
         text += f", and makes {pluralise(len(alternative.costs), 'fault')} worse"
     return f"{text}; see the appendix."
+
+
+def explain_marks(drawing: Drawing, scene: Scene | None) -> Iterator[str]:
+    """Yield a sentence for each kind of line or colour that a scene has."""
+    scene = scene or build_initial_scene(drawing)
+    kinds = {arrow.kind for arrow in build_arrows(drawing, scene)}
+    yield from (text for kind, text in _ARROWS.items() if kind in kinds)
+
+    drawn = [program for host in build_host_shapes(drawing, scene) for program in host.programs]
+    if any(each.badge and not each.program.system.stores_data for each in drawn):
+        yield "Coloured icon: that program is affected."
 
 
 def choose_font_size_pt(html: str) -> float:

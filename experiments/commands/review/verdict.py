@@ -41,7 +41,7 @@ def name_slo(slo: Promise) -> tuple[str, str]:
     budget = format_elapsed(error_budget_s("month", slo.share))
     limit = format_odds(slo.at_most, "month")
     name = f"SLO of {format_exact_percent(slo.share)}"
-    return name, f"{budget} of downtime a month; {limit} may miss it"
+    return name, f"the target: at most {limit} has over {budget} of downtime"
 
 
 def describe_slo(slo: Promise) -> tuple[str, str]:

@@ -98,11 +98,14 @@ def _describe_availability(year: YearlyTotal) -> str:
 def _build_bad_year(year: YearlyTotal, effect: AnnualEffect | None) -> YearCell:
     number = build_bad_year(year)
     text = EstimateText(number.estimate, number.interval).join()
+    is_below_mean = year.distribution and measure_year(year, WORST_YEAR) < year.mean_of(DOWNTIME)
+    detail = "rarer, longer outages raise the average" if is_below_mean else ""
+
     if effect and WORST_YEAR in effect.better:
-        return YearCell(text, mark="better")
+        return YearCell(text, detail, mark="better")
     if effect and WORST_YEAR in effect.worse:
-        return YearCell(text, mark="worse")
-    return YearCell(text)
+        return YearCell(text, detail, mark="worse")
+    return YearCell(text, detail)
 
 
 def list_notes(review: Review) -> Iterator[str]:
@@ -117,10 +120,6 @@ def list_notes(review: Review) -> Iterator[str]:
 
     threshold = format_seconds(review.plan.long_split_brain_s)
     yield f"Split-brain risk: the probability of two writable masters for over {threshold}."
-
-    years = [*review.annual.values(), *(review.changed.annual.values() if review.changed else ())]
-    if any(each.mean_of(DOWNTIME) > measure_year(each, WORST_YEAR) for each in years):
-        yield "Rare, long outages can raise the average above a bad year."
 
     if year.mean_of(SPLIT_BRAIN) < NEGLIGIBLE[SPLIT_BRAIN]:
         for letter in name_findings(_list_unrated_split_brains(review))[:1]:

@@ -250,7 +250,7 @@ applications: {web: [a, b]}
     assert "web, shop in redis" not in front, "a generated title is not shown"
     assert "TWO MASTERS" in read(text).words("svg")
     assert "cost, at your prices 300 EUR 300 EUR for hosts" in front
-    assert " → " in front and "--set " not in front
+    assert " cut to " in front and "--set " not in front
     assert "--set " in read(text).words("details") and "`" not in front
     assert front.count("now with the changes downtime ") == 1
     assert "east-west is cut two masters" in front and "any other host" in front

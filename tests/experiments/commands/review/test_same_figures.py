@@ -80,7 +80,7 @@ def test_every_output_prints_the_same_annual_figures(
     assert [label for label, _, _ in cells] == [DOWNTIME.name, WRITES_LOST.name]
     for label, mean, bounds in cells:
         assert read_row(f"{label} {mean}{bounds}", label) == read_row(terminal, label)
-    assert "under <b>crashes</b>" in page
+    assert "rates of <b>crashes</b>" in page
     availability = re.findall(r"([\d.]+) % available", page)
     assert 1 - float(*availability) / 100 == pytest.approx(1 - year.availability, rel=0.06)
 

@@ -115,7 +115,8 @@ def test_the_sheet_has_its_parts_in_order(review: Review) -> None:
     assert re.search(r"Now: \w.* is missed in 1 month in \d+.* With the changes: \w", sheet)
     assert re.search(r"replica of shop on c \(for A\) No purchase; a fault gets worse", sheet)
     assert re.search(r"Worse: After step \d, users are down when eu-central-1b is lost", sheet)
-    assert re.search(r"split-brain risk \d+ % → ", sheet)
+    assert re.search(r"split-brain risk cut to ", sheet)
+    assert "Errors left: Sentinel: no failover once eu-central-1b is lost" in sheet
     assert "Finding A: " in sheet and not re.search(r"[Ff]indings? \d", html)
     assert "…central-1a" in sheet and "…central-1b" in sheet
 
@@ -154,6 +155,12 @@ def test_the_title_admits_a_rise(review: Review) -> None:
     assert decide(traded).title.endswith(
         "to cut annual lost writes from 9,000 to 10, but accept downtime from 60 s to 10 min"
     )
+
+
+def test_the_drawing_explains_only_its_own_marks(review: Review) -> None:
+    """If this fails, the legend names arrows that are not drawn, and omits the lines that are."""
+    sheet = read_sheet(render(review))
+    assert "Dotted line: replication has stopped." in sheet and "Black arrows" not in sheet
 
 
 def test_a_design_without_steps_has_a_decision(review: Review) -> None:
