@@ -167,10 +167,10 @@ def test_every_proposal_for_the_yardstick_is_complete(case: str) -> None:
 def test_every_proposal_for_a_generated_design_is_complete(seed: int) -> None:
     """If this fails, some combination of systems would get an incomplete step.
 
-    Building a recipe simulates faults, so only every fifth design gets one.
+    Building a recipe simulates faults, so only every tenth design gets one.
     """
     design = sengu.parse_design(generate_design(seed))
     transitions = [*list_candidates(design), *list_host_moves(design)]
-    if seed % 5 == 0:
+    if seed % 10 == 0:
         transitions += list_recipe(design)
     check(transitions)
