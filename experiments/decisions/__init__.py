@@ -3,6 +3,6 @@
 estimates.py        the annual estimates that these rules read
 materiality.py      whether a difference matters, between annual figures or between trials
 dominance.py        the advantages of each design over each other one, and which are decisive
-lead.py             the leader of a comparison, and its differences from the first design
-recommendation.py   the rule that recommends a design; recommendation_reasons.py: its sentences
+lead.py             the leader of a comparison, and each design's gaps to the first
+recommendation.py   the rule that recommends a design
 """

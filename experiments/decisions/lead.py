@@ -47,17 +47,12 @@ class Gap(NamedTuple):
 
 
 class Lead(NamedTuple):
-    """The leader, and the differences of one design from the reference.
+    """The leader, and the design whose differences from the reference describe it.
 
     Attributes:
         leader: the design to choose, if one must.
         alternative: the design that is described: the leader, or the reference's nearest rival.
         choices: the leader, and the safe designs that are not clearly behind it.
-        better: the alternative's clear advantages.
-        worse: its decisive disadvantages.
-        costs: clearly more split brain that is not decisive.
-        unclear: its disadvantages that are large, but not significant.
-        minor: the differences that are significant, but small.
         is_trade_off: whether the leading contender and another each have a decisive advantage.
     """
 
@@ -65,11 +60,6 @@ class Lead(NamedTuple):
     leader: str
     alternative: str
     choices: list[str]
-    better: list[Gap]
-    worse: list[Gap]
-    costs: list[Gap]
-    unclear: list[Gap]
-    minor: list[Gap]
     is_trade_off: bool
 
 
@@ -85,7 +75,7 @@ def loses_failover(
 
 
 def find_lead(evidence: Evidence, contenders: Sequence[str], unsafe: Collection[str]) -> Lead:
-    """Choose among the contenders, and compare one design with the reference."""
+    """Choose among the contenders, and name one design to compare with the reference."""
     reference = evidence.reference
     choices = list_leaders(evidence, _list_eligible(evidence, contenders, unsafe))
 
@@ -99,21 +89,11 @@ def find_lead(evidence: Evidence, contenders: Sequence[str], unsafe: Collection[
     if leader == reference:
         alternative = _find_nearest_rival(evidence, contenders, unsafe)
 
-    gain = alternative, reference
-    loss = reference, alternative
-    clear = {*evidence.clear[gain], *evidence.clear[loss]}
-    costs = [metric for metric in evidence.clear[loss] if metric not in evidence.decisive[loss]]
-    significant = evidence.better[gain] + evidence.better[loss]
     return Lead(
         reference=reference,
         leader=leader,
         alternative=alternative,
         choices=list(dict.fromkeys((leader, *choices))),
-        better=list_gaps(evidence, alternative, evidence.clear[gain]),
-        worse=list_gaps(evidence, alternative, evidence.decisive[loss]),
-        costs=list_gaps(evidence, alternative, costs),
-        unclear=list_gaps(evidence, alternative, evidence.possible[loss]),
-        minor=list_gaps(evidence, alternative, [each for each in significant if each not in clear]),
         is_trade_off=_is_trade_off(evidence, _find_front(evidence, contenders), contenders),
     )
 
@@ -176,10 +156,10 @@ def list_leaders(evidence: Evidence, designs: Sequence[str]) -> list[str]:
 
 def sort_by_harm(evidence: Evidence, designs: Sequence[str]) -> list[str]:
     """Sort designs by weighted harm, and equal ones by name, so that their order does not count."""
-    return sorted(designs, key=lambda design: (_weigh_design(evidence, design), design))
+    return sorted(designs, key=lambda design: (weigh_design(evidence, design), design))
 
 
-def _weigh_design(evidence: Evidence, design: str) -> float:
+def weigh_design(evidence: Evidence, design: str) -> float:
     """Return a design's weighted harm, in seconds a year."""
     return sum(weigh(metric, evidence.mean_of(metric, design)) for metric in HARM)
 
@@ -196,8 +176,8 @@ def _does_more_harm(evidence: Evidence, design: str, leader: str) -> bool:
             low = -evidence.mean_of(metric, leader)  # A harm cannot fall below 0.
         excess_low_s += weigh(metric, low)
 
-    level_min = _weigh_design(evidence, design) / 60
-    excess_min = level_min - _weigh_design(evidence, leader) / 60
+    level_min = weigh_design(evidence, design) / 60
+    excess_min = level_min - weigh_design(evidence, leader) / 60
     return excess_low_s > 0 and is_material(DOWNTIME, excess_min, level_min)
 
 

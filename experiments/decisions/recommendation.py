@@ -1,24 +1,18 @@
 """The rule that recommends a design, for `compare`, `review` and the board.
 
 A design that dominates all others in the headline metrics is recommended (see ``dominance.py``).
-With ``--decide``, only the chosen metric counts, and the recommendation states the design's
-disadvantages in the other metrics. If no design qualifies, the result is a trade-off or no
-significant difference. Nothing is recommended if the sample is too small to compare a metric.
-
-A large difference in split brain that is not decisive is printed as a cost, beside the time in
-which clients write to both masters.
+With ``--decide``, only the chosen metric counts. If no design qualifies, the result is a trade-off
+or no significant difference. Nothing is recommended if the sample is too small to compare a metric.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.decisions import recommendation_reasons as reasons
-from sengu.experiments.decisions.dominance import Advantages, Evidence, list_dominating
+from sengu.experiments.decisions.dominance import Advantages, Evidence, Shortfall, list_dominating
 from sengu.experiments.decisions.lead import Lead, find_lead, list_leaders, sort_by_harm
-from sengu.experiments.phrases import join_words
 from sengu.experiments.results.metrics import (
     CLASS_DOWN,
     DOWNTIME,
@@ -44,38 +38,49 @@ class Recommendation:
     Attributes:
         design: the recommended design; empty if there is none.
         outcome: "take", "trade-off", "no significant difference" or "too few years".
-        better: for each (design, other), the metrics in which the design is significantly better.
+        evidence: the differences between each two designs.
         undecided: the metrics in which designs differ, but not significantly.
-        decisive: the part of ``better`` that is large enough to matter.
-        possible: the advantages that are large enough to matter, but not significant.
         contenders: the recommended design, or those between which the rule cannot decide.
-        clear: the part of ``better`` that is large, even if it is split brain that decides nothing.
-        lead: the leading design, and how one design differs from the first.
-        headline: the outcome in words.
-        fields: ``lead`` in words, by label.
-        remarks: sentences that follow the fields.
-        details: sentences on the differences that decide nothing.
+        lead: the leading design.
+        leaders: the contenders that are not clearly behind; in a trade-off, by weighted harm.
         unsafe: the designs that lose a failover which the first design has.
         ruled_out: the designs that are neither contenders nor among the choices of ``lead``.
-        leaders: the contenders that are not clearly behind; in a trade-off, by weighted harm.
     """
 
     design: str
     outcome: str
-    better: Advantages
+    evidence: Evidence
     undecided: tuple[Metric, ...]
-    decisive: Advantages
-    possible: Advantages
     contenders: tuple[str, ...]
-    clear: Advantages
     lead: Lead
-    headline: str
-    fields: Mapping[str, Sequence[str]]
-    remarks: tuple[str, ...]
-    details: tuple[str, ...]
-    leaders: tuple[str, ...] = ()
-    unsafe: tuple[str, ...] = ()
-    ruled_out: tuple[str, ...] = ()
+    leaders: tuple[str, ...]
+    unsafe: tuple[str, ...]
+    ruled_out: tuple[str, ...]
+
+    @property
+    def better(self) -> Advantages:
+        """For each (design, other), the metrics in which the design is significantly better."""
+        return self.evidence.better
+
+    @property
+    def clear(self) -> Advantages:
+        """The part of `better` that is large, even if it is split brain that decides nothing."""
+        return self.evidence.clear
+
+    @property
+    def decisive(self) -> Advantages:
+        """The part of `better` that is large enough to matter."""
+        return self.evidence.decisive
+
+    @property
+    def possible(self) -> Advantages:
+        """The advantages that are large enough to matter, but not significant."""
+        return self.evidence.possible
+
+    @property
+    def shortfall(self) -> Shortfall | None:
+        """The years that it takes to compare the designs; None if the sample is enough."""
+        return self.evidence.find_shortfall()
 
     def list_dominating(self, design: str) -> list[str]:
         """Return the designs that dominate this one; only those rule it out."""
@@ -91,44 +96,6 @@ class Recommendation:
         """Whether no contender has a decisive advantage over another."""
         return self.outcome == "no significant difference"
 
-    @property
-    def cost(self) -> str:
-        """The words on much more split brain that does not decide; may be empty."""
-        return "; ".join(self.fields.get("Cost", ()))
-
-    @property
-    def brief_reason(self) -> str:
-        """The fields and the remarks, on one line."""
-        pair = f"with {self.lead.alternative} instead of {self.lead.reference}"
-        sentences: list[str] = []
-        for label, facts in self.fields.items():
-            opening = label if sentences else f"{label} {pair}"
-            sentences.append(f"{opening}: {'; '.join(facts)}.")
-        return " ".join([*sentences, *self.remarks])
-
-    @property
-    def reason(self) -> str:
-        """``brief_reason`` with the details."""
-        return " ".join([self.brief_reason, *self.details]).strip()
-
-    @property
-    def text(self) -> str:
-        """The recommendation with its reason."""
-        return f"{self.headline}. {self.reason}".strip()
-
-    @property
-    def brief(self) -> str:
-        """The recommendation with its brief reason."""
-        return f"{self.headline}. {self.brief_reason}".strip()
-
-    def add_sentence(self, sentence: str) -> Recommendation:
-        """Return the recommendation with one more remark."""
-        return replace(self, remarks=(*self.remarks, sentence))
-
-    def add_fact(self, label: str, fact: str) -> Recommendation:
-        """Return the recommendation with one more fact in a field."""
-        return replace(self, fields={**self.fields, label: [*self.fields.get(label, ()), fact]})
-
     def to_json(self) -> dict[str, object]:
         """Convert to JSON data, with metrics by command-line name, such as ``split-brain``."""
 
@@ -142,8 +109,6 @@ class Recommendation:
         return {
             "design": self.design or None,
             "outcome": self.outcome,
-            "text": self.text,
-            "conclusion": self.brief,
             "significantly_better": pairs_to_json(self.better),
             "decisively_better": pairs_to_json(self.decisive),
             "possibly_better": pairs_to_json(self.possible),
@@ -156,16 +121,15 @@ def recommend(
     points: Sequence[Point],
     decided: Metric | None = None,
     *,
-    name: str = "{}",
     unsafe: Collection[str] = (),
 ) -> Recommendation:
     """Recommend one of two or more points of one profile, or explain the trade-off.
 
     ``decided`` is the metric of ``--decide``, in which every significant difference counts.
-    ``name`` is the format of a design's name. Every change counts from the first point, and
-    ``unsafe`` are the designs that lose one of its failovers.
+    Every change counts from the first point, and ``unsafe`` are the designs that lose one of its
+    failovers.
     """
-    points_by_name = {name.format(design): (design, profile) for design, profile in points}
+    points_by_name = {design: (design, profile) for design, profile in points}
     evidence = Evidence(estimates, points_by_name, _choose_metrics(decided), decided)
     designs = evidence.designs
 
@@ -174,41 +138,21 @@ def recommend(
     outcome, contenders = _choose_outcome(evidence, candidates)
     winner = candidates[0] if outcome == "take" else ""
     undecided = evidence.list_undecided_metrics(candidates if len(candidates) > 1 else designs)
-    unsafe = sort_by_harm(
-        evidence, [name.format(design) for design, _ in points if design in unsafe]
-    )
+    unsafe = sort_by_harm(evidence, [design for design in designs if design in unsafe])
     lead = find_lead(evidence, contenders, unsafe)
     leaders = list_leaders(evidence, contenders)
 
     listed = [evidence.reference, *sort_by_harm(evidence, designs[1:])]
     contenders = [design for design in listed if design in contenders]
 
-    details = list(reasons.list_details(evidence, lead, undecided if winner else ()))
-    is_tie = outcome == "no significant difference"
-    remarks = details if is_tie else []
-    if outcome == "trade-off" and lead.is_trade_off:
-        weighing = reasons.state_weighing(leaders, len(contenders))
-        remarks += [f"{weighing}.", reasons.WEIGHTS]
-    if warned := [design for design in unsafe if design in contenders]:
-        remarks.append(reasons.state_unsafe(warned, lead.choices))
     ruled_out = [design for design in listed if design not in (*contenders, *lead.choices)]
-    if ruled_out and len(designs) > 2:
-        remarks.append(f"Ruled out: {join_words(ruled_out)}.")
-
     return Recommendation(
         design=winner,
         outcome=outcome,
-        better=evidence.better,
+        evidence=evidence,
         undecided=undecided,
-        decisive=evidence.decisive,
-        possible=evidence.possible,
         contenders=tuple(contenders),
-        clear=evidence.clear,
         lead=lead,
-        headline=reasons.state_outcome(evidence, outcome, contenders, leaders, lead),
-        fields=reasons.describe_lead(evidence, lead),
-        remarks=tuple(remarks),
-        details=() if is_tie else tuple(details),
         leaders=tuple(leaders),
         unsafe=tuple(unsafe),
         ruled_out=tuple(ruled_out),

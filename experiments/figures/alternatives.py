@@ -2,36 +2,42 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 from functools import cached_property
-from typing import TYPE_CHECKING
+from itertools import combinations
+from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.figures.choice_title import title_designs, title_sweep
-from sengu.experiments.figures.claim import Panels, Title
+from sengu.experiments.conclusion.facts import describe_caution, describe_fatal_hosts
+from sengu.experiments.conclusion.headline import Panels
+from sengu.experiments.conclusion.judging import conclude
+from sengu.experiments.conclusion.text import describe_others
+from sengu.experiments.figures.choice_title import FigureNames, Title, build_title
+from sengu.experiments.figures.nines import MAX_PANELS
 from sengu.experiments.figures.parameter_names import name_swept
 from sengu.experiments.figures.point_names import NamedPoint, name_designs, name_sweep_points
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
+    WORST_YEAR,
     WRITES_LOST,
     Metric,
 )
-from sengu.experiments.study.analysis.design_choice import choose_designs, has_different_outages
 from sengu.experiments.study.analysis.sweep.changes import SweptPoints
-from sengu.experiments.study.analysis.sweep.conclusion import describe_deaths, describe_fatal_hosts
-from sengu.experiments.study.analysis.sweep.judging import judge_sweep
-from sengu.experiments.study.analysis.sweep.labels import label_name
+from sengu.experiments.study.analysis.sweep.judging import judge_metric
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE
 
 if TYPE_CHECKING:
+    from sengu.experiments.conclusion.record import Conclusion
     from sengu.experiments.decisions.recommendation import Recommendation
     from sengu.experiments.figures.sample_text import SampleText
     from sengu.experiments.figures.stored_study import StoredStudy
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.design_choice import DesignChoice
     from sengu.experiments.study.analysis.sweep.record import SweepRecord
+
+_IN_SUBTITLE: Final = ("hypothetical", "unattended", "unpunished", "stuck")
+"""The cautions that can void a choice. The others qualify its figures, in the footnote."""
 
 
 def select_points(study: StoredStudy, summaries: Sequence[DesignSummary]) -> SweptPoints:
@@ -41,30 +47,48 @@ def select_points(study: StoredStudy, summaries: Sequence[DesignSummary]) -> Swe
     return replace(everything, summaries=[by_point[summary.point] for summary in summaries])
 
 
-def choose_default_panels(points: SweptPoints, record: SweepRecord | None) -> list[Metric]:
-    """Return downtime, the risk and lost writes unless empty, and a failover outage that differs.
+def choose_default_panels(points: SweptPoints, conclusion: Conclusion) -> list[Metric]:
+    """Return downtime, the risk and lost writes unless empty, and what else differs clearly.
 
-    A sweep of one store has that store's risk. A study that lacks the risk has the split brain.
+    A sweep of one store has that store's risk. A study that lacks the risk has the split brain. A
+    sweep of a distribution also has the bad year.
     """
 
     def is_seen(metric: Metric) -> bool:
         return any(float(point.estimate(metric) or 0.0) for point in points.summaries)
 
+    record = conclusion.sweep
     has_risk = any(point.estimate(SPLIT_BRAIN_RISK) for point in points.summaries)
     risk = SPLIT_BRAIN_RISK if has_risk else SPLIT_BRAIN
     if record and len(record.store_risks) == 1 and is_seen(record.store_risks[0]):
         (risk,) = record.store_risks
 
-    metrics = list(filter(is_seen, (DOWNTIME, risk, WRITES_LOST))) or [DOWNTIME]
-    differs = record.varies(FAILOVER_OUTAGE) if record else has_different_outages(points)
-    return [*metrics, FAILOVER_OUTAGE] if differs else metrics
+    tails = [WORST_YEAR] if record and WORST_YEAR in record.metrics else []
+    metrics = list(filter(is_seen, (DOWNTIME, *tails, risk, WRITES_LOST))) or [DOWNTIME]
+    if _differs(points, FAILOVER_OUTAGE, record):
+        metrics.append(FAILOVER_OUTAGE)
+
+    # The headline has a panel for its reason.
+    step = conclusion.main.step
+    if step and step.changes and all(change.metric not in metrics for change in step.changes):
+        metrics.insert(1, step.changes[0].metric)
+    return metrics[:MAX_PANELS]
+
+
+def _differs(points: SweptPoints, metric: Metric, record: SweepRecord | None) -> bool:
+    """Return whether any two points differ clearly in a metric."""
+    if record:
+        return record.varies(metric)
+    shifts = (judge_metric(points, metric, *pair) for pair in combinations(points.summaries, 2))
+    return any(shift and shift.is_clear for shift in shifts)
 
 
 class Alternatives:
     """The points of a figure, judged once for the metrics that the user ``asked`` for, if any.
 
     Attributes:
-        record: the decisions about a sweep; None for designs.
+        conclusion: the decision between them.
+        record: the marks of a sweep; None for designs.
         words: the name of each swept parameter.
     """
 
@@ -75,14 +99,16 @@ class Alternatives:
         self._study = study
         self._asked = asked
 
-        is_sweep = all(summary.swept_values for summary in points.summaries)
-        self.record = judge_sweep(points, asked) if is_sweep else None
+        decided = study.stopping.decision_metric if study.stopping else None
+        self.conclusion = conclude(points, asked, decided)
+        self.record = self.conclusion.sweep
         self.words = name_swept(study.document, self.record.parameters) if self.record else {}
+        self._names = FigureNames(self.conclusion, self.words)
 
     @cached_property
     def metrics(self) -> list[Metric]:
         """The metric of each panel."""
-        return list(self._asked) or choose_default_panels(self.points, self.record)
+        return list(self._asked) or choose_default_panels(self.points, self.conclusion)
 
     @property
     def named(self) -> list[NamedPoint]:
@@ -94,53 +120,55 @@ class Alternatives:
         return [
             point._replace(
                 stays_down=self.points.leaves_users_down(point.summary.design),
+                is_hypothetical=bool(self.points.hypothetical.get(point.summary.design)),
                 is_reference=len(designs) > 1 and point.summary.design == designs[0],
             )
             for point in name_designs(self.points.summaries)
         ]
 
-    @property
-    def sample(self) -> SampleText:
-        """The description of the sample; it first names the points that leave users down."""
-        sample = self._study.sample
-        warnings = describe_fatal_hosts(self.record) if self.record else self._describe_fatal()
-        return sample._replace(size=" ".join([*warnings, sample.size]))
-
-    def _describe_fatal(self) -> list[str]:
-        outages = self.points.outages
-        designs = dict.fromkeys(summary.design for summary in self.points.summaries)
-        return [
-            describe_deaths(f"“{label_name(design)}”", outages.list_fatal_hosts(design))
-            for design in designs
-            if outages and self.points.leaves_users_down(design)
-        ]
-
-    @cached_property
-    def _choices(self) -> dict[str, DesignChoice]:
-        stopping = self._study.stopping
-        decided = stopping.decision_metric if stopping else None
-        return choose_designs(self.points, decided, self._asked)
-
     def find_advice(self, summary: DesignSummary) -> Recommendation | None:
         """Return the recommendation among the points with the same profile or rates, if any."""
-        if self.record:
-            advices = (ranking.advice for ranking in self.record.rankings)
-            return next((each for each in advices if _is_compared(summary.design, each)), None)
-        choice = self._choices.get(summary.profile)
-        return choice.advice if choice else None
+        for choice in self.conclusion.choices:
+            names = [option.name for option in choice.options]
+            if choice.profile == summary.profile and summary.design in names:
+                return choice.advice
+        return None
 
     @property
     def title(self) -> Title:
-        """The title; its subtitle ends with the profile. A user's own title has no known cost."""
+        """The title, above the gain, the cost, the cautions and the profile.
+
+        A user's own title has no known gain and cost.
+        """
         panels = Panels(self.metrics, are_chosen=bool(self._asked))
-        if self.record and len(self.points.summaries) > 1:
-            title = title_sweep(self.record, panels, self.words)
-        else:
-            title = title_designs(self.points.summaries, self._choices, panels)
+        title = build_title(self.conclusion, self._names, panels, self.points.summaries)
 
-        claim = "" if self._study.choice.title else title.subtitle
-        return title._replace(subtitle=f"{claim} {self._study.sample.condition}".strip())
+        lines = [] if self._study.choice.title else title.subtitle.splitlines()
+        if cautions := self._describe_cautions(_IN_SUBTITLE):
+            lines.append(" ".join(cautions))
+        subtitle = "\n".join(lines)
+        return title._replace(subtitle=f"{subtitle} {self._study.sample.condition}".strip())
 
+    @property
+    def notes(self) -> list[str]:
+        """The other contenders and the cautions, for the footnote of a figure that has `title`."""
+        is_replaced = self._study.choice.title or self._study.choice.subtitle is not None
+        has_costs = self.conclusion.leader is not None and not is_replaced
+        told = self.conclusion.main.step if has_costs else None
 
-def _is_compared(design: str, advice: Recommendation) -> bool:
-    return any(design in pair for pair in advice.better)
+        kinds = ["uncertain"] if self._study.choice.title else ["small", "guessed", "uncertain"]
+        if self._study.choice.subtitle is not None:
+            kinds = [*_IN_SUBTITLE, *kinds]
+        fatal = describe_fatal_hosts(self.conclusion, self._names, told)
+        others = describe_others(self.conclusion.main, self._names) if has_costs else ()
+        return [*others, *fatal, *self._describe_cautions(kinds)]
+
+    def add_cautions(self, sample: SampleText) -> SampleText:
+        """Put the cautions before the sample's size, for a figure whose title is not `title`."""
+        fatal = describe_fatal_hosts(self.conclusion, self._names, told=None)
+        cautions = self._describe_cautions([*_IN_SUBTITLE, "uncertain"])
+        return sample._replace(size=" ".join([*fatal, *cautions, sample.size]))
+
+    def _describe_cautions(self, kinds: Collection[str]) -> list[str]:
+        cautions = [caution for caution in self.conclusion.cautions if caution.kind in kinds]
+        return [describe_caution(caution, self._names) for caution in cautions]

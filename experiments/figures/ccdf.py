@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.figures.claim import add_warning
+from sengu.experiments.conclusion.facts import add_warning
 from sengu.experiments.figures.labels import (
     SECONDARY_TEXT,
     add_legend_below,

@@ -15,7 +15,7 @@ from sengu.experiments.figures.labels import (
 )
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.panels import list_panels, split_into_panels
-from sengu.experiments.figures.parameter_names import describe_value
+from sengu.experiments.figures.parameter_names import describe_value, name_failure_pattern
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.point_labels import LabelPlacer
 from sengu.experiments.figures.size import em
@@ -24,7 +24,7 @@ from sengu.experiments.figures.ticks import format_tick
 from sengu.experiments.phrases import capitalise_first, pluralise
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.statistics.interval import NONE_SEEN
-from sengu.experiments.study.analysis.sweep.conclusion import describe_fatal_hosts
+from sengu.experiments.study.analysis.sweep.labels import HYPOTHETICAL
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_LIMIT,
     STILL_DOWN,
@@ -71,7 +71,7 @@ class CurveText(NamedTuple):
 
     Attributes:
         names: each parameter in words.
-        definitions: sentences on the metrics, for the footnote.
+        definitions: the cautions, and sentences on the metrics, for the footnote.
         sample: what was simulated, for the footnote.
         footnote, legend, x_ticks: the user's replacements, as in `PlotOptions`.
         zero: the label of a point without any event.
@@ -132,7 +132,9 @@ def plot_curve(
     headroom = 1.4 if may_label_directly and line_labels else 1.2
 
     with figure_style(em(ax)):
-        axis = plan_axis(ax, _drop_warnings(ticks) if is_compact else ticks, panels=len(metrics))
+        shown_ticks = _drop_warnings(ticks) if is_compact else ticks
+        centre = is_compact and len(ticks) <= _MAX_LABELLED_POINTS
+        axis = plan_axis(ax, shown_ticks, panels=len(metrics), centre=centre)
         panels = split_into_panels(ax, len(metrics), stacked=axis.is_stacked)
         curves_by_panel = []
         for panel, metric in zip(panels, metrics, strict=True):
@@ -144,8 +146,11 @@ def plot_curve(
             _mark_endless(panel, record, metric, x_parameter, axis.positions)
 
         bottom_panels = panels[-1:] if axis.is_stacked else panels
+        x_label = text.names[x_parameter]
+        if not text.x_ticks and any(name == x_parameter for name, _ in record.hypothetical):
+            x_label += f"\n* {HYPOTHETICAL}"
         for panel in bottom_panels:
-            panel.set_xlabel(text.names[x_parameter])
+            panel.set_xlabel(x_label)
 
         legend_curves = curves_by_panel[0]
         for curve, label in zip(legend_curves, line_labels, strict=False):
@@ -154,7 +159,8 @@ def plot_curve(
         footnote = _compose_footnote(record, panels, metrics, text)
         set_footnote(ax, footnote)
 
-        placers = [LabelPlacer(panel) for panel in panels]
+        is_tight = centre and len(panels) > _MAX_WIDE_PANELS + 1
+        placers = [LabelPlacer(panel, above=is_tight) for panel in panels]
         if line_labels:
             is_labelled = False
             if may_label_directly:
@@ -187,7 +193,7 @@ def _require_drawable(
 
 
 def _list_ticks(record: SweepRecord, parameter: str, custom_labels: Sequence[str]) -> list[Tick]:
-    """Return a tick for each value. It says if that is current, or leaves users down."""
+    """Return a tick for each value. It says if that is current, hypothetical or fatal."""
     values = list(dict.fromkeys(point.values[parameter] for point in record.points))
     if custom_labels:
         labels = _require_one_each(custom_labels, values, "tick")
@@ -195,13 +201,14 @@ def _list_ticks(record: SweepRecord, parameter: str, custom_labels: Sequence[str
 
     ticks = []
     for value in values:
-        remarks = []
+        remarks = [pattern] if (pattern := name_failure_pattern(parameter, value)) else []
         if value == record.current.get(parameter):
             remarks.append("(current)")
         points = [point for point in record.points if point.values[parameter] == value]
         if all(record.leaves_users_down(point) for point in points):
             remarks.append(_DOWN_MARK)
-        ticks.append(Tick(value=value, label=value, remarks=remarks))
+        label = f"{value}*" if (parameter, value) in record.hypothetical else value
+        ticks.append(Tick(value=value, label=label, remarks=remarks))
     return ticks
 
 
@@ -310,6 +317,8 @@ def _mark_endless(
     ax: Axes, record: SweepRecord, metric: Metric, parameter: str, positions: Mapping[str, float]
 ) -> None:
     """Write the limit of the trials at the top, above each value whose outage outlasts them."""
+    from matplotlib.transforms import offset_copy
+
     for value, x in positions.items():
         points = [point for point in record.points if point.values[parameter] == value]
         if all(record.outlasts_trials(point, metric) for point in points):
@@ -317,7 +326,9 @@ def _mark_endless(
             text = f"> {FAILOVER_LIMIT}"
             style: dict[str, Any] = {"transform": place, "color": harm_colour(metric.number)}
             ax.plot([x], [0.98], "^", markersize=0.8 * em(ax), clip_on=False, **style)
-            ax.text(x, 0.94, text, ha="center", va="top", weight="bold", gid="limit", **style)
+            figure = ax.get_figure(root=True)
+            style["transform"] = offset_copy(place, figure, 0, -0.7 * em(ax), "points")
+            ax.text(x, 0.98, text, ha="center", va="top", weight="bold", gid="limit", **style)
 
 
 def _draw_interval(ax: Axes, x: float, value: Interval, style: Mapping[str, Any]) -> None:
@@ -375,6 +386,8 @@ def _label_lines(record: SweepRecord, lines: Sequence[SweepLine], text: CurveTex
         parts = []
         for name, value in line.conditions.items():
             remark = " (current)" if record.current.get(name) == value else ""
+            if (name, value) in record.hypothetical:
+                remark += f" ({HYPOTHETICAL})"
             parts.append(describe_value(text.names[name], value) + remark)
         if all(map(record.leaves_users_down, line.points)):
             parts.append(STILL_DOWN)
@@ -461,6 +474,5 @@ def _compose_footnote(
     if any(line.get_gid() == "clipped" for panel in panels for line in panel.lines):
         notes.append("Arrow: it extends further.")
     if any(_is_rough(value) for value in values):
-        notes.append("Hollow: rough.")
-    notes += describe_fatal_hosts(record)
+        notes.append("Hollow: from few or no events.")
     return " ".join([*notes, *text.definitions, text.sample])

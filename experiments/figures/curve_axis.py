@@ -46,6 +46,7 @@ class CurveAxis(NamedTuple):
         labels: the tick label of each value; it is empty if there is no room for it.
         is_log: whether the scale is logarithmic.
         is_joined: whether the values are numbers, so that lines may connect them.
+        is_centred: whether few values are spaced evenly, with their labels above them.
         is_stacked: whether two panels need the whole width each.
     """
 
@@ -53,10 +54,11 @@ class CurveAxis(NamedTuple):
     labels: Mapping[str, str]
     is_log: bool
     is_joined: bool
+    is_centred: bool
     is_stacked: bool
 
 
-def plan_axis(ax: Axes, ticks: Sequence[Tick], panels: int) -> CurveAxis:
+def plan_axis(ax: Axes, ticks: Sequence[Tick], panels: int, *, centre: bool = False) -> CurveAxis:
     """Return the layout of the x-axis, before ``ax`` is split into this number of panels."""
     numbers = parse_numeric_values([tick.value for tick in ticks])
     is_numeric = numbers is not None and len(set(numbers)) == len(ticks)
@@ -76,7 +78,7 @@ def plan_axis(ax: Axes, ticks: Sequence[Tick], panels: int) -> CurveAxis:
     labels = {tick.value: _wrap_label(ax, tick, width_px / len(ticks)) for tick in ticks}
     is_log = is_numeric and 0 < _LOG_FROM_RATIO * min(to_scale.values()) < max(to_scale.values())
     fits_to_scale = is_numeric and _labels_fit(ax, labels, to_scale, width_px, is_log=is_log)
-    if fits_to_scale:
+    if fits_to_scale and not centre:
         positions = to_scale
     else:
         positions = evenly
@@ -88,6 +90,7 @@ def plan_axis(ax: Axes, ticks: Sequence[Tick], panels: int) -> CurveAxis:
         labels=labels,
         is_log=is_log,
         is_joined=is_numeric,
+        is_centred=centre,
         is_stacked=is_stacked,
     )
 
@@ -103,7 +106,9 @@ def set_x_axis(ax: Axes, axis: CurveAxis) -> None:
     low = min(axis.positions.values())
     high = max(axis.positions.values())
     before, after = _choose_margins(len(axis.positions))
-    if axis.is_log:
+    if axis.is_centred:
+        ax.set_xlim(low - 0.5, high + 0.5)
+    elif axis.is_log:
         ax.set_xlim(low / (high / low) ** before, high * (high / low) ** after)
     else:
         span = (high - low) or 1.0

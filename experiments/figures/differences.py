@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import TYPE_CHECKING
 
+from sengu.experiments.conclusion.facts import add_warning
 from sengu.experiments.figures.bars import Bar, draw_bars, set_up_bar_axes
-from sengu.experiments.figures.claim import add_warning
 from sengu.experiments.figures.labels import choose_title, set_footnote, set_heading
 from sengu.experiments.figures.palette import BASELINE, INK
 from sengu.experiments.figures.panel_unit import PanelUnit

@@ -13,7 +13,7 @@ from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour
-from sengu.experiments.study.analysis.sweep.conclusion import describe_fatal_hosts
+from sengu.experiments.study.analysis.sweep.labels import HYPOTHETICAL
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -52,7 +52,7 @@ def plot_heat(
         metric: the metric to draw.
         title, subtitle: the result, and its main condition.
         names: the parameters in words.
-        sample: what was simulated, for the footnote.
+        sample: the cautions and what was simulated, for the footnote.
 
     Raises:
         NotDrawable: if a point lacks the metric.
@@ -85,8 +85,8 @@ def plot_heat(
                 leaves_users_down=record.leaves_users_down(point),
             )
 
-        ax.set_xticks(range(len(columns)), _mark_current(columns, record.current.get(x)))
-        ax.set_yticks(range(len(rows)), _mark_current(rows, record.current.get(y)))
+        ax.set_xticks(range(len(columns)), _mark_values(record, x, columns))
+        ax.set_yticks(range(len(rows)), _mark_values(record, y, rows))
         ax.tick_params(length=0, labelsize=em(ax))
         ax.set_xlabel(names[x])
         ax.set_ylabel(f"{PanelUnit(amounts).heading}. Rows: {names[y]}")
@@ -94,14 +94,20 @@ def plot_heat(
 
         set_heading(ax, title, subtitle)
         legend = "In brackets: 95 % CI." if has_bounds else "~: rough. ?: too few years."
-        set_footnote(
-            ax, " ".join(["Darker is worse.", legend, *describe_fatal_hosts(record), sample])
-        )
+        set_footnote(ax, " ".join(["Darker is worse.", legend, sample]))
     return ax
 
 
-def _mark_current(values: Sequence[str], current: str | None) -> list[str]:
-    return [f"{value}\n(current)" if value == current else value for value in values]
+def _mark_values(record: SweepRecord, parameter: str, values: Sequence[str]) -> list[str]:
+    labels = []
+    for value in values:
+        lines = [value]
+        if value == record.current.get(parameter):
+            lines.append("(current)")
+        if (parameter, value) in record.hypothetical:
+            lines.append(f"({HYPOTHETICAL})")
+        labels.append("\n".join(lines))
+    return labels
 
 
 def _shade_cells(

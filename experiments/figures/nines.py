@@ -51,9 +51,6 @@ _MIN_ROW_EMS: Final = 2.6
 _MAX_ROW_EMS: Final = 12.0
 """The height of a row with one line of text above its bar."""
 
-_ROOMY_ROW_EMS: Final = 7.0
-"""Heuristic: a slide with higher rows than this is cut to its rows."""
-
 _GROUP_ROWS: Final = 0.6
 """The height of a group's heading, relative to a row."""
 
@@ -127,7 +124,7 @@ def plot_nines(
             panel.tick_params(axis="y", length=0, pad=0.8 * em(ax), labelsize=em(ax))
             panel.spines[:].set_visible(False)
         set_heading(ax, title, subtitle)
-        set_footnote(ax, " ".join([*_explain_marks(columns), *notes]))
+        set_footnote(ax, " ".join([*_explain_marks(points, columns), *notes]))
 
         height_rows = positions[-1] + 1
         style = _fit_rows(ax, columns, height_rows, grow=grow)
@@ -197,11 +194,13 @@ def _choose_remark(
     return ""
 
 
-def _explain_marks(columns: Sequence[_Column]) -> list[str]:
+def _explain_marks(points: Sequence[NamedPoint], columns: Sequence[_Column]) -> list[str]:
     values = [cell.value for column in columns for cell in column.cells if cell.value]
     notes = ["Thin lines: 95 % CI."]
     if any(value.is_rough for value in values):
         notes.append("Pale bars: rough, from few events.")
+    if any(point.is_reference for point in points):
+        notes.append("Grey: the row that others are compared with.")
     return notes
 
 
@@ -245,9 +244,7 @@ def _fit_rows(ax: Axes, columns: Sequence[_Column], rows: float, *, grow: bool) 
     name_ems = _LINE_EMS * name_lines + 0.4
     needed_ems = max(cell_ems, name_ems)
     if grow:
-        apply_layout(ax)
-        roomy_ems = min(_ROOMY_ROW_EMS, ax.bbox.height / em_px(ax) / rows) if is_slide(ax) else 0.0
-        ensure_height(ax, max(needed_ems, roomy_ems) * rows, exactly=True)
+        ensure_height(ax, needed_ems * rows, exactly=not is_slide(ax))
     apply_layout(ax)
 
     available_ems = ax.bbox.height / em_px(ax)

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from sengu.experiments.figures.claim import add_warning
+from sengu.experiments.conclusion.facts import add_warning
 from sengu.experiments.figures.labels import (
     add_legend_below,
     choose_title,

@@ -6,7 +6,6 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
-from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.study.analysis.sweep.grid import find_swept_paths, parse_numeric_values
 from sengu.experiments.study.analysis.sweep.labels import collect_values, quote_label, varies_shape
@@ -22,14 +21,13 @@ _PLACEMENT: Final = re.compile(r"hosts\.([^.]+)(?:\.site)?")
 _SITE_OF: Final = "site of "
 
 _RECONNECT: Final = "clients reconnect after a read-only error"
-_SWITCHOVER_INTERVAL: Final = "time between switchovers"
 
 _SCALE: Final = "factor on all failure rates"
 
 _PHRASES: Final = {
     "leaves-on-read-only": _RECONNECT,
-    "consul-template.order": "order of the /etc/hosts lines",
-    "swaps.every": _SWITCHOVER_INTERVAL,
+    "consul-template.order": "/etc/hosts order",
+    "swaps.every": "time between switchovers",
     "people.crew": "number of operators",
 }
 """Whole names for the paths with these endings, whose keys mean little on their own."""
@@ -103,43 +101,37 @@ def name_swept(document: Mapping[str, Any], keys: Iterable[str]) -> dict[str, st
     return dict(zip(paths, name_distinctly(paths.values()), strict=True))
 
 
-def list_subjects(name: str, old: str, new: str) -> list[str]:
-    """Return ever shorter ways to name a setting's new value, as the subject of a sentence."""
+def name_failure_pattern(parameter: str, value: str) -> str:
+    """Say what the shape of the time between faults means; empty for any other parameter.
+
+    The hazard rate of a Weibull or gamma distribution falls below shape 1, and rises above it.
+    """
+    match = _FAULT_SETTING.fullmatch(parameter)
+    numbers = parse_numeric_values([value])
+    if not (match and numbers and match[2] in ("every", "mtbf") and match[3] == "shape"):
+        return ""
+
+    (shape,) = numbers
+    if shape == 1:
+        return "random"
+    return "early failure" if shape < 1 else "wear-out"
+
+
+def name_subject(name: str, old: str, new: str) -> str:
+    """Name a setting's new value, as the subject of a sentence."""
     if name.startswith(_SITE_OF):
-        return [f"Moving {name.removeprefix(_SITE_OF)} to {new}"]
+        return f"Moving {name.removeprefix(_SITE_OF)} to {new}"
     if name == _SCALE:
-        return [
-            f"Multiplying all failure rates by {new}",
-            f"Failure rate \N{MULTIPLICATION SIGN} {new}",
-        ]
+        return f"Multiplying all failure rates by {new}"
     if name == _RECONNECT and new in _RECONNECT_LABELS:
-        return [f"Letting {_RECONNECT_LABELS[new]}"]
-
-    noun, has_owner, owner = name.partition(" of ")
-    is_number = new[:1].isdigit()
-    if not is_number:
-        in_full = f"Setting {as_noun(name)} to {quote_label(new)}"
-        return [in_full, capitalise_first(f"{as_noun(noun)} “{new}”")]
-    if name == _SWITCHOVER_INTERVAL:
-        return [f"Switching every {new}"]
-    if name.endswith(_KEYS["pings"]):
-        return [f"Using {new} {'ping' if new == '1' else 'pings'}"]
-
-    plain = f"{name} {new}"
-    if name in _PHRASES.values():
-        plain = capitalise_first(plain)
-    elif noun == "MTBF":
-        plain = f"An MTBF of {new} for {owner}"
-    elif has_owner:
-        plain = capitalise_first(f"{noun} {new} of {owner}")
+        return f"Letting {_RECONNECT_LABELS[new]}"
 
     numbers = parse_numeric_values([old, new])
     if numbers is None or name.endswith("version"):
-        return [plain]
+        return f"Setting {_as_noun(name)} to {quote_label(new)}"
 
     old_number, new_number = numbers
-    verb = "Increasing" if new_number > old_number else "Reducing"
-    return [f"{verb} {as_noun(name)} to {new}", plain]
+    return f"{'Increasing' if new_number > old_number else 'Reducing'} {_as_noun(name)} to {new}"
 
 
 def describe_value(name: str, value: str) -> str:
@@ -170,6 +162,6 @@ def name_rate(name: str) -> str:
     return "failure rate" if name == _SCALE else name
 
 
-def as_noun(name: str) -> str:
+def _as_noun(name: str) -> str:
     """Return a setting's name as it stands within a sentence."""
     return f"“{name}”" if name == _RECONNECT else f"the {name}"

@@ -52,9 +52,13 @@ _OVERHANG_EMS: Final = 0.9
 
 
 class LabelPlacer:
-    """The occupied places of a panel. Create it after the layout is final."""
+    """The occupied places of a panel. Create it after the layout is final.
 
-    def __init__(self, ax: Axes) -> None:
+    With ``above``, a single line has its values above their intervals, where there is room.
+    """
+
+    def __init__(self, ax: Axes, *, above: bool = False) -> None:
+        self._above = above
         self._ax = ax
         self._em_px = em_px(ax)
         self._curves = [line for line in ax.lines if line.get_gid() == "curve"]
@@ -91,7 +95,8 @@ class LabelPlacer:
         x, y = point
         gaps_px = [other_y - y for other_y in self._list_other_heights(line, x)]
         nearest_px = min(gaps_px, key=abs, default=0.0)
-        places = [*_BESIDE, *self._list_bar_ends(point)]
+        ends = list(self._list_bar_ends(point))
+        places = [*ends[:1], *_BESIDE, *ends] if self._above else [*_BESIDE, *ends]
         return sorted(places, key=lambda side: side.up_ems * nearest_px > 0)
 
     def _list_bar_ends(self, point: np.ndarray) -> Iterator[_Side]:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.figures.labels import summary_names
 from sengu.experiments.figures.parameter_names import name_value
-from sengu.experiments.study.analysis.sweep.labels import label_name
+from sengu.experiments.study.analysis.sweep.labels import HYPOTHETICAL, label_name
 from sengu.experiments.study.analysis.sweep.metrics import STILL_DOWN
 
 if TYPE_CHECKING:
@@ -26,6 +26,7 @@ class NamedPoint(NamedTuple):
         is_current: whether it is the unchanged design of a sweep.
         is_reference: whether the changes of the others count from it.
         has_other_rates: whether a swept rate is not the profile's own.
+        is_hypothetical: whether the real programs do not offer its settings.
         stays_down: whether its values leave users down when a master's host dies.
     """
 
@@ -37,6 +38,7 @@ class NamedPoint(NamedTuple):
     stays_down: bool = False
     has_other_rates: bool = False
     is_reference: bool = False
+    is_hypothetical: bool = False
 
     def label(self, *, in_group: bool = False) -> str:
         """Return the name with its marks; ``in_group`` if the figure shows the group."""
@@ -44,6 +46,8 @@ class NamedPoint(NamedTuple):
         marks = []
         if self.is_current and (in_group or not self.has_other_rates):
             marks.append("current")
+        if self.is_hypothetical:
+            marks.append(HYPOTHETICAL)
         if self.stays_down:
             marks.append(STILL_DOWN)
         return f"{label} ({', '.join(marks)})" if marks else label
@@ -89,6 +93,7 @@ def name_sweep_points(
             is_current=settings.items() <= record.current.items(),
             is_reference=swept not in record.marks,
             has_other_rates=has_other_rates,
+            is_hypothetical=not record.hypothetical.isdisjoint(swept.values.items()),
             stays_down=record.leaves_users_down(swept),
         )
         points.append(point)

@@ -25,6 +25,7 @@ spec_json       spec.json, the study's inputs; serialization: its designs and pr
 chunk_files     the finished chunks of an unfinished study
 stored_years    StoredYears: the tables and summaries of a complete study
 swept_parts     the stores and hosts that a sweep touches; failover_outages: trials of their loss
+losses          the hosts and sites whose loss a design survives
 context         what an answer needs beyond the tables, such as a sweep's current values
 result          StudyResult: the estimates of a study, with its years and its context
 version         sengu's version; version_check: whether it reproduces stored results

@@ -21,6 +21,7 @@ from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.analysis.loads import Balance
 from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.failover_outages import FailoverOutages
+from sengu.experiments.study.losses import Losses
 from sengu.experiments.study.spec_json import SPEC
 from sengu.experiments.study.storage import CONTEXT, read_json_object, skip_if_read_only
 from sengu.models.base.spec.remarks import warn_once
@@ -36,6 +37,7 @@ class StudyContext:
         metrics: for a sweep, the requested metrics, as ``--metric`` names them.
         needs_outages: whether ``outages`` are still to be measured.
         outages: for a sweep or a comparison, the outage per failover at each point.
+        losses: for a comparison, what the loss of each host and site does to each design.
         needs_loads: whether ``loads`` are still to be measured.
         loads: for a sweep of the annual model, the load on the instances at each point.
         base: for a sweep, the name of its design.
@@ -48,6 +50,7 @@ class StudyContext:
     metrics: tuple[str, ...] = ()
     needs_outages: bool = False
     outages: FailoverOutages | None = None
+    losses: Mapping[str, Losses] = field(default_factory=dict)
     needs_loads: bool = False
     loads: tuple[Balance, ...] = ()
     base: str = ""
@@ -70,6 +73,8 @@ def save_context(directory: Path, context: StudyContext) -> None:
         values = asdict(context)
         if context.outages is not None:
             values["outages"] = _write_outages(context.outages)
+        if not context.losses:
+            del values["losses"]
         values["checksum"] = _compute_checksum(directory, values)
         with atomic_replace(directory / CONTEXT, synced=True) as path:
             path.write_text(json.dumps(values) + "\n")
@@ -94,6 +99,7 @@ def read_context(directory: Path) -> StudyContext:
         metrics=tuple(map(_migrate_metric, values["metrics"])),
         needs_outages=values["needs_outages"],
         outages=_read_outages(values["outages"]),
+        losses={name: Losses(*lists) for name, lists in values.get("losses", {}).items()},
         needs_loads=values.get("needs_loads", False),
         loads=tuple(map(_read_balance, values.get("loads", ()))),
         base=values.get("base", ""),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import ClassVar, Final, Literal
 
 from sengu.models.base.spec.base import (
@@ -38,6 +39,7 @@ class ConsulTemplateSpec(StrictModel):
     """consul-template, which renders Consul's catalogue into the hosts file."""
 
     kind: ClassVar[str] = "consul-template"
+    hypothetical: ClassVar[Mapping[str, str]] = {"order": "consul-template"}
     version: Version = "0.39"
     """The version, 0.10.0 (as in the talk) or 0.39.1. It determines error handling, stale reads and
     how `wait` works.

@@ -92,6 +92,9 @@ class MysqlFailoverSpec(StrictModel):
     """The options of one mysqlfailover process. Servers are identified by their host."""
 
     kind: ClassVar[str] = "mysqlfailover"
+    hypothetical: ClassVar[Mapping[str, str]] = dict.fromkeys(
+        ("connector_timeout", "pings", "ping_wait"), "mysqlfailover"
+    )
     tunable: ClassVar[Mapping[str, tuple[str, str]]] = {
         "interval": ("5s", "1min"),
     }

@@ -3,7 +3,7 @@
 import math
 from abc import abstractmethod
 from itertools import pairwise
-from typing import TYPE_CHECKING, Final, Protocol
+from typing import TYPE_CHECKING, Final, Protocol, runtime_checkable
 
 from sengu.sim.clock import from_seconds
 
@@ -15,6 +15,7 @@ MAX_DURATION_S: Final = 1e18
 """Upper limit of parameters and draws, in seconds. The age of the universe is 4e17 s."""
 
 
+@runtime_checkable
 class Distribution(Protocol):
     """The distribution of a non-negative duration, in seconds."""
 

@@ -5,13 +5,14 @@ from math import hypot
 
 import numpy as np
 
+from sengu.experiments.conclusion.headline import Panels
+from sengu.experiments.conclusion.judging import conclude
+from sengu.experiments.conclusion.text import word_conclusion
 from sengu.experiments.figures.alternatives import choose_default_panels
-from sengu.experiments.figures.choice_title import title_sweep
-from sengu.experiments.figures.claim import Panels
+from sengu.experiments.figures.choice_title import FigureNames, build_title
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.analysis.sweep.changes import SweptPoints
-from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE
 from sengu.experiments.study.failover_outages import FailoverOutages
 from sengu.experiments.study.spec_json import parse_point_name
@@ -41,6 +42,9 @@ class GivenEstimates:
     def paired_years(self, points, metric):
         return None
 
+    def measure_stuck_shares(self):
+        return {}
+
 
 def given_sweep(names, means, *, error=0.1, staying_down=(), other_fatal_hosts=None, **options):
     """Return a sweep with a list of means for each metric; ``error`` is their relative error."""
@@ -61,7 +65,19 @@ def given_sweep(names, means, *, error=0.1, staying_down=(), other_fatal_hosts=N
 
 
 def title_of_sweep(sweep, metrics=(), words=None):
-    """Return the title of a sweep's figure of these metrics, or of its default panels."""
-    record = judge_sweep(sweep, metrics)
-    panels = Panels(metrics or choose_default_panels(sweep, record), are_chosen=bool(metrics))
-    return title_sweep(record, panels, words or {name: name for name in record.parameters})
+    """Return the title of a figure of these metrics, or of its default panels, on one line."""
+    conclusion = conclude(sweep, metrics)
+    panels = Panels(metrics or choose_default_panels(sweep, conclusion), are_chosen=bool(metrics))
+    names = FigureNames(conclusion, {name: (words or {}).get(name, name) for name in sweep.names})
+    title = build_title(conclusion, names, panels, sweep.summaries)
+    return title._replace(text=title.text.replace("\n", " "))
+
+
+def list_sentences(sweep):
+    """Return the headline of a conclusion, a line for each field, and its remarks."""
+    statement = word_conclusion(conclude(sweep))
+    lines = [statement.headline] if statement.headline else []
+    if statement.fields:
+        lines.append(f"With {statement.comparison}:")
+    lines += [f"{label}: {'; '.join(facts)}." for label, facts in statement.fields.items()]
+    return [*lines, *statement.remarks]

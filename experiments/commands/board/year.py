@@ -14,8 +14,8 @@ from sengu.experiments.api.annual_table import (
     write_mean,
 )
 from sengu.experiments.api.prices import list_paid_hosts
+from sengu.experiments.conclusion.facts import describe_difference
 from sengu.experiments.decisions.recommendation import recommend
-from sengu.experiments.decisions.recommendation_reasons import describe_difference
 from sengu.experiments.results.estimate_text import write_probability
 from sengu.experiments.results.formatting import (
     format_seconds,

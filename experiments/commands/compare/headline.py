@@ -1,28 +1,31 @@
-"""The annual table of a comparison, in which clear differences are marked."""
+"""The annual table of a comparison, in which clear differences are marked, and its conclusion."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
+from sengu.experiments.api.fields import Field, format_fields, format_heading
 from sengu.experiments.api.year_table import describe_intervals, read_summary, year_table
 
 if TYPE_CHECKING:
     from rich.table import Table
 
-    from sengu.experiments.decisions.recommendation import Recommendation
+    from sengu.experiments.conclusion.record import Choice
+    from sengu.experiments.conclusion.text import Statement
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.analysis.paired_comparison import Ranking
 
 
 def format_comparison(
-    ranking: Ranking, summaries: Sequence[DesignSummary], advice: Recommendation
+    ranking: Ranking, summaries: Sequence[DesignSummary], choices: Sequence[Choice]
 ) -> Iterator[Table | str]:
     """Yield the table of the designs of a ranking, and its legend."""
     clearly_worse: set[tuple[str, str]] = set()
-    for (_, worse_design), metrics in advice.clear.items():
-        for metric in metrics:
-            clearly_worse.add((worse_design, metric.word))
+    for choice in choices:
+        if choice.advice and choice.profile == ranking.profile:
+            for (_, worse_design), metrics in choice.advice.clear.items():
+                clearly_worse.update((worse_design, metric.word) for metric in metrics)
 
     columns = {}
     for summary in summaries:
@@ -39,6 +42,17 @@ def format_comparison(
     if clearly_worse:
         legend += " * Clearly above another design."
     yield legend
+
+
+def format_statement(statement: Statement, causes: Sequence[str] = ()) -> Iterator[str]:
+    """Yield the conclusion of a comparison or a sweep, with the ``causes`` of its differences."""
+    if statement.headline:
+        yield format_heading(f"Conclusion: {statement.headline}")
+    if statement.fields:
+        fields = [Field(label, facts) for label, facts in statement.fields.items()]
+        yield f"With {statement.comparison}:"
+        yield from format_fields([*fields, Field("Cause", causes)], indent=2)
+    yield from statement.remarks
 
 
 def _mark(cell: str) -> str:

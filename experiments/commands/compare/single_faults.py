@@ -8,19 +8,20 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.progress import emit, show_phase
 from sengu.experiments.commands.compare.commits import describe_commit_latency
-from sengu.experiments.commands.compare.survival import Resilience
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.fixes.assessment import assess_faults
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.tables.comparison import list_differing_lines, warn_of_threshold
 from sengu.experiments.fmea.tables.outcome_rows import DesignTrials
 from sengu.experiments.fmea.tables.outcome_table import tabulate_outcomes
+from sengu.experiments.study.losses import Losses
 from sengu.experiments.study.worker_map import worker_map
 
 if TYPE_CHECKING:
     from rich.table import Table
 
     from sengu.experiments.api.designs import Design
+    from sengu.experiments.fmea.verdict.survival import Survival
     from sengu.experiments.study.execution import Execution
     from sengu.experiments.study.plan import Study
 
@@ -31,7 +32,7 @@ class FaultContrast:
 
     sentences: list[str] = field(default_factory=list)
     parts: list[Table | str] = field(default_factory=list)
-    resilience: dict[str, Resilience] = field(default_factory=dict)
+    losses: dict[str, Losses] = field(default_factory=dict)
 
     def simulate(self, loaded: Sequence[Design], study: Study, execution: Execution) -> None:
         """Simulate the single faults of a study's designs, and print the result at once."""
@@ -47,7 +48,7 @@ class FaultContrast:
                 evaluator = FixEvaluator(design, map_over, outcomes[name], profile=profile)
                 survival = assess_faults(evaluator).verdict.survival
                 columns[name] = DesignTrials(evaluator, survival)
-                self.resilience[name] = Resilience.of(survival)
+                self.losses[name] = read_losses(survival)
             table = tabulate_outcomes(columns)
 
         remarks = [*warn_of_threshold(table), *describe_commit_latency(specs)]
@@ -55,3 +56,14 @@ class FaultContrast:
 
         self.parts += [table.format(), *remarks]
         emit(*self.parts)
+
+
+def read_losses(survival: Survival) -> Losses:
+    """Read the verdict on a design's losses, in any placement of the masters."""
+    design = survival.design
+    fatal = [*survival.fatal_targets.hosts, *survival.fatal_targets.sites]
+    hosts, sites = survival.list_targets(survival.unsurvived)
+
+    unsurvived = {*fatal, *hosts, *sites}
+    survived = [each for each in (*design.hosts, *design.sites) if each not in unsurvived]
+    return Losses(fatal=fatal, survived=survived)

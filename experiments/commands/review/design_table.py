@@ -16,7 +16,6 @@ from sengu.experiments.commands.review.annual_figures import (
     measure,
 )
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
-from sengu.experiments.phrases import QUOTED
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     SPLIT_BRAIN_RISK,
@@ -116,8 +115,7 @@ def _list_cells(review: Review, name: str, profile: str, hosts: int) -> Iterator
     clear = advice.clear if advice else {}
 
     def list_beaten(metric: Metric) -> list[str]:
-        pairs = {rival: (QUOTED.format(name), QUOTED.format(rival)) for rival in review.designs}
-        return [rival for rival, pair in pairs.items() if metric in clear.get(pair, ())]
+        return [rival for rival in review.designs if metric in clear.get((name, rival), ())]
 
     yield DesignCell(measure(review, year, DOWNTIME), downtime, list_beaten(DOWNTIME))
     yield DesignCell(bad_year_value, build_bad_year(year), list_beaten(WORST_YEAR))

@@ -15,12 +15,14 @@ from sengu.experiments.api.designs import Design, apply_change, get_display_titl
 from sengu.experiments.api.profile_targets import fit_profile
 from sengu.experiments.api.progress import print_status, show_phase, show_status
 from sengu.experiments.api.studies import simulate_study
+from sengu.experiments.commands.compare.single_faults import read_losses
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.faults.search.preview import Preview, preview
 from sengu.experiments.commands.review.gains import select_milestones
 from sengu.experiments.commands.run.answer import Results
-from sengu.experiments.decisions.lead import loses_failover
-from sengu.experiments.decisions.recommendation import Recommendation, recommend
+from sengu.experiments.conclusion.judging import conclude
+from sengu.experiments.conclusion.record import Conclusion
+from sengu.experiments.decisions.recommendation import Recommendation
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
 from sengu.experiments.fixes.advice import add_details, plan_changes
 from sengu.experiments.fixes.assessment import assess_design, assess_faults
@@ -32,15 +34,17 @@ from sengu.experiments.fmea.findings.finding import SHOWN, Finding
 from sengu.experiments.fmea.tables.outcome_rows import DesignTrials, list_example_cases
 from sengu.experiments.fmea.tables.outcome_table import OutcomeTable, tabulate_outcomes
 from sengu.experiments.fmea.trials.survey import load_operators
+from sengu.experiments.fmea.verdict.survival import Survival
 from sengu.experiments.fmea.verdict.verdict import DesignVerdict
-from sengu.experiments.phrases import QUOTED
 from sengu.experiments.results.metrics import WEIGHTED_HARM
 from sengu.experiments.simulation.maps import map_nested
 from sengu.experiments.simulation.trials.trial import TrialConfig
 from sengu.experiments.study.analysis.model_estimates import ModelEstimates
+from sengu.experiments.study.analysis.sweep.changes import SweptPoints
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.claiming import claim_directory
 from sengu.experiments.study.context import StudyContext
+from sengu.experiments.study.failover_outages import FailoverOutages
 from sengu.experiments.study.plan import DEFAULT_YEARS
 from sengu.experiments.study.worker_map import worker_map
 from sengu.sim.clock import parse_duration, to_seconds
@@ -96,7 +100,7 @@ class Review:
         years: the number of runs of each design and profile in that study.
         designs: the single-fault results, by design.
         annual: the annual estimate, by (design, profile); the source of all headline means.
-        recommendations: the recommendation under each profile; empty for a single design.
+        conclusion: the choice between the designs; None for a single design.
         subject: the design whose findings are shown: see `_choose_subject`.
         findings: the subject's top findings.
         scenes: the scene that shows the harm of each of these findings; None if none can.
@@ -116,7 +120,7 @@ class Review:
     years: int
     designs: Mapping[str, DesignReview]
     annual: Mapping[tuple[str, str], YearlyTotal]
-    recommendations: Mapping[str, Recommendation]
+    conclusion: Conclusion | None
     subject: str
     variations: Mapping[str, StudyResult]
     evaluator: FixEvaluator
@@ -133,6 +137,12 @@ class Review:
     def profiles(self) -> dict[str, ProfileSpec]:
         """The profiles by name."""
         return _collect_profiles(self.plan)
+
+    @property
+    def recommendations(self) -> dict[str, Recommendation]:
+        """The pairwise evidence under each profile; empty for a single design."""
+        choices = self.conclusion.choices if self.conclusion else ()
+        return {choice.profile: choice.advice for choice in choices if choice.advice}
 
     @property
     def first_profile(self) -> str:
@@ -180,8 +190,8 @@ def run_review(
     profiles = _collect_profiles(plan)
     with worker_map(execution.workers, execution.dask) as map_over:
         annual = stored.estimates.totals or _estimate_years(specs, profiles, plan, map_over)
-    recommendations = _recommend(stored, annual, _list_unsafe(surveys, specs))
-    subject = _choose_subject(annual, recommendations)
+    conclusion = _conclude(stored, annual, surveys) if len(specs) > 1 else None
+    subject = _choose_subject(annual, conclusion)
 
     first_profile = plan.study.points[0].profile_name
     designs = {}
@@ -197,7 +207,7 @@ def run_review(
         years=years,
         designs=designs,
         annual=annual,
-        recommendations=recommendations,
+        conclusion=conclusion,
         subject=subject,
         evaluator=surveys[subject].evaluator,
         findings=findings,
@@ -262,7 +272,7 @@ class _FaultSurvey(NamedTuple):
     """The outcomes of a design's single faults, before the annual estimate has ranked them."""
 
     evaluator: FixEvaluator
-    fatal_hosts: Sequence[str]
+    survival: Survival
 
 
 def _survey_faults(plan: PagePlan, name: str, execution: Execution) -> _FaultSurvey:
@@ -277,7 +287,7 @@ def _survey_faults(plan: PagePlan, name: str, execution: Execution) -> _FaultSur
 
     if not verdict.is_sound:  # The annual estimate may still find a flaw.
         print_status(f"{name}: {verdict.summary}")
-    return _FaultSurvey(evaluator, verdict.survival.fatal_targets.hosts)
+    return _FaultSurvey(evaluator, verdict.survival)
 
 
 def _review_design(
@@ -370,49 +380,40 @@ def _estimate_changed(
     return ChangedDesign(spec, annual)
 
 
-def _list_unsafe(surveys: Mapping[str, _FaultSurvey], specs: Mapping[str, DesignSpec]) -> list[str]:
-    """Return the designs that lose a failover which the first one has."""
-    first, *others = surveys
-    fatal = {name: survey.fatal_hosts for name, survey in surveys.items()}
-    return [
-        name for name in others if loses_failover(fatal[name], fatal[first], specs[first].hosts)
-    ]
-
-
-def _recommend(
-    stored: StudyResult, annual: Mapping[tuple[str, str], YearlyTotal], unsafe: Sequence[str]
-) -> dict[str, Recommendation]:
-    """Return the recommendation under each profile, based on the figures that the page shows.
+def _conclude(
+    stored: StudyResult,
+    annual: Mapping[tuple[str, str], YearlyTotal],
+    surveys: Mapping[str, _FaultSurvey],
+) -> Conclusion:
+    """Return the choice between the designs, based on the figures that the page shows.
 
     With ``--decide``, it is based on the whole years of the sequential test instead.
     """
     decided = stored.stopping.decision_metric if stored.stopping else None
     estimates = stored.estimates if decided else ModelEstimates(annual, stored.long_split_brain_s)
+    fatal_hosts = {name: survey.survival.fatal_targets.hosts for name, survey in surveys.items()}
 
-    points_by_profile: dict[str, list[tuple[str, str]]] = {}
-    for summary in stored.estimates.summaries:
-        if summary.runs or not decided:
-            points_by_profile.setdefault(summary.profile, []).append(summary.point)
-
-    return {
-        profile: recommend(estimates, points, decided, name=QUOTED, unsafe=unsafe)
-        for profile, points in points_by_profile.items()
-        if len(points) > 1
-    }
+    points = SweptPoints(
+        estimates,
+        [summary for summary in estimates.summaries if summary.runs or not decided],
+        outages=FailoverOutages("", {}, fatal_hosts),
+        inputs={point.design_name: point for point in stored.points},
+        losses={name: read_losses(survey.survival) for name, survey in surveys.items()},
+        profiles={point.profile_name: point.profile for point in stored.points},
+    )
+    return conclude(points, decided=decided)
 
 
 def _choose_subject(
-    annual: Mapping[tuple[str, str], YearlyTotal], recommendations: Mapping[str, Recommendation]
+    annual: Mapping[tuple[str, str], YearlyTotal], conclusion: Conclusion | None
 ) -> str:
-    """Return the recommended design, or else the one with the least weighted harm."""
+    """Return the design that leads, or else the one with the least weighted harm."""
+    if conclusion and conclusion.leader:
+        return conclusion.leader.name
+
     harm_s = defaultdict[str, float](float)
     for (name, _), year in annual.items():
         harm_s[name] += year.mean_of(WEIGHTED_HARM)
-
-    recommended = {advice.design for advice in recommendations.values()}
-    for name in harm_s:
-        if recommended == {QUOTED.format(name)}:  # under every profile
-            return name
     return min(harm_s, key=lambda name: harm_s[name])
 
 

@@ -19,6 +19,7 @@ from sengu.experiments.commands.run.metric_names import (
     require_stores,
     split_metrics,
 )
+from sengu.experiments.conclusion.facts import describe_total_risk
 from sengu.experiments.figures.alternatives import Alternatives, select_points
 from sengu.experiments.figures.captions import Captions
 from sengu.experiments.figures.cause_names import name_causes
@@ -51,9 +52,6 @@ from sengu.experiments.study.analysis.comparison_table import confidence_levels
 from sengu.experiments.study.analysis.loads import measure_balances
 from sengu.experiments.study.analysis.paired_comparison import Ranking
 from sengu.experiments.study.analysis.sweep.changes import SweptPoints
-from sengu.experiments.study.analysis.sweep.conclusion import (
-    describe_total_risk,
-)
 from sengu.experiments.study.analysis.sweep.grid import parse_numeric_values
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.analysis.sweep.labels import collect_values
@@ -189,7 +187,11 @@ def _draw_nines(study: StoredStudy, target: PlotTarget) -> Axes:
         shown.metrics,
         title=title.text,
         subtitle=title.subtitle,
-        notes=[*notes, shown.sample.size],
+        notes=[
+            *shown.notes,
+            *notes,
+            _describe_swept_sample(study) if shown.record else study.sample.size,
+        ],
         grow=target.is_resizable,
     )
 
@@ -219,7 +221,6 @@ def _measure_panels(study: StoredStudy, names: str) -> tuple[StoredStudy, list[M
 
 def _draw_differences(study: StoredStudy, target: PlotTarget) -> Axes:
     from sengu.experiments.figures.differences import plot_differences
-    from sengu.experiments.figures.sample_text import describe_study
 
     metric = _resolve_harm(study, "differences")
     points = _select_finished(study)
@@ -231,7 +232,7 @@ def _draw_differences(study: StoredStudy, target: PlotTarget) -> Axes:
     return plot_differences(
         by_harm[metric],
         target.axes(),
-        sample=describe_study(study.finished_summaries),
+        sample=Alternatives(study, points).add_cautions(study.sample),
         caveat=" ".join(_describe_other_winners(by_harm[metric], by_harm.values())),
         fatal=list(filter(points.leaves_users_down, designs)),
         grow=target.is_resizable,
@@ -281,6 +282,7 @@ def _draw_ccdf(study: StoredStudy, target: PlotTarget) -> Axes:
     sample = study.sample
     if study.result.estimates.totals:
         sample = sample._replace(size=f"The years are drawn from {sample.size}")
+    sample = Alternatives(study, points).add_cautions(sample)
     return plot_exceedance(downtime, target.axes(), sample, target.is_resizable)
 
 
@@ -313,7 +315,7 @@ def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
         names=name_causes([point.profile for point in study.result.points])
         if by == "cause"
         else {},
-        sample=shown.sample,
+        sample=shown.add_cautions(study.sample),
         grow=target.is_resizable,
     )
 
@@ -341,7 +343,7 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
         named_points=title.points,
         subtitle=" ".join(part for part in (subtitle, choice.note) if part),
         names=name_swept(study.document, parameters),
-        definitions=[*definitions, *describe_total_risk(record, metrics)],
+        definitions=[*shown.notes, *definitions, *describe_total_risk(record, metrics)],
         sample=_describe_swept_sample(study),
         footnote=choice.footnote,
         legend=choice.legend,
@@ -439,7 +441,7 @@ def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
         title=title.text,
         subtitle=title.subtitle,
         names=name_swept(study.document, parameters),
-        sample=_describe_swept_sample(study),
+        sample=" ".join([*shown.notes, _describe_swept_sample(study)]),
     )
 
 
@@ -480,8 +482,8 @@ def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
             dominated.add(summary.point)
 
     title = shown.title
-    sample = shown.sample
-    notes = [*define_metrics(shown.points, [metric]), sample.size]
+    sample = study.sample
+    notes = [*shown.notes, *define_metrics(shown.points, [metric]), sample.size]
     return plot_pareto(
         shown.named,
         hosts,

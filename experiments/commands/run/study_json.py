@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.api.estimate_json import interval_to_json, point_to_json
@@ -47,8 +47,13 @@ def points_to_json(
     references: Mapping[Point, DesignSummary],
     differences: Sequence[Difference],
     slo_verdicts: Sequence[Promise],
+    hypothetical: Mapping[str, Iterable[str]],
 ) -> list[dict[str, Any]]:
-    """Return the entry of each point; ``paths`` are those of the swept parameters."""
+    """Return the entry of each point.
+
+    ``paths`` are those of the swept parameters, and ``hypothetical`` those of each design's
+    settings that the real programs do not offer.
+    """
     stages = result.estimates.estimate_stages()
     faults = result.estimates.list_fault_costs()
 
@@ -58,6 +63,8 @@ def points_to_json(
         entry = point_to_json(summary, stages.get(point, {}), faults[point])
         for path, text in zip(paths, summary.swept_values.values(), strict=True):
             entry["values"][path] = _read_value(text)
+        if hypothetical.get(summary.design):
+            entry["hypothetical"] = list(hypothetical[summary.design])
         if point in references:
             entry["reference"] = references[point].design
         entries[point] = entry

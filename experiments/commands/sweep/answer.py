@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -16,6 +15,7 @@ from sengu.experiments.api.missing_operators import describe_missing_operators
 from sengu.experiments.api.planning import StudyRequest, build_varied_study, read_variations
 from sengu.experiments.api.progress import Notes
 from sengu.experiments.api.studies import simulate_study
+from sengu.experiments.commands.compare.headline import format_statement
 from sengu.experiments.commands.run.answer import Results, guess_profile
 from sengu.experiments.commands.run.metric_names import (
     find_swept_metric,
@@ -29,6 +29,9 @@ from sengu.experiments.commands.sweep.tables import (
     render_differences,
     render_levels,
 )
+from sengu.experiments.conclusion.facts import describe_fatal_hosts
+from sengu.experiments.conclusion.names import Names
+from sengu.experiments.conclusion.text import word_conclusion
 from sengu.experiments.figures.plot_options import PlotOptions, join_metrics
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
@@ -41,18 +44,11 @@ from sengu.experiments.study.analysis.loads import (
     render_balances,
 )
 from sengu.experiments.study.analysis.stages import describe_stuck_clients
-from sengu.experiments.study.analysis.sweep.conclusion import (
-    conclude,
-    describe_always_fatal,
-    describe_effect,
-    describe_fatal_values,
-)
 from sengu.experiments.study.analysis.sweep.grid import (
     combinations,
     label,
     name_parameters,
 )
-from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     LOAD_METRICS,
@@ -165,27 +161,16 @@ def _needs_loads(study: Study, metrics: Sequence[Metric]) -> bool:
 class Sweep(Results):
     """The results of a sweep, with a conclusion."""
 
-    @cached_property
+    @property
     def _record(self) -> SweepRecord:
         """The estimates, and which of their differences are clear."""
-        return judge_sweep(self._sweep, self._metrics)
+        assert self._decision.sweep is not None
+        return self._decision.sweep
 
     @property
     def _base(self) -> str:
         """The name of the design; before 0.11.0, a study did not record it."""
         return self._stored.context.base or "sweep"
-
-    @property
-    def conclusion(self) -> str:
-        """The best value and the clear effects, in words; empty if nothing can be said."""
-        if self._stored.known_errors:
-            return " ".join(self._stored.known_errors)
-        return " ".join(paragraph.strip() for paragraph in conclude(self._record))
-
-    @property
-    def best(self) -> str | None:
-        """The row that `sengu.compare` would recommend, at the current rates; None if none is."""
-        return None if self._stored.known_errors else self._record.best
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the tables, the conclusion, and explanatory notes."""
@@ -219,14 +204,9 @@ class Sweep(Results):
             yield from self._render_main_table()
         yield ""
 
-        paragraphs = describe_fatal_values(self._record)
-        if has_effect:
-            paragraphs += describe_effect(self._record) or [self._describe_no_effect()]
-            paragraphs[0] = f"Conclusion: {paragraphs[0]}"
         if not stored.known_errors:  # Otherwise their warning replaces the conclusion.
-            yield from paragraphs
+            yield from self._conclude(has_effect=has_effect)
             yield from ineffective.values()
-            yield from describe_always_fatal(self._record)
 
         for metric in self._metrics:
             is_risk_of_store = metric.store and metric.total == SPLIT_BRAIN_RISK
@@ -237,6 +217,16 @@ class Sweep(Results):
             yield from describe_mistakes(point.profile for point in stored.points)
         yield from stored.describe_methods()
         yield from describe_study_latent_faults(stored.points)
+
+    def _conclude(self, *, has_effect: bool) -> Iterable[str]:
+        """Return the conclusion; if no parameter has an effect, only the hosts that are fatal."""
+        decision = self._decision
+        if not has_effect:
+            return describe_fatal_hosts(decision, Names(decision), told=None)
+
+        statement = word_conclusion(decision)
+        headline = statement.headline or self._describe_no_effect()
+        return format_statement(statement._replace(headline=headline))
 
     def _render_main_table(self) -> Iterable[Table | str]:
         title = f"An average year of {self._base} under {self._sweep.summaries[0].profile}"
@@ -283,4 +273,4 @@ class Sweep(Results):
         return choose_columns(self._sweep, self._metrics)
 
     def _conclusion_to_json(self) -> dict[str, object]:
-        return {"best": self.best, "text": self.conclusion}
+        return self._decision_to_json()

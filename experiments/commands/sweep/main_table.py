@@ -10,9 +10,9 @@ from sengu.experiments.phrases import capitalise_first, join_words
 from sengu.experiments.results.block_table import BlockTable
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.formatting import format_seconds
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WORST_YEAR, Metric
 from sengu.experiments.results.number_table import MAX_ROWS_WITH_INTERVALS
-from sengu.experiments.study.analysis.sweep.labels import format_values
+from sengu.experiments.study.analysis.sweep.labels import HYPOTHETICAL, format_values
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     OVERLOAD,
@@ -38,14 +38,16 @@ _MAX_HEADING: Final = 12
 def format_main_table(record: SweepRecord, sweep: SweptPoints) -> Iterator[Table | str]:
     """Yield the table, a line for each further metric that matters, and the legend.
 
-    The columns are downtime, the other harms that occurred, the risk of each swept store, and the
-    metrics that the user asked for. A side metric has one line below the table instead.
+    The columns are downtime, the other harms that occurred, the risk of each swept store, the bad
+    year if a distribution is swept, and the metrics that the user asked for. A side metric has one
+    line below the table instead.
     """
     harms = [metric for metric in FOUR_HARMS if metric == DOWNTIME or record.is_seen(metric)]
     columns = list(harms)
     if SPLIT_BRAIN_RISK in harms:
         columns += record.store_risks
-    for metric in record.asked:
+    tails = [WORST_YEAR] if sweep.varies_distribution else []
+    for metric in (*tails, *record.asked):
         if record.is_measured(metric) and metric not in columns:
             columns.append(metric)
 
@@ -92,17 +94,24 @@ def _list_rows(record: SweepRecord, columns: Sequence[Metric]) -> Iterator[list[
             is_current = (
                 condition == format_values(rates) and rates.items() <= record.current.items()
             )
-            yield [f"with {condition} (current)" if is_current else f"with {condition}"]
+            remark = " (current)" if is_current else ""
+            _, *others = record.read_settings(points[0]).items()
+            if not record.hypothetical.isdisjoint(others):
+                remark = f" ({HYPOTHETICAL})"
+            yield [f"with {condition}{remark}"]
         for point in points:
             cells = [_format_cell(record, point, amounts) for amounts in formats]
             yield [_label_row(record, point), *cells]
 
 
 def _label_row(record: SweepRecord, point: SweepPoint) -> str:
-    label = point.values[record.settings[0]]
-    if not record.is_current(point):
-        return label
-    return f"{label}\n(current)" if has_intervals(record) else f"{label} (current)"
+    setting = record.settings[0]
+    parts = [point.values[setting]]
+    if record.is_current(point):
+        parts.append("(current)")
+    if (setting, point.values[setting]) in record.hypothetical:
+        parts.append(f"({HYPOTHETICAL})")
+    return ("\n" if has_intervals(record) else " ").join(parts)
 
 
 def _format_cell(record: SweepRecord, point: SweepPoint, amounts: AmountFormat) -> str:

@@ -10,10 +10,10 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import is_unseen, write_probability
-from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK, Metric
+from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK, WORST_YEAR, Metric
 from sengu.experiments.results.number_table import fit_number_table, stacked_cell
 from sengu.experiments.results.scale import Scale
-from sengu.experiments.study.analysis.sweep.labels import format_values, quote_label
+from sengu.experiments.study.analysis.sweep.labels import HYPOTHETICAL, format_values, quote_label
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_LIMIT,
     FAILOVER_OUTAGE,
@@ -58,6 +58,8 @@ def choose_columns(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> list[Met
     a table of its own, so it is a column only on request, at the end.
     """
     candidates = [*asked, *sweep.store_metrics]
+    if sweep.varies_distribution:
+        candidates.append(WORST_YEAR)
     if sweep.outages and len(sweep.outages.seconds) < len(sweep.summaries):
         candidates.append(FAILOVER_OUTAGE)  # Some point does not recover.
     candidates.extend(MEASURED_METRICS)
@@ -146,6 +148,8 @@ def _label_rows(sweep: SweptPoints, points: Sequence[DesignSummary]) -> list[str
     labels = [",\n".join(parameters)]
     for point, values in zip(points, values_by_point, strict=True):
         label = ", ".join(map(quote_label, values.values()))
+        if not sweep.hypothetical_values.isdisjoint(values.items()):
+            label += f" ({HYPOTHETICAL})"
         labels.append(f"{label} (current)" if point.swept_values == sweep.current else label)
     return labels
 

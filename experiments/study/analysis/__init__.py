@@ -4,7 +4,6 @@ annual_estimates.py    the interface to means, risks, percentiles, differences a
 model_estimates.py     its implementation by the annual model; whole_years.py: by whole years
 year_totals.py         the annual harm of each fault in whole years
 paired_comparison.py   designs ranked by their paired differences
-design_choice.py       the recommended design, and its clear differences from the first one
 comparison_table.py    rankings for the terminal and as JSON
 fault_costs.py         the annual cost of each fault
 breakdown.py           each harm by cause, and downtime by stage
@@ -24,5 +23,4 @@ promise.py             the verdict on an SLO: how often a month misses it
 whole_years_slo.py     that verdict from whole years
 annual_slo.py          the same from the annual model's drawn months
 verdict.py             two designs compared by one metric, in the sentences that all commands use
-difference_sources.py  the faults that a difference between two designs comes from
 """

@@ -93,6 +93,8 @@ class StrictModel(BaseModel):
     tunable_values: ClassVar[Mapping[str, tuple[str, ...]]] = {}
     """The only values to try for some tunable fields; other values are equivalent to one of these.
     """
+    hypothetical: ClassVar[Mapping[str, str]] = {}
+    """The fields of which only the default exists, each with the program that lacks the option."""
     write_guards: ClassVar[tuple[str, ...]] = ()
     """The keys that decide whether a server without its peers refuses writes."""
 

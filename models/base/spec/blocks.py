@@ -28,6 +28,16 @@ def iter_blocks(
             yield from iter_blocks(child, (*path, str(number)))
 
 
+def find_hypothetical(design: StrictModel) -> dict[str, str]:
+    """Return the paths of the settings that no real program offers, each with that program."""
+    return {
+        ".".join((*path, file_key(field))): program
+        for path, block in iter_blocks(design)
+        for field, program in block.hypothetical.items()
+        if getattr(block, field) != type(block).model_fields[field].default
+    }
+
+
 @cache_per_design
 def shortest_timeout_ns(design: StrictModel) -> int | None:
     """Return the shortest timeout of a design in ns, or None if it has none."""

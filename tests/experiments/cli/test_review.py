@@ -143,7 +143,7 @@ def test_every_picture_has_alt_text(text: str) -> None:
 
 def test_the_title_names_each_advantage(text: str) -> None:
     """If this fails, the top of the page does not say what the chosen design is better at."""
-    assert read(text).words("h1").startswith("Take “deck-redis-never-moved”: it cuts ")
+    assert read(text).words("h1").startswith("Choose “deck-redis-never-moved”: it cuts ")
     better = text.partition("<dt>Better:</dt>")[2].partition("</dd>")[0]
     assert "split-brain risk from " in better and "lost writes from " in better
     front = extract_main_text(text)

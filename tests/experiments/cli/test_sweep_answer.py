@@ -21,10 +21,8 @@ from sengu.experiments.cli import main
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.spec.provenance import find_provenance, load_shipped_profile
-from sengu.experiments.study.analysis.sweep.conclusion import conclude
-from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.plan import StudyPoint
-from tests.support.given_sweeps import given_sweep
+from tests.support.given_sweeps import given_sweep, list_sentences
 
 TITLE = "$5 <b>shop</b> a_b $x^2$"
 ALONE = {
@@ -74,7 +72,7 @@ def test_the_figure_has_the_numbers_of_the_table(capsys: pytest.CaptureFixture[s
     assert (now - fast, slow - now) == (1, 18)
     assert re.search(r"1min +-1\.0 +[^(]", differences)
     assert re.search(r"20min +\+18 \(!\)", differences)
-    assert "A tie between boot=1min and 120s (current)." in screen
+    assert "Keep boot=120s; no value is clearly better." in screen
     cells = re.findall(r"(?m)^  \w+ +(\d+ min(?: \*)?)", screen)
     assert cells == [f"{fast} min", f"{now} min", f"{slow} min *"]
     assert len(screen.splitlines()) <= 18
@@ -99,9 +97,9 @@ def test_a_profile_has_a_current_value() -> None:
     """If this fails, a rate is compared with the first value, and not with the profile's own."""
     vary = {"profile.faults.power.mtbf": ["180d", "1y"]}
     sweep = sengu.sweep(ALONE, POWER, vary, settings=["hosts.a.boot=1min"], workers=1)
-    assert "With power.mtbf=180d instead of 1y (current): downtime from 1" in sweep.conclusion
+    assert "Worse with 180d instead of 1y (current): downtime from 1" in sweep.conclusion
     title = " ".join(sweep.figure().figure.axes[0].get_title("left").split())
-    assert title == "An MTBF of 180d for power raises downtime from 121 to 246 min a year"
+    assert title == "Reducing the MTBF of power to 180d raises downtime from 121 to 246 min a year"
 
 
 def test_a_timer_shows_the_outage_per_failover() -> None:
@@ -134,8 +132,8 @@ def test_a_best_value_has_the_first_caveat_that_applies(faults, caveat) -> None:
     """If this fails, the shortest timer is recommended under a profile that cannot punish it."""
     vary = {"sentinel.shop.down-after-milliseconds": ["5s", "30s"]}
     conclusion = sengu.sweep(SHOP, {"faults": faults}, vary, workers=1).conclusion
-    assert conclusion.startswith("down-after-milliseconds=5s is best.")
-    assert len(re.findall("Caution|The gain", conclusion)) == bool(caveat)
+    assert conclusion.startswith("Choose down-after-milliseconds=5s: ")
+    assert len(re.findall("Caution: this|The gain", conclusion)) == bool(caveat)
     assert (caveat or "") in conclusion
 
 
@@ -144,7 +142,7 @@ def test_a_gain_from_guessed_rates_is_called_so() -> None:
     shipped = load_shipped_profile("evidence-2026").faults
     guesses = [name for name, fault in shipped.items() if find_provenance(name, fault).is_guess]
     inputs = StudyPoint(
-        "", sengu.design("deck-redis").spec, "", load_shipped_profile("evidence-2026")
+        "", sengu.design("deck-redis").spec, "p", load_shipped_profile("evidence-2026")
     )
     sourced = next(name for name in shipped if name not in guesses)
 
@@ -155,7 +153,7 @@ def test_a_gain_from_guessed_rates_is_called_so() -> None:
             for cause, amount in minutes.items():
                 summary.downtime_by_cause[cause] = Interval(amount, 0, 30, "", 9, 99)
         sweep = replace(sweep, inputs=dict.fromkeys(["x=1", "x=2"], inputs))
-        return " ".join(conclude(judge_sweep(sweep)))
+        return " ".join(list_sentences(sweep))
 
     assert f"comes mostly from guessed rates: {guesses[0]}." in conclude_with(6)
     assert "guessed" not in conclude_with(4)
@@ -165,10 +163,8 @@ def test_a_value_that_prevents_the_failover_is_shown() -> None:
     """If this fails, the length of a trial is passed off as the outage per failover."""
     sweep = sengu.sweep(SHOP, POWER, {"sentinel.shop.quorum": [2, 3]}, workers=1)
     assert sweep.frame["failover_outage_s"].isna().tolist() == [False, True]
-    assert sweep.conclusion.startswith(
-        "With quorum=3, users are still down after 30 min when host a dies. "
-        "quorum=2 (current) is best. With 3 instead of 2 (current): "
-    )
+    assert sweep.conclusion.startswith("Keep quorum=2, since 3 can leave users down. ")
+    assert "Cost: users still down after 30 min if host a is lost." in sweep.conclusion
     assert "over 30 min" in render_text(sweep.details())
 
 
@@ -260,7 +256,7 @@ def test_a_percentile_is_computed_once_and_only_if_read(monkeypatch: pytest.Monk
 
     monkeypatch.setattr(DrawnYears, "_estimate_quantile", record)
     sweep = sengu.sweep(ALONE, POWER, {"hosts.a.boot": ["1min", "20min"]}, workers=1)
-    assert "is best" in str(sweep)
+    assert "Choose boot=1min" in str(sweep)
     assert computed == [0.95, 0.95]  # The rule of `compare` reads the bad year.
 
     assert sweep.frame["downtime_min_p95"].equals(sweep.compare().frame["downtime_min_p95"])

@@ -52,7 +52,10 @@ def test_the_board_and_fixes_count_the_bad_year():
 
 @pytest.mark.parametrize(
     ("boot", "title"),
-    [("10min", "with 10min, downtime rises from 750 to 847 min"), ("3min", "A tie between ")],
+    [
+        ("10min", "since 10min raises downtime from 750 to 847 min"),
+        ("3min", "; no value is clearly better"),
+    ],
 )
 def test_a_sweep_does_not_deny_a_significant_effect(boot, title):
     """A plot would be titled "No significant effect" where `compare` finds one."""

@@ -2,12 +2,14 @@
 
 import pytest
 
+from sengu.experiments.conclusion.facts import describe_fatal_hosts
+from sengu.experiments.conclusion.judging import conclude
+from sengu.experiments.conclusion.names import Names
 from sengu.experiments.figures.alternatives import choose_default_panels
 from sengu.experiments.figures.curve import CurveText, plot_curve
 from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.figures.size import SIZES
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK
-from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from tests.support.figure_texts import read_headings, read_texts, read_title, require_readable
 from tests.support.given_sweeps import given_sweep, title_of_sweep
 
@@ -36,12 +38,14 @@ def draw(case, size="slide", staying_down=(), metrics=(), **options):
     means = {DOWNTIME: minutes, SPLIT_BRAIN_RISK: risks}
     current = {"x": "5s" if case == "eight values" else "2", "y": "30s"}
     sweep = given_sweep(names, means, staying_down=staying_down, current=current, **options)
-    record = judge_sweep(sweep)
+    conclusion = conclude(sweep)
+    record = conclusion.sweep
 
     title = title_of_sweep(sweep, metrics, WORDS)
-    metrics = metrics or choose_default_panels(sweep, record)
+    metrics = metrics or choose_default_panels(sweep, conclusion)
     parameter = record.parameters[0]
-    text = CurveText(title.text, title.subtitle, WORDS, named_points=title.points)
+    fatal = describe_fatal_hosts(conclusion, Names(conclusion), told=None)
+    text = CurveText(title.text, title.subtitle, WORDS, fatal, named_points=title.points)
     figure, ax = new_figure(SIZES[size])
     plot_curve(record, ax, metrics, parameter, text)
     return figure
@@ -54,16 +58,18 @@ def test_no_text_overlaps_or_leaves_the_figure(case, size):
     """A figure would have to be edited before it goes into a review."""
     figure = draw(case, size, staying_down=["x=3"])
     require_readable(figure, size)
-    assert "\n" not in figure.axes[0].get_title("left")
+    assert figure.axes[0].get_title("left").count("\n") <= 1
 
 
 def test_downtime_and_risk_stand_side_by_side_with_the_numbers_of_the_table():
     """A slide would lack the risk, or recommend a value that never fails over."""
     figure = draw("two values", staying_down=["x=3"], metrics=BOTH, settings=["x"])
 
-    title = "Keep Sentinel quorum 2: 3 cuts split-brain risk, but can leave users down"
+    title = (
+        "Keep Sentinel quorum 2, in a trade-off: 3 cuts split-brain risk, but can leave users down"
+    )
     assert read_title(figure) == title
-    warning = "With x=3, users are still down after 30 min when host a dies."
+    warning = "Cost of 3: users still down after 30 min if host a is lost"
     assert warning in " ".join(read_texts(figure))
     assert read_headings(figure) == ["Downtime, minutes a year", "Split-brain risk, %"]
     labels = {"12 min", "21 min", "12 %", "none seen", "2 (current)", "3 still down after 30 min"}

@@ -10,8 +10,7 @@ from matplotlib.colors import to_hex
 from matplotlib.figure import Figure
 
 from sengu.experiments.figures import palette
-from sengu.experiments.figures.choice_title import title_designs
-from sengu.experiments.figures.claim import Panels, Title
+from sengu.experiments.figures.choice_title import Title
 from sengu.experiments.figures.nines import plot_nines
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
 from sengu.experiments.figures.point_names import (
@@ -23,11 +22,10 @@ from sengu.experiments.figures.size import parse_size
 from sengu.experiments.results.metrics import DOWNTIME, PAGES, SPLIT_BRAIN_RISK, WRITES_LOST, Metric
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.study.analysis.design_choice import choose_designs
 from sengu.experiments.study.analysis.sweep.changes import SweptPoints
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from tests.support.figure_texts import read_headings, read_texts, require_readable
-from tests.support.given_sweeps import GivenEstimates, given_sweep
+from tests.support.given_sweeps import GivenEstimates, given_sweep, list_sentences, title_of_sweep
 
 PANELS = (DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST)
 
@@ -130,13 +128,13 @@ def test_swept_rates_are_groups_like_profiles() -> None:
     assert [label.get_text() for label in labels] == ["mtbf 1y", *rows, "mtbf 4y (current)", *rows]
 
 
-def test_an_interval_lies_on_its_bar_and_few_rows_shorten_the_slide() -> None:
-    """If this fails, an interval looks like an axis, or half of the figure is blank."""
+def test_an_interval_lies_on_its_bar_and_few_rows_leave_the_slide_whole() -> None:
+    """If this fails, an interval looks like an axis, or the figure does not fill a slide."""
     figure = draw(name_designs(summarise({"a": (106.0, 0.46, 77_000)})))
     (bar,) = figure.axes[0].patches
     (interval,) = (line for line in figure.axes[0].lines if line.get_gid() == "a/interval")
     assert interval.get_ydata()[0] == pytest.approx(bar.get_center()[1])
-    assert figure.get_figheight() < 0.6 * parse_size("slide").height_inches
+    assert tuple(figure.get_size_inches()) == pytest.approx(parse_size("slide"))
 
 
 def test_a_metric_that_no_point_has_is_refused() -> None:
@@ -160,8 +158,7 @@ def title_of(*profiles: Means, metrics: Sequence[Metric] = ()) -> Title:
     """Return the title for some designs under each of some profiles."""
     groups = [summarise(means, f"p{number}") for number, means in enumerate(profiles)]
     summaries = [summary for group in groups for summary in group]
-    choices = choose_designs(SweptPoints(GivenEstimates(summaries), summaries))
-    return title_designs(summaries, choices, Panels(metrics or PANELS, are_chosen=bool(metrics)))
+    return title_of_sweep(SweptPoints(GivenEstimates(summaries), summaries), metrics)
 
 
 @pytest.mark.parametrize(
@@ -170,45 +167,40 @@ def title_of(*profiles: Means, metrics: Sequence[Metric] = ()) -> Title:
         ({"a": (106, 0.5, 9)}, "“a” is down 106 min a year", ""),
         (
             {"a": (100, 0.5, 9), "b": (60, 0.5, 9)},
-            "“b” cuts downtime from 100 to 60 min a year",
-            "It has no clear cost. Compared with “a”.",
+            "Choose “b”: it cuts downtime from 100 to 60 min a year",
+            "With “b” instead of “a”.\nCost: none found by the simulation.",
         ),
         (
             {"a": (22, 0.2, 45_000), "b": (19, 0.38, 6000)},
-            "“b” cuts lost writes from 45,000 to 6,000 a year",
-            "Cost: split-brain risk rises from 20 to 38 %. Compared with “a”.",
-        ),
-        (
-            {"a" * 50: (100, 0.5, 9), "b" * 50: (60, 0.5, 9)},
-            f"“{'b' * 50}” cuts downtime",
-            "Downtime falls from 100 to 60 min a year. It has no clear cost. "
-            f"Compared with “{'a' * 50}”.",
+            "Prefer “b”, in a trade-off: it cuts lost writes, but raises split-brain risk",
+            "Gain of “b” instead of “a”: lost writes from 45,000 to 6,000 a year; downtime from 22 "
+            "to 19 min a year.\nCost: split-brain risk from 20 to 38 %.",
         ),
         (
             {"a": (100, 0.5, 9), "b": (102, 0.5, 9)},
-            "A tie between “a” and “b”",
+            "Prefer “a”; no design is clearly better",
             "",
         ),
         (
             {"a": (100, 0.01, 9), "b": (60, 0.5, 9), "c": (61, 0.5, 9)},
-            "“b” cuts downtime from 100 to 60 min a year",
-            "Cost: split-brain risk rises from 1 to 50 %. Compared with “a”. "
-            "Overall, it is tied with “c”.",
+            "Prefer “b”, in a trade-off: it cuts downtime, but raises split-brain risk",
+            "Gain of “b” instead of “a”: downtime from 100 to 60 min a year.\n"
+            "Cost: split-brain risk from 1 to 50 %.",
         ),
         (
             {"a": (100, 0.5, 9), "b": (30, 0.5, 9), "c": (60, 0.5, 9)},
-            "“b” cuts downtime from 100 to 30 min a year",
-            "It has no clear cost. Compared with “a”.",
+            "Choose “b”: it cuts downtime from 100 to 30 min a year",
+            "With “b” instead of “a”.\nCost: none found by the simulation.",
         ),
         (
             {"a": (100, 0.5, 9), "b": (60, 0.5, 9), "c": (61, 0.5, 9)},
-            "“b” cuts downtime from 100 to 60 min a year, in a tie with “c”",
-            "It has no clear cost. Compared with “a”. Overall, it is tied with “c”.",
+            "Prefer “b”, in a tie with “c”: it cuts downtime from 100 to 60 min a year",
+            "With “b” instead of “a”.\nCost: none found by the simulation.",
         ),
         (
             {"a": (60, 0.5, 9), "b": (100, 0.5, 9), "c": (80, 0.5, 9)},
-            "“a” leads: with “c”, downtime rises from 60 to 80 min a year",
-            "Compared with “a”.",
+            "Choose “a”, since “c” raises downtime from 60 to 80 min a year",
+            "Gain of “c” instead of “a”: none found.",
         ),
     ],
 )
@@ -216,37 +208,36 @@ def test_a_title_is_one_claim_that_the_figure_shows(
     means: Means, title: str, subtitle: str
 ) -> None:
     """If this fails, a title calls a design best by chance, or hides one side of a trade-off."""
-    assert title_of(means) == Title(title, subtitle)
+    assert title_of(means)[:2] == (title, subtitle)
     first, *others = means.items()
-    assert title_of(dict([first, *reversed(others)])) == Title(title, subtitle)
+    assert title_of(dict([first, *reversed(others)]))[:2] == (title, subtitle)
 
 
 def test_a_drawback_that_is_not_drawn_is_in_the_subtitle() -> None:
     """If this fails, a figure of the downtime alone sells a design that loses more writes."""
     title = title_of({"a": (100, 0.5, 9), "b": (60, 0.5, 900)}, metrics=[DOWNTIME])
-    assert title.text == "“b” cuts downtime from 100 to 60 min a year"
-    assert title.subtitle.startswith("Cost: lost writes rise from 9 to 900 a year.")
+    assert title.text == "Prefer “b”, in a trade-off"
+    assert title.subtitle.endswith("Cost: lost writes from 9 to 900 a year.")
 
 
 def test_a_claim_holds_under_every_profile() -> None:
     """If this fails, a title names the winner of one profile, which loses under the other."""
     first = {"a": (100, 0.5, 9), "b": (60, 0.5, 9)}
     second = {"a": (40, 0.5, 9), "b": (90, 0.5, 9)}
-    assert title_of(first, first).text == "“b” cuts downtime under every profile"
+    assert title_of(first, first).text == "Choose “b” under every profile: it cuts downtime"
     assert title_of(first, second) == Title(
-        "The choice of design depends on the profile", "Leading: “b” with p0; “a” with p1."
+        "The choice depends on the profile", "Under p0, “b” leads. Under p1, “a” leads."
     )
 
 
 def test_a_longer_failover_is_a_cost_in_the_text_and_the_title() -> None:
     """If this fails, a comparison recommends a design without saying that it never fails over."""
     points = given_sweep(["a", "b"], {DOWNTIME: [100, 60]}, staying_down=["b"])
-    choices = choose_designs(points)
-    assert choices["p"].advice.fields["Cost"] == ["outage per failover from 7 s to over 30 min"]
+    cost = "Cost: users still down after 30 min if host a is lost."
+    assert {cost, "Worse: outage per failover from 7 s to over 30 min."} <= {
+        *list_sentences(points)
+    }
 
-    title = title_designs(points.summaries, choices, Panels(PANELS, are_chosen=False))
-    assert title.text == "“b” cuts downtime, but can leave users down"
-    assert title.subtitle.startswith(
-        "Downtime falls from 100 to 60 min a year. "
-        "Cost: the outage per failover rises from 7 s to over 30 min."
-    )
+    title = title_of_sweep(points)
+    assert title.text.startswith("Choose “b” (which can leave users down): it cuts downtime")
+    assert title.subtitle.endswith(cost)

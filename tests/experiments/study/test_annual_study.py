@@ -13,6 +13,7 @@ from sengu.experiments.annual import estimator
 from sengu.experiments.api import studies
 from sengu.experiments.api.display import render_text
 from sengu.experiments.api.planning import StudyRequest, build_varied_study
+from sengu.experiments.conclusion.text import word_conclusion
 from sengu.experiments.study import annual_tables
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.execution import Execution
@@ -80,7 +81,7 @@ def test_comparisons_slos_and_sensitivities_need_no_whole_years() -> None:
     base = sengu.Design.of(SHOP)
     designs = [base.set(QUORUM, quorum, name=f"q{quorum}") for quorum in (2, 3)]
     text = words(sengu.compare(designs, CRASHES, workers=1))
-    assert "q2 is best. Compared with q2, q3 is" in text
+    assert "Choose “q2”, since “q3” can leave users down. With “q3” instead of “q2”:" in text
     assert "Worse downtime from" in text
     met, missed = sengu.run(designs, CRASHES, slo=0.9999, at_most=0.005, workers=1).slo_results
     assert (met.answer, missed.answer) == ("yes", "no")
@@ -263,10 +264,10 @@ def test_json_has_the_verdicts_that_are_printed(released) -> None:
     comparison = sengu.run([base, base.set(QUORUM, 3)], CRASHES, workers=1).compare()
     advice = comparison.json()["conclusion"]["profiles"]["profile"]
     assert advice["conclusion"] == comparison.conclusion
-    (recommendation,) = comparison._recommendations.values()
+    statement = word_conclusion(comparison._decision)
     details = " ".join(render_text(comparison.details()).split())
-    facts = [fact for facts in recommendation.fields.values() for fact in facts]
-    for fact in (recommendation.headline, *facts, *recommendation.details):
+    facts = [fact for facts in statement.fields.values() for fact in facts]
+    for fact in (statement.headline, *facts, *statement.remarks):
         assert fact in details and fact in advice["text"]
 
 
@@ -277,5 +278,5 @@ def test_a_small_difference_is_significant_everywhere_or_nowhere() -> None:
     designs = [lone.set("hosts.db.boot", boot, name=boot) for boot in ("120s", "270s")]
     rates = {"faults": {"blip": {"fault": "down", "on": ["db"], "mtbf": "30y", "lasts": "1s"}}}
     text = words(sengu.run(designs, rates, workers=1).compare())
-    assert "A tie between 120s and 270s." in text
-    assert "Too small to matter: 270s has 5 s more downtime a year than 120s" in text
+    assert "Prefer “120s”; no design is clearly better." in text
+    assert "Too small to matter: “270s” has 5 s more downtime a year than “120s”" in text

@@ -21,7 +21,7 @@ def test_each_store_gets_its_warning_also_when_reopened(tmp_path):
     vary = {"sentinel.cart.quorum": [2, 3], "redis.shop.min-replicas-to-write": [0, 1]}
     sweep = sengu.sweep(TWO_STORES, "no-faults", vary, out=tmp_path / "study", **SHORT)
 
-    assert sweep.conclusion.startswith(
+    assert sweep.conclusion.endswith(
         "With quorum=3, users are still down after 30 min when host a dies. "
         "With min-replicas-to-write=1, users are still down after 30 min when host d dies."
     )

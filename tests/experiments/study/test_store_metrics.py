@@ -67,7 +67,7 @@ def test_a_setting_changes_only_the_risk_of_its_store(by_model) -> None:
         risks.loc[3, "cache"] == 0 < risks.loc[2, "cache"] < by_model.frame["split_brain_risk"][0]
     )
     assert risks.loc[3, "carts"] == pytest.approx(by_model.frame["split_brain_risk"][1])
-    assert re.search("Better: [^:]*split-brain risk in cache from", by_model.conclusion)
+    assert re.search("Better with [^:]*: [^:]*split-brain risk in cache from", by_model.conclusion)
     assert "carts" not in by_model.conclusion
     before, after = by_model.json()["points"]
     assert before["stores"]["cache"]["split_brain_risk"]["estimate"] == risks["cache"][2]

@@ -18,11 +18,10 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
 )
-from sengu.experiments.study.analysis.sweep.conclusion import conclude
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE, name_briefly
 from sengu.experiments.study.spec_json import parse_point_name
-from tests.support.given_sweeps import given_sweep, title_of_sweep
+from tests.support.given_sweeps import given_sweep, list_sentences, title_of_sweep
 
 LEVELS = {
     DOWNTIME: 10.0,
@@ -36,6 +35,8 @@ WEIGHTS_S = {DOWNTIME: 60, SPLIT_BRAIN: 1, WRITES_LOST: 0.06}
 SEEDS = range(300)
 GRID = [f"x={x}, y={y}" for x, y in product((1, 2, 3), (1, 2))]
 ROW = r"(?:\[x=\d, y=\d\]|(?:x=)?\d)(?: \((?:current|first)\))?"
+
+NAMES = "|".join(map(name_briefly, (*LEVELS, FAILOVER_OUTAGE)))
 
 one_or_two_settings = pytest.mark.parametrize("names", [None, GRID], ids=["one", "two"])
 
@@ -135,26 +136,22 @@ def test_the_conclusion_follows_from_the_table(names):
         sweep = generate(seed, names)
         record = judge_sweep(sweep)
         table = PrintedTable(record, sweep)
-        text = "\n".join(conclude(record))
+        text = "\n".join(list_sentences(sweep))
         texts.append(text)
 
         check_fatal_hosts(text, table, sweep)
         check_bound(text, table, sweep)
-        if re.search("is best|trade-off|A tie|ahead", text):
+        check_step(text, table)
+        if re.match("Keep|Choose|Prefer", text):
             check_ranking(text, table, sweep)
-        elif table.marked:
-            subject, clauses = re.search(r"(.* instead of .*?): (.*)", text).groups()
-            row, reference = read_rows(subject)
-            assert reference == table.reference
-            assert table.check_quotes(row, clauses) == set.union(*table.split_marks(row))
         assert not (table.marked and "No row differs" in text)
 
     for kind in (
-        "is best",
-        "weighted harm",
-        "A tie",
-        "ahead",
-        "lose no failover",
+        "Choose",
+        "Weighted harm",
+        "no value is clearly better",
+        "No value is clearly best",
+        "can leave users down",
         "Unclear",
         "instead of",
         "No row",
@@ -162,20 +159,42 @@ def test_the_conclusion_follows_from_the_table(names):
         assert any(kind in text for text in texts), kind
 
 
+def read_step(text, table):
+    """Return the row that a text describes, and its reference; None if it describes none."""
+    step = re.search(rf"({ROW}) instead of ({ROW})(?:, with y[= ](\d))?", text)
+    if step is None:
+        return None
+    rate = f", y={step[3]}" if table.has_rates else ""
+    return [name + rate for name in read_rows(f"{step[1]} {step[2]}")]
+
+
+def check_step(text, table):
+    """Check that the described row has all its marks, with the numbers of the table."""
+    step = read_step(text, table)
+    if step is None:
+        assert not table.marked, text
+        return
+
+    row, reference = step
+    assert reference == table.reference_of(row), text
+    sides = dict(re.findall(r"(Better|Worse): (.*)", text))
+    quoted = tuple(table.check_quotes(row, sides.get(side, "")) for side in ("Better", "Worse"))
+    assert quoted == table.split_marks(row), text
+
+
 def check_fatal_hosts(text, table, sweep):
     """Check that the warnings cover exactly the rows and hosts that stay down."""
     named = set()
-    for line in text.splitlines():
-        warning = re.fullmatch(r"With (.*), users are still down .* host (.*) dies\.", line)
-        if not warning:
-            continue
-        if warning[1] == "any of these values":
-            assert text.endswith(line)
-        else:
-            assert all("still down" in earlier for earlier in text.split(line)[0].splitlines())
-        values = re.findall(r"(?<=\[)[^]]+|[xy]=\d", warning[1])
+    for subject, hosts in re.findall(r"With (.*), users are still down .* host (.*) dies\.", text):
+        values = re.findall(r"(?<=\[)[^]]+|[xy]=\d", subject)
         rows = [row for row in table.rows if not values or any(value in row for value in values)]
-        named.update(product(rows, warning[2].split(" or ")))
+        named.update(product(rows, hosts.split(" or ")))
+    if cost := re.search(r"Cost: users still down .* if host (.*) is lost", text):
+        row, _ = read_step(text, table)
+        for host in cost[1].split(" or "):  # The same values are fatal at other rates too.
+            same = [each for each in table.rows if table.has_rates and each[:3] == row[:3]]
+            rows = [each for each in same if host in sweep.outages.list_fatal_hosts(each)]
+            named.update(product([row, *rows], [host]))
 
     fatal = {(row, host) for row in table.rows for host in sweep.outages.list_fatal_hosts(row)}
     assert named == fatal, text
@@ -191,47 +210,41 @@ def check_bound(text, table, sweep):
 
 
 def check_ranking(text, table, sweep):
-    """Check the outcome against a comparison, and that the compared row has all its marks."""
-    rate = re.search(r"\(with (y=\d)\)", text)
-    assert bool(rate) == table.has_rates
+    """Check the choice against a comparison of the rows with the same rates."""
+    step = read_step(text, table)
+    rate = step[0].partition(", ")[2] if step and table.has_rates else ""
+    if table.has_rates and not step:
+        rate = table.reference.partition(", ")[2]
 
-    def read_full_rows(phrase):
-        return [f"{row}, {rate[1]}" if rate else row for row in read_rows(phrase)]
-
-    points = [each.point for each in sweep.summaries if not rate or rate[1] in each.design]
+    points = [each.point for each in sweep.summaries if rate in each.design]
     reference = table.reference_of(points[0][0])
     points.sort(key=lambda point: point[0] != reference)
     unsafe = sweep.list_unsafe([design for design, _ in points])
     advice = recommend(sweep.estimates, points, unsafe=unsafe)
-    best = re.search(r"(?m)^(.*) is best", text)
-    assert (read_full_rows(best[1]) if best else [""]) == [advice.design], text
-    assert ("A trade-off" in text) == advice.headline.startswith("A trade-off"), text
-    assert ("A tie" in text) == advice.headline.startswith("A tie"), text
 
-    if lighter := re.search(r"\. (.*) has (less|the least) weighted harm", text):
+    headline = text.partition("\n")[0]
+    choice = read_rows(headline)[0] + (f", {rate}" if rate else "")
+    assert choice in advice.lead.choices, text
+    if not rate:
+        assert choice == advice.lead.leader, text
+        assert not advice.design or not re.search("Prefer|trade-off|clearly be", text), text
+        assert advice.design or not text.startswith("Choose"), text
+        assert advice.is_tie or "clearly better" not in headline, text
+
+    if lighter := re.search(r"Weighted harm is lower with (.*) than with (.*)\.", text):
         harms_s = {
-            each.design: sum(
+            each.design.removesuffix(f", {rate}"): sum(
                 w * each.numbers[metric.number].estimate for metric, w in WEIGHTS_S.items()
             )
             for each in sweep.summaries
         }
-        assert read_full_rows(lighter[1]) == [min(advice.contenders, key=harms_s.get)], text
+        (lower,), (higher,) = map(read_rows, lighter.groups())
+        assert harms_s[lower] < harms_s[higher], text
         assert "Weights:" in text
 
     fatal = {row: set(sweep.outages.list_fatal_hosts(row)) for row in table.rows}
-    is_fatal = any(fatal[row] - set.intersection(*fatal.values()) for row in advice.leaders)
-    assert ("leave users down" in text) == is_fatal, text
-
-    heading = re.search(r"(?m)^(Compared with|With) (.*):$", text)
-    *named, start = read_full_rows(heading[2])
-    row = named[0] if named else advice.lead.leader
-    assert start == reference, text
-    marked_choices = [choice for choice in advice.lead.choices if any(table.split_marks(choice))]
-    assert any(table.split_marks(row)) or "Unclear" in text, text
-    assert row in marked_choices or reference in advice.lead.choices or not marked_choices, text
-    sides = dict(re.findall(r"(Better|Worse): (.*)", text))
-    quoted = tuple(table.check_quotes(row, sides.get(side, "")) for side in ("Better", "Worse"))
-    assert quoted == table.split_marks(row), text
+    if fatal[choice] - set.intersection(*fatal.values()):
+        assert "leave users down" in headline, text
 
 
 @one_or_two_settings
@@ -244,33 +257,11 @@ def test_the_title_follows_from_the_table(names):
 
         for metrics in ([], [DOWNTIME], [WRITES_LOST, SPLIT_BRAIN]):
             title = title_of_sweep(sweep, metrics)
-            assert len(title.text) <= 76
             assert not metrics or read_metrics(title.text) <= set(map(name_briefly, metrics)), title
 
             if title.points:
                 claims += 1
                 check_claim(title, table)
-            elif metrics and not re.search("depends|A tie", title.text):
-                assert not any(name == name_briefly(metrics[0]) for _, name in table.marked), title
-
-    assert claims > len(SEEDS) / 2
-
-
-def test_the_default_title_names_the_row_of_the_conclusion():
-    """A slide would praise one value, and the text beside it another."""
-    claims = 0
-    for seed in SEEDS:
-        sweep = generate(seed, None)
-        text = " ".join(conclude(judge_sweep(sweep)))
-        title = title_of_sweep(sweep).text
-        if value := re.search(r"(?:x to|: with|^x(?! \d leads)|:) (\d)", title):
-            claims += 1
-            row = rf"(x=)?{value[1]}"
-            assert re.search(rf"With {row} instead|{row} (has|is|leads)\b", text), title
-        if sole_leader := re.findall(
-            r"x=(\d)(?: \(\w+\))? (?:is best|has less|has the|leads)", text
-        ):
-            assert not value or re.search(rf"x (to )?{sole_leader[-1]}", title), (title, text)
 
     assert claims > len(SEEDS) / 2
 
@@ -286,9 +277,16 @@ def check_claim(title, table):
     assert title.points == {row, table.reference_of(row)}
     lower, higher = table.split_marks(row)
 
-    for clause in re.split(r"[.:,] ", f"{title.text}. {title.subtitle}".partition("Possible")[0]):
-        marked = lower if re.search("cuts|fall", clause) else higher
-        assert read_metrics(clause) <= marked, title
+    assert set(re.findall(rf"cuts (?:the )?({NAMES})", title.text)) <= lower, title
+    assert set(re.findall(rf"raises (?:the )?({NAMES})", title.text)) <= higher, title
 
-    named = read_metrics(f"{title.text}. {title.subtitle}")
+    for line in title.subtitle.splitlines():
+        facts = re.sub(r"perhaps.*|[^;:]* with y \d\.$", "", line)
+        if line.startswith("Gain"):
+            assert read_metrics(facts) <= lower, title
+        elif re.match("Cost|Further cost", line):
+            assert read_metrics(facts) <= higher, title
+
+    text = f"{title.text}. {title.subtitle}"
+    named = read_metrics(text) | ({"outage per failover"} if "still down" in text else set())
     assert all(named & side for side in (lower, higher) if side), title

@@ -15,7 +15,7 @@ import pytest
 import sengu
 from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.sweep.main_table import format_main_table
-from sengu.experiments.decisions.recommendation_reasons import WEIGHTS
+from sengu.experiments.conclusion.text import WEIGHTS
 from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK
 from sengu.experiments.results.statistics.interval import Interval
@@ -23,12 +23,11 @@ from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.analysis.paired_comparison import PAIRED_BY
 from sengu.experiments.study.analysis.sweep.changes import SweptPoints
-from sengu.experiments.study.analysis.sweep.conclusion import conclude
 from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.spec_json import parse_point_name
 from sengu.sim.clock import YEAR_S
 from tests.support.figure_texts import read_headings
-from tests.support.given_sweeps import given_sweep, title_of_sweep
+from tests.support.given_sweeps import given_sweep, list_sentences, title_of_sweep
 from tests.support.given_years import given_years
 
 PINGS = "mysqlfailover.monitor.pings"
@@ -78,14 +77,10 @@ def title_of(sweep: SweptPoints, metrics: Sequence[Any]) -> str:
     return title_of_sweep(sweep, metrics).text
 
 
-def conclude_on(sweep: SweptPoints) -> list[str]:
-    return conclude(judge_sweep(sweep))
-
-
 def conclusion(
     downtimes: Sequence[float], split_brains: Sequence[float], needed: int | None = None
 ) -> list[str]:
-    return conclude_on(build_sweep(downtimes, split_brains, needed))
+    return list_sentences(build_sweep(downtimes, split_brains, needed))
 
 
 @pytest.mark.parametrize(
@@ -93,17 +88,29 @@ def conclusion(
     [
         (
             [15, 20, 60],
-            ["With x=3 instead of 2 (current): downtime from 20 to 60 min."],
+            [
+                "x=3 raises downtime from 20 to 60 min a year.",
+                "With 3 instead of 2 (current):",
+                "Worse: downtime from 20 to 60 min.",
+            ],
             "Increasing the x to 3 raises downtime from 20 to 60 min a year",
         ),
         (
             [20, 20, 40, 60],
-            ["With x=4 instead of 2 (current): downtime from 20 to 60 min."],
+            [
+                "x=4 raises downtime from 20 to 60 min a year.",
+                "With 4 instead of 2 (current):",
+                "Worse: downtime from 20 to 60 min.",
+            ],
             "Increasing the x to 4 raises downtime from 20 to 60 min a year",
         ),
         (
             [5, 20, 25],
-            ["With x=1 instead of 2 (current): downtime from 20 to 5 min."],
+            [
+                "x=1 cuts downtime from 20 to 5 min a year.",
+                "With 1 instead of 2 (current):",
+                "Better: downtime from 20 to 5 min.",
+            ],
             "Reducing the x to 1 cuts downtime from 20 to 5 min a year",
         ),
     ],
@@ -111,98 +118,94 @@ def conclusion(
 def test_a_rate_has_only_effects(downtimes, sentences, title) -> None:
     """If this fails, the largest effect is not named, or a rate is "best"."""
     sweep = replace(build_sweep(downtimes, [5] * len(downtimes)), current={"x": "2"})
-    assert conclude_on(sweep) == sentences
+    assert list_sentences(sweep) == sentences
     assert title_of(sweep, [DOWNTIME]) == title
 
 
 @pytest.mark.parametrize(
-    ("downtimes", "split_brains", "opening", "title"),
+    ("downtimes", "split_brains", "sentences"),
     [
         (
             [1, 3, 15],
             [400, 10, 5],
             [
-                "A trade-off between x=2 and 1. x=2 has less weighted harm.",
-                "Compared with 3 (current):",
-                "  Better: downtime from 15 to 3 min.",
-                "  Worse: split brain from 5 to 10 s.",
+                "Prefer x=2, in a trade-off: 1 has less downtime, but more split brain.",
+                "With 2 instead of 3 (current):",
+                "Better: downtime from 15 to 3 min.",
+                "Worse: split brain from 5 to 10 s.",
+                "Weighted harm is lower with 2 than with 1.",
+                "Ruled out: 3.",
+                WEIGHTS,
             ],
-            "Reducing the x to 2 cuts downtime from 15 to 3 min a year",
-        ),
-        (
-            [1, 3, 15],
-            [400, 5, 5],
-            [
-                "A trade-off between x=2 and 1. x=2 has less weighted harm.",
-                "Compared with 3 (current):",
-                "  Better: downtime from 15 to 3 min.",
-            ],
-            "Reducing the x to 2 cuts downtime from 15 to 3 min a year",
         ),
         (
             [9, 2, 15],
             [5, 5, 5],
             [
-                "x=2 is best.",
-                "Compared with 3 (current):",
-                "  Better: downtime from 15 to 2 min.",
+                "Choose x=2: it cuts downtime from 15 to 2 min a year.",
+                "With 2 instead of 3 (current):",
+                "Better: downtime from 15 to 2 min.",
+                "Ruled out: 3 and 1.",
             ],
-            "Reducing the x to 2 cuts downtime from 15 to 2 min a year",
         ),
         (
             [9, 20, 2],
             [5, 5, 5],
             [
-                "x=3 (current) is best.",
+                "Keep x=3, since 1 raises downtime from 2 to 9 min a year.",
                 "With 1 instead of 3 (current):",
-                "  Worse: downtime from 2 to 9 min.",
+                "Worse: downtime from 2 to 9 min.",
+                "Ruled out: 1 and 2.",
             ],
-            "Keep x 3: with 1, downtime rises from 2 to 9 min a year",
         ),
         (
             [2, 2.01, 15],
             [5, 5, 5],
             [
-                "A tie between x=1 and 2.",
+                "Prefer x=1, in a tie with 2: it cuts downtime from 15 to 2 min a year.",
                 "With 1 instead of 3 (current):",
-                "  Better: downtime from 15 to 2 min.",
+                "Better: downtime from 15 to 2 min.",
+                "Overall, 1 is tied with 2.",
+                "Ruled out: 3.",
             ],
-            "Reducing the x to 1 cuts downtime from 15 to 2 min a year, in a tie with 2",
         ),
     ],
 )
-def test_a_setting_has_a_best_value(downtimes, split_brains, opening, title) -> None:
+def test_a_setting_has_a_best_value(downtimes, split_brains, sentences) -> None:
     """If this fails, the most extreme value is named for the best, or a trade-off has no cost."""
     sweep = replace(build_sweep(downtimes, split_brains), current={"x": "3"}, settings=["x"])
-    paragraphs = conclude_on(sweep)
-    assert paragraphs == ([*opening, WEIGHTS] if "weighted" in opening[0] else opening)
-    assert title_of(sweep, [DOWNTIME, SPLIT_BRAIN]) == title
+    assert list_sentences(sweep) == sentences
+    assert title_of(sweep, [DOWNTIME, SPLIT_BRAIN]) == sentences[0].replace("=", " ")[:-1]
 
 
 @pytest.mark.parametrize(
-    ("staying_down", "subject"), [(["x=2"], "2"), (["x=3"], "3"), (["x=2", "x=3"], "each")]
+    ("staying_down", "opening", "warning"),
+    [
+        (["x=2"], "Prefer x=3", "Not chosen: 2, which can leave users down."),
+        (["x=3"], "Prefer x=2", "Not chosen: 3, which can leave users down."),
+        (["x=2", "x=3"], "Prefer x=1", "Not chosen: 3, which can leave users down."),
+    ],
 )
-def test_a_tie_names_every_row_that_leaves_users_down(staying_down, subject) -> None:
+def test_a_tie_names_every_row_that_leaves_users_down(staying_down, opening, warning) -> None:
     """If this fails, a tied row seems safe because only the other one has the warning."""
     names = ["x=1", "x=2", "x=3"]
     sweep = given_sweep(names, {DOWNTIME: [9, 2, 2.01]}, settings=["x"], staying_down=staying_down)
-    assert conclude_on(sweep)[1].endswith(f"3, but {subject} can leave users down.")
+    sentences = list_sentences(sweep)
+    assert sentences[0].startswith(opening) and warning in sentences
+    assert sentences[-1].startswith(f"With {' or '.join(staying_down)}, users are still down")
 
 
 def test_a_value_without_a_failover_is_never_simply_best() -> None:
     """If this fails, a slide recommends a quorum that leaves a dead host to an operator."""
     sweep = given_sweep(["x=1", "x=2"], {DOWNTIME: [9, 2]}, settings=["x"], staying_down=["x=2"])
-    assert conclude_on(sweep) == [
-        "With x=2, users are still down after 30 min when host a dies.",
-        "x=2 is best, but it can leave users down.",
-        "Compared with 1 (first):",
-        "  Better: downtime from 9 to 2 min.",
-        "  Worse: outage per failover from 7 s to over 30 min.",
+    assert list_sentences(sweep) == [
+        "Choose x=2 (which can leave users down): it cuts downtime from 9 to 2 min a year.",
+        "With 2 instead of 1 (first):",
+        "Better: downtime from 9 to 2 min.",
+        "Worse: outage per failover from 7 s to over 30 min.",
+        "Cost: users still down after 30 min if host a is lost.",
     ]
-    assert (
-        title_of(sweep, [DOWNTIME])
-        == "Increasing the x to 2 cuts downtime, but can leave users down"
-    )
+    assert title_of(sweep, [DOWNTIME]).startswith("Choose x 2 (which can leave users down): ")
 
 
 def test_a_tie_describes_the_row_of_the_title_and_a_common_fatal_host_last() -> None:
@@ -212,14 +215,11 @@ def test_a_tie_describes_the_row_of_the_title_and_a_common_fatal_host_last() -> 
     fatal = {name: ["d"] for name in names}
     sweep = given_sweep(names, means, error=0.2, settings=["x"], other_fatal_hosts=fatal)
 
-    opening, heading, *_, last = conclude_on(sweep)
-    assert opening == "A tie between x=3 and 2."
+    opening, heading, *_, last = list_sentences(sweep)
+    assert opening == "Prefer x=2, in a tie with 3: it cuts downtime from 10 to 8 min a year."
     assert heading == "With 2 instead of 1 (first):"
     assert last == "With any of these values, users are still down after 30 min when host d dies."
-    assert (
-        title_of(sweep, [DOWNTIME])
-        == "Increasing the x to 2 cuts downtime from 10 to 8 min a year, in a tie with 3"
-    )
+    assert title_of(sweep, [DOWNTIME]) == opening.replace("=", " ")[:-1]
 
 
 GRID = ["x=1, y=1", "x=2, y=1", "x=1, y=2", "x=2, y=2"]
@@ -228,17 +228,17 @@ GRID = ["x=1, y=1", "x=2, y=1", "x=1, y=2", "x=2, y=2"]
 def test_two_settings_are_ranked_as_combinations() -> None:
     """If this fails, a gain that needs both settings is denied by the bound of one line."""
     sweep = given_sweep(GRID, {DOWNTIME: [60, 60, 60, 5]}, settings=["x", "y"])
-    assert conclude_on(sweep) == [
-        "[x=2, y=2] is best.",
-        "Compared with [x=1, y=1] (first):",
-        "  Better: downtime from 60 to 5 min.",
+    assert list_sentences(sweep)[:3] == [
+        "Choose [x=2, y=2]: it cuts downtime from 60 to 5 min a year.",
+        "With [x=2, y=2] instead of [x=1, y=1] (first):",
+        "Better: downtime from 60 to 5 min.",
     ]
 
 
 def test_a_setting_is_ranked_at_the_current_rate() -> None:
     """If this fails, the advice is to have fewer faults."""
     sweep = given_sweep(GRID, {DOWNTIME: [60, 30, 5, 9]}, settings=["x"])
-    assert conclude_on(sweep)[0] == "x=2 is best (with y=1)."
+    assert list_sentences(sweep)[1] == "With 2 instead of 1 (first), with y=1:"
 
 
 @pytest.mark.parametrize(
@@ -246,54 +246,50 @@ def test_a_setting_is_ranked_at_the_current_rate() -> None:
     [
         (
             [60, 45, 5, 3],
-            ["The choice holds: x=2 leads with every y of the table."],
-            "Increasing the x to 2 cuts downtime at every swept y",
+            ["Better: downtime from 60 to 45 min."],
+            "Choose x 2 at every swept y: it cuts downtime",
         ),
         (
             [60, 45, 5, 5],
-            [
-                "The choice holds:",
-                "  With y=1, x=2 leads.",
-                "  With y=2, x=1 (first) and 2 are tied.",
-            ],
-            "The choice holds at every swept y: x 2",
+            ["With y=1, 2 leads.", "With y=2, 1 and 2 are tied."],
+            "Choose x 2 at every swept y",
         ),
         (
             [60, 45, 5, 9],
-            [
-                "The leader changes with y:",
-                "  With y=1, x=2 leads.",
-                "  With y=2, x=1 (first) leads.",
-            ],
-            "The choice of x depends on the y",
+            ["With y=1, 2 leads.", "With y=2, 1 leads."],
+            "The choice depends on the y",
         ),
     ],
 )
 def test_a_swept_rate_says_whether_the_choice_holds(downtimes, ending, title) -> None:
     """If this fails, the advice for one failure rate is given for all of them."""
     sweep = given_sweep(GRID, {DOWNTIME: downtimes}, settings=["x"])
-    assert conclude_on(sweep)[-len(ending) :] == ending
+    assert list_sentences(sweep)[-len(ending) :] == ending
     assert title_of(sweep, []) == title
 
 
 def test_a_title_names_both_values_of_a_combination() -> None:
     """If this fails, a title says that one setting cuts the downtime, which needs both."""
     sweep = given_sweep(GRID, {DOWNTIME: [60, 60, 60, 5]}, settings=["x", "y"])
-    assert title_of(sweep, []) == "X 2 and y 2 cuts downtime from 60 to 5 min a year"
+    assert title_of(sweep, []) == "Choose x 2 and y 2: it cuts downtime from 60 to 5 min a year"
 
 
 def test_a_title_speaks_only_of_what_is_drawn() -> None:
     """If this fails, a slide of the downtime ties 45 with 57 min, because of other harms."""
     means = {DOWNTIME: [45, 51, 57], SPLIT_BRAIN: [800, 900, 80]}
     title = title_of_sweep(given_sweep(["x=1", "x=3", "x=10"], means, settings=["x"]), [DOWNTIME])
-    assert title.text == "Prefer x 1: with 10, downtime rises from 45 to 57 min a year"
-    assert title.subtitle.startswith("But split brain falls from 13 to 1.3 min a year.")
+    assert title.text == "Choose x 1, since 10 raises downtime from 45 to 57 min a year"
+    assert title.subtitle == (
+        "Gain of 10 instead of 1 (first): split brain from 13 to 1.3 min a year."
+    )
 
 
 def test_gains_and_costs_are_both_named() -> None:
     """If this fails, a reader picks the value that lowers one harm and never sees the other."""
-    assert conclusion([10, 20, 30], [900, 500, 100]) == [
-        "With x=3 instead of 1 (first): downtime from 10 to 30 min; split brain from 15 to 1.7 min."
+    assert conclusion([10, 20, 30], [900, 500, 100])[1:] == [
+        "With 3 instead of 1 (first):",
+        "Better: split brain from 15 to 1.7 min.",
+        "Worse: downtime from 10 to 30 min.",
     ]
 
 
@@ -304,7 +300,7 @@ def test_close_levels_have_enough_digits() -> None:
 
 def test_a_minimum_in_the_middle_is_found() -> None:
     """If this fails, equal ends would hide the best value."""
-    assert conclusion([30, 10, 30], [5, 5, 5])[0].startswith("With x=2 instead of 1")
+    assert conclusion([30, 10, 30], [5, 5, 5])[0].startswith("x=2 cuts downtime")
 
 
 def test_a_mean_that_may_lack_a_rare_cause_has_no_interval() -> None:
@@ -350,7 +346,9 @@ def test_a_trivial_change_gives_no_conclusion() -> None:
 def test_a_paired_effect_is_reported_without_unreliable_means() -> None:
     """If this fails, an effect in every year is denied, or "too few years" is quoted as a mean."""
     assert conclusion([10, 20, 30], [5, 5, 5], needed=200) == [
-        "With x=3 instead of 1 (first): downtime higher in 40 of 40 paired years."
+        "x=3 raises downtime.",
+        "With 3 instead of 1 (first):",
+        "Worse: downtime higher in 40 of 40 paired years.",
     ]
 
 
@@ -370,9 +368,9 @@ def test_an_effect_in_every_year_outweighs_the_allowance_for_unseen_outages() ->
     ]
     runs = pd.DataFrame(rows, columns=[*PAIRED_BY, DOWNTIME.column])
     sweep = SweptPoints(given_years(runs, summaries), summaries)
-    assert conclude_on(sweep) == [
-        "With x=30s instead of 1s (first): downtime from 1.5 to 5 min (in 20 of 20 paired years)."
-    ]
+    assert (
+        list_sentences(sweep)[2] == "Worse: downtime from 1.5 to 5 min (in 20 of 20 paired years)."
+    )
     assert (
         title_of(sweep, [DOWNTIME])
         == "Increasing the x to 30s raises downtime from 1.5 to 5 min a year"
@@ -417,14 +415,14 @@ def test_a_curve_has_one_line_per_value_of_the_second_parameter(pings: sengu.Res
     assert ax.get_ylabel() == "Detection time, seconds"
     lines = [line for line in ax.lines if line.get_gid() == "curve"]
     assert [line.get_label() for line in lines] == [
-        f"mysqlfailover ping wait: {value}" for value in ("1s", "3s (current)")
+        f"mysqlfailover ping wait: {value}" for value in ("1s (hypothetical)", "3s (current)")
     ]
     assert lines[1].get_xydata().tolist() == slow[["pings", "estimate"]].to_numpy().tolist()
     bars = [[*line.get_ydata()] for line in ax.lines if line.get_gid() == "interval"]
     assert bars[3:] == slow[["low", "high"]].to_numpy().tolist()
     turned = pings.figure("curve", metric="pages_per_year,downtime", by="ping-wait").figure
     left, right = turned.axes
-    assert left.get_xlabel() == right.get_xlabel() == "mysqlfailover ping wait"
+    assert left.get_xlabel() == right.get_xlabel() == "mysqlfailover ping wait\n* hypothetical"
     assert left.get_position().x1 < right.get_position().x0
 
 

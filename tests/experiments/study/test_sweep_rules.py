@@ -5,6 +5,7 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
+from sengu.experiments.conclusion.judging import conclude
 from sengu.experiments.decisions.recommendation import recommend
 from sengu.experiments.figures.alternatives import choose_default_panels
 from sengu.experiments.results.metrics import (
@@ -19,7 +20,6 @@ from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE
 from sengu.experiments.study.analysis.sweep.record import (
     FOUR_HARMS,
-    Shift,
     bound_share,
 )
 from tests.support.given_sweeps import given_sweep
@@ -48,6 +48,11 @@ def set_bounds(sweep, bounded_metric, low, high):
     sweep.estimates.difference = difference
 
 
+def rank(sweep):
+    """Return the recommendation at the rates of the reference; None if there is none."""
+    return conclude(sweep).main.advice
+
+
 def names_of(points):
     return [point.name for point in points]
 
@@ -71,7 +76,7 @@ def names_of(points):
 def test_the_lowest_points_include_ties(downtime_min, writes_lost, error, lowest):
     """A sweep would name a winner from noise, or deny a clear one."""
     sweep = sweep_of({DOWNTIME: downtime_min, WRITES_LOST: writes_lost}, error=error)
-    assert names_of(judge_sweep(sweep).ranking.lowest) == lowest
+    assert list(rank(sweep).leaders) == lowest
 
     advice = recommend(sweep.estimates, [point.point for point in sweep.summaries])
     assert list(advice.leaders) == lowest
@@ -85,7 +90,7 @@ def test_a_harm_without_a_lower_bound_may_vanish(split_brain_s, tied):
     set_bounds(sweep, WRITES_LOST, 1000, 1000)
     set_bounds(sweep, DOWNTIME, -28, -2)
     set_bounds(sweep, SPLIT_BRAIN, None, None)
-    assert (len(judge_sweep(sweep).ranking.lowest) == 2) == tied
+    assert (len(rank(sweep).leaders) == 2) == tied
 
 
 @pytest.mark.parametrize(
@@ -143,8 +148,9 @@ def test_only_a_clear_shift_has_a_mark_and_a_size(downtime_min, direction, size)
 )
 def test_gains_and_costs_are_shifts_of_something_bad(metric, direction, is_gain, is_cost):
     """A design that no longer fails over would be credited for it."""
-    shift = Shift(metric, direction)
-    assert (shift.is_gain, shift.is_cost) == (is_gain, is_cost)
+    after = {"lower": 5, "higher": 40, "unclear": 20}[direction]
+    step = conclude(sweep_of({DOWNTIME: [20, 20], metric: [20, after]}), [metric]).main.step
+    assert (bool(step.gains), bool(step.costs)) == (is_gain, is_cost)
 
 
 @pytest.mark.parametrize(
@@ -192,16 +198,19 @@ def test_only_an_empty_panel_is_omitted(risk, writes_lost, staying_down, further
     """A figure would omit the gain or the cost that its conclusion names."""
     means = {DOWNTIME: [20, 10], SPLIT_BRAIN_RISK: risk, WRITES_LOST: writes_lost}
     sweep = sweep_of(means, staying_down=staying_down)
-    assert choose_default_panels(sweep, judge_sweep(sweep)) == [DOWNTIME, *further]
-    assert choose_default_panels(sweep, None) == [DOWNTIME, *further]
+    assert choose_default_panels(sweep, conclude(sweep)) == [DOWNTIME, *further]
+    designs = replace(sweep, summaries=[replace(s, swept_values={}) for s in sweep.summaries])
+    assert choose_default_panels(designs, conclude(designs)) == [DOWNTIME, *further]
 
 
 def test_points_are_compared_under_the_same_rates():
     """A sweep would recommend a failure rate, or mark a row because its rate is another."""
     names = [f"x={x}, mtbf={mtbf}" for mtbf in ("1y", "9y") for x in (1, 2, 3)]
     means = {metric: [30, 10, 20, 3, 1, 3] for metric in (DOWNTIME, WRITES_LOST)}
-    record = judge_sweep(given_sweep(names, means, settings=["x"]))
-    assert names_of(record.ranking.points) == ["x=2, mtbf=1y", "x=3, mtbf=1y", "x=1, mtbf=1y"]
+    conclusion = conclude(given_sweep(names, means, settings=["x"]))
+    assert names_of(conclusion.main.options) == names[:3]
+    assert conclusion.best == "x=2, mtbf=1y"
+    record = conclusion.sweep
 
     marked = [point for point in record.points if record.is_marked(point, DOWNTIME)]
     assert names_of(marked) == ["x=2, mtbf=1y", "x=3, mtbf=1y", "x=2, mtbf=9y"]
@@ -210,11 +219,11 @@ def test_points_are_compared_under_the_same_rates():
 def test_the_current_value_is_ranked_among_many():
     """A long sweep would compare every two rows, or forget the row that users have today."""
     sweep = sweep_of({DOWNTIME: [90 - 2 * number for number in range(30)]}, error=0.001)
-    ranking = judge_sweep(sweep).ranking
-    compared = {design for design, _ in ranking.advice.better}
+    advice = rank(sweep)
+    compared = {design for design, _ in advice.better}
     assert len(compared) == 10
     assert "x=1" in compared
-    assert names_of(ranking.lowest) == ["x=30"]
+    assert advice.leaders == ("x=30",)
 
 
 @pytest.mark.parametrize(("downtime_min", "is_ranked"), [([20, 5, 20], True), ([5, 5, 20], False)])
@@ -222,7 +231,7 @@ def test_few_years_must_separate_the_best_alternative(downtime_min, is_ranked):
     """One very bad value would make a small sample seem enough to rank the good ones."""
     sweep = sweep_of({DOWNTIME: downtime_min})
     sweep.estimates.has_few_years = True
-    assert (judge_sweep(sweep).ranking is not None) == is_ranked
+    assert (rank(sweep) is not None) == is_ranked
 
 
 @pytest.mark.parametrize("current", ["1", "3"])
@@ -233,4 +242,4 @@ def test_a_sign_test_breaks_no_tie(current):
     sweep = given_sweep(names, {DOWNTIME: means}, error=0.5, settings=["x"], current={"x": current})
     years = {name: np.full(50, float(mean)) for name, mean in zip(names, means, strict=True)}
     sweep.estimates.paired_years = lambda points, metric: years
-    assert names_of(judge_sweep(sweep).ranking.lowest) == ["x=2", "x=3"]
+    assert list(rank(sweep).leaders) == ["x=2", "x=3"]

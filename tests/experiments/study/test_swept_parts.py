@@ -7,10 +7,10 @@ import pytest
 
 import sengu
 from sengu.experiments.commands.sweep.main_table import format_main_table
+from sengu.experiments.conclusion.facts import describe_total_risk
+from sengu.experiments.conclusion.judging import conclude
 from sengu.experiments.figures.alternatives import choose_default_panels
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK
-from sengu.experiments.study.analysis.sweep.conclusion import describe_total_risk
-from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from sengu.experiments.study.swept_parts import find_first_hosts, find_swept_stores
 from tests.support.given_sweeps import given_sweep
 
@@ -49,11 +49,12 @@ def test_the_risk_of_the_swept_store_stands_beside_the_total(stores):
     means = {DOWNTIME: [9, 9], SPLIT_BRAIN_RISK: [0.9, 0.9], own: [0.17, 0]}
     sweep = given_sweep(["x=1", "x=2"], means, stores=["cache"])
     summaries = [replace(each, stores=dict.fromkeys(stores)) for each in sweep.summaries]
-    record = judge_sweep(replace(sweep, summaries=summaries))
+    conclusion = conclude(replace(sweep, summaries=summaries))
+    record = conclusion.sweep
 
     table, *_ = format_main_table(record, sweep)
     risks = [column.header for column in table.columns[2:]]
-    drawn = choose_default_panels(sweep, record)
+    drawn = choose_default_panels(sweep, conclusion)
     if len(stores) == 1:
         assert risks == ["split-brain risk"]
         assert drawn == [DOWNTIME, SPLIT_BRAIN_RISK]

@@ -14,8 +14,8 @@ import sengu
 from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.annual.harm import MEASURED, NEGLIGIBLE, WEIGHTS_S
 from sengu.experiments.commands.board.year import describe_yearly_change
+from sengu.experiments.conclusion.names import CAN_LEAVE_DOWN
 from sengu.experiments.decisions.materiality import NOTEWORTHY
-from sengu.experiments.decisions.recommendation_reasons import CAN_LEAVE_DOWN
 from sengu.experiments.fmea.findings.finding import SHOWN
 from sengu.experiments.fmea.incidents.harm_groups import METRIC_OF_HARM, SEVERE, HarmGroup
 from sengu.experiments.fmea.tables.replay_commands import finding_command
@@ -252,21 +252,24 @@ def _list_major(analysis: Analysis) -> Iterator[Finding]:
 def check_agreement(case: Case) -> Figures:
     """Compare the recommendations of `compare`, `review` and the board for a pair of designs."""
     designs, profile = [case.load(), choose_alternative(case)], case.short_profile()
-    (advice,) = sengu.run(designs, profile, workers=1).compare()._recommendations.values()
+    comparison = sengu.run(designs, profile, workers=1).compare()
+    decision = comparison._decision
+    advice = decision.main.advice
+    assert advice is not None
     with TemporaryDirectory() as directory:
         page = sengu.review(designs, profile, out=Path(directory, "page.html"), workers=1)
         (title,) = re.findall("<h1>(.*)</h1>", page.read_text("utf-8"))
     board = describe_yearly_change(*(estimate_year(each.spec, profile.spec) for each in designs))
+
+    expected = "Unclear" if advice.outcome == "trade-off" else "No meaningful"
     if advice.design:
-        title = title.removeprefix("Take ")
-        expected = f"“{advice.design}”", "Better" if advice.design == "design" else "Worse"
+        expected = "Better" if advice.design == "design" else "Worse"
     elif advice.lead.is_trade_off:
-        expected = "A trade-off", "Trade-off"
-    elif advice.outcome == "trade-off":
-        expected = f"“{advice.lead.leader}”", "Unclear"
-    else:
-        expected = "The simulation does not show", "No meaningful"
-    has_title = title.startswith(expected[0]) or title.endswith(CAN_LEAVE_DOWN)
-    if not (has_title and board.startswith(expected[1])):
-        raise Disagreement("the commands disagree", f"{advice.text} / {title} / {board}")
+        expected = "Trade-off"
+
+    # The page tries more faults, so it may pass over a design that loses a failover.
+    opening = f"{'Choose' if advice.design else 'Prefer'} “{advice.lead.leader}”"
+    has_title = title.startswith(opening) or CAN_LEAVE_DOWN in title
+    if not (has_title and board.startswith(expected)):
+        raise Disagreement("the commands disagree", f"{comparison.conclusion} / {title} / {board}")
     return {"outcome": advice.outcome}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
@@ -13,7 +14,7 @@ from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK
 from sengu.experiments.results.scale import Scale
 from sengu.experiments.results.statistics.differences import difference_of_means, subtract_paired
 from sengu.experiments.study.analysis.sweep.grid import group_into_lines
-from sengu.experiments.study.analysis.sweep.labels import label_points
+from sengu.experiments.study.analysis.sweep.labels import have_same_mean, label_points
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     TRIAL_METRICS,
@@ -25,13 +26,18 @@ from sengu.experiments.study.analysis.sweep.metrics import (
 )
 from sengu.experiments.study.analysis.verdict import SignTestCounts
 from sengu.experiments.study.swept_parts import find_swept_stores
+from sengu.models.base.spec.blocks import find_hypothetical, iter_blocks
+from sengu.sim.distributions import Distribution, Weibull
+from sengu.sim.distributions.text import describe_shape
 
 if TYPE_CHECKING:
     from sengu.experiments.results.metrics import Metric
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.spec.profile import ProfileSpec
     from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
     from sengu.experiments.study.failover_outages import FailoverOutages
+    from sengu.experiments.study.losses import Losses
     from sengu.experiments.study.plan import StudyPoint
     from sengu.experiments.study.result import StudyResult
 
@@ -74,6 +80,8 @@ class SweptPoints:
         settings: the parameters that a designer chooses. Only these can have a best value.
         inputs: each point's design and profile, by its name; empty if they cannot be read.
         stores: the data stores whose settings are swept.
+        losses: what the loss of each host and site does to each design, if that was tried.
+        profiles: the profiles of a comparison, by name.
     """
 
     estimates: AnnualEstimates
@@ -83,6 +91,8 @@ class SweptPoints:
     settings: Sequence[str] = ()
     inputs: Mapping[str, StudyPoint] = field(default_factory=dict)
     stores: Sequence[str] = ()
+    losses: Mapping[str, Losses] = field(default_factory=dict)
+    profiles: Mapping[str, ProfileSpec] = field(default_factory=dict)
     _changes: dict[object, MetricChange | None] = field(default_factory=dict, init=False)
 
     @classmethod
@@ -97,6 +107,8 @@ class SweptPoints:
             settings=_list_settings(result),
             inputs={point.design_name: point for point in result.points},
             stores=find_swept_stores([point.design for point in result.points]),
+            losses=result.context.losses,
+            profiles={point.profile_name: point.profile for point in result.points},
         )
 
     @property
@@ -108,6 +120,51 @@ class SweptPoints:
     def labels(self) -> dict[str, dict[str, str]]:
         """The label of each parameter's value, by the name of the point."""
         return label_points({point.design: point.swept_values for point in self.summaries})
+
+    def find_inputs(self, point: DesignSummary) -> StudyPoint | None:
+        """Return a point's design and profile; None if they cannot be read."""
+        inputs = self.inputs.get(point.design)
+        if inputs is None or inputs.profile_name == point.profile:
+            return inputs
+        return replace(inputs, profile_name=point.profile, profile=self.profiles[point.profile])
+
+    @cached_property
+    def hypothetical(self) -> dict[str, dict[str, str]]:
+        """The result of `find_hypothetical` for each point."""
+        return {name: find_hypothetical(point.design) for name, point in self.inputs.items()}
+
+    @cached_property
+    def hypothetical_values(self) -> frozenset[tuple[str, str]]:
+        """The parameters and labels of the swept values that the real programs do not offer."""
+        return frozenset(
+            (name, label)
+            for design, labels in self.labels.items()
+            for name, label in labels.items()
+            for path in self.hypothetical.get(design, ())
+            if f".{name.replace('_', '-')}." in f".{path}."
+        )
+
+    @cached_property
+    def _reshaped(self) -> list[list[Distribution]]:
+        """The values of each distribution whose shape differs between the points."""
+        by_path = defaultdict[tuple[str, ...], list[Distribution]](list)
+        for point in self.inputs.values():
+            for path, block in (*iter_blocks(point.design), *iter_blocks(point.profile)):
+                for name, value in block:
+                    if isinstance(value, Distribution):
+                        by_path[*path, name].append(value)
+        return [values for values in by_path.values() if len({*map(_describe_tail, values)}) > 1]
+
+    @property
+    def varies_distribution(self) -> bool:
+        """Whether the points differ in the shape of a distribution, and not only in its mean."""
+        return bool(self._reshaped)
+
+    @property
+    def varies_only_shape(self) -> bool:
+        """Whether the only parameter is a distribution, whose mean stays the same."""
+        has_one_mean = all(map(have_same_mean, self._reshaped))
+        return len(self.names) == 1 and self.varies_distribution and has_one_mean
 
     @property
     def store_risks(self) -> list[Metric]:
@@ -233,6 +290,12 @@ class SweptPoints:
         before = _bound_zeros(start.numbers[metric.number])
         after = _bound_zeros(end.numbers[metric.number])
         return difference_of_means(after, before)
+
+
+def _describe_tail(distribution: Distribution) -> str:
+    """Name the shape of a distribution, in the same words if only its notation differs."""
+    is_exponential = isinstance(distribution, Weibull) and distribution.shape == 1
+    return "exponential" if is_exponential else describe_shape(distribution)
 
 
 def _bound_zeros(mean: Interval) -> Interval:

@@ -6,10 +6,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from sengu.experiments.decisions.lead import Gap, list_doubts
 from sengu.experiments.results.metrics import WORST_YEAR, Metric
-from sengu.experiments.study.analysis.sweep.best_value import recommend_point, weigh_point
-from sengu.experiments.study.analysis.sweep.caveats import find_caveat
+from sengu.experiments.study.analysis.sweep.best_value import recommend_point
 from sengu.experiments.study.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     SIDE_METRICS,
@@ -19,7 +17,6 @@ from sengu.experiments.study.analysis.sweep.record import (
     FOUR_HARMS,
     Direction,
     PointPair,
-    Ranking,
     Shift,
     SweepLine,
     SweepPoint,
@@ -39,9 +36,10 @@ def judge_sweep(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> SweepRecord
     """Return the record of a sweep, for the usual metrics and the ``asked`` ones."""
     choices = [(group, recommend_point(sweep, group)) for group in sweep.groups]
 
-    metrics = list(dict.fromkeys((*FOUR_HARMS, *sweep.store_metrics, *asked, *SIDE_METRICS)))
-    if WORST_YEAR not in metrics and any(_wins_by_bad_year(advice) for _, advice in choices):
+    metrics = [*FOUR_HARMS, *sweep.store_metrics, *asked, *SIDE_METRICS]
+    if sweep.varies_distribution or any(_wins_by_bad_year(advice) for _, advice in choices):
         metrics.append(WORST_YEAR)
+    metrics = list(dict.fromkeys(metrics))
 
     points = {each.design: _read_point(sweep, each, metrics) for each in sweep.summaries}
     lines = {
@@ -50,78 +48,27 @@ def judge_sweep(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> SweepRecord
     }
 
     marks = []
-    rankings = []
+    recommendations = {}
     for group, advice in choices:
-        pairs = _compare_with(sweep, points, sweep.find_reference(group), group, metrics)
+        reference = sweep.find_reference(group)
+        marks += _compare_with(sweep, points, reference, group, metrics)
         if advice:
-            pairs = [_add_doubts(sweep, pair, advice) for pair in pairs]
-            rankings.append(_build_ranking(sweep, points, group, advice))
-        marks += pairs
+            recommendations[reference.design] = advice
 
-    # The conclusion is about the current rates, unless the rows differ only at others.
-    reference = points[sweep.find_reference(sweep.summaries).design]
-    marked = [pair for pair in marks if pair.clear]
-    marked.sort(key=lambda pair: pair.start is not reference)
-    start = marked[0].start if marked else reference
-    ranking = next((each for each in rankings if start in each.points), None)
-
-    record = SweepRecord(
+    return SweepRecord(
         points=list(points.values()),
         current=_label_current(sweep),
-        reference=reference,
+        reference=points[sweep.find_reference(sweep.summaries).design],
         marks={pair.end: pair for pair in marks},
         lines=lines,
         metrics=metrics,
         asked=asked,
         dead_host=sweep.outages.host if sweep.outages else "",
-        ranking=ranking,
-        rankings=rankings,
+        recommendations=recommendations,
         rates=list(sweep.read_rates(sweep.summaries[0])),
+        hypothetical=sweep.hypothetical_values,
         store_risks=sweep.store_risks,
     )
-    own_marks = [pair for pair in marks if pair.start is start]
-    return replace(record, focus=_choose_focus(record, own_marks))
-
-
-def _choose_focus(record: SweepRecord, marks: Sequence[PointPair]) -> PointPair | None:
-    """Return the row to describe: that of the recommendation, if there is anything to say of it.
-
-    Rates have no order, so among them the largest difference decides.
-    """
-    ranking = record.ranking
-    if ranking is None:
-        marked = [pair for pair in marks if pair.clear]
-        return max(marked, key=lambda pair: (pair.size, pair.end.name), default=None)
-
-    lead = ranking.advice.lead
-    lasting = record.lasting_choices
-    is_leader_lasting = any(point.name == lead.leader for point in lasting)
-
-    def rank(pair: PointPair) -> tuple[bool, bool, bool, bool, bool, int]:
-        point = pair.end
-        return (
-            point not in (*ranking.contenders, *ranking.choices),
-            not pair.clear,
-            not is_leader_lasting and point not in lasting,
-            point.name != lead.alternative,
-            point.name in ranking.advice.unsafe,
-            ranking.points.index(point),
-        )
-
-    notable = [pair for pair in marks if pair.end in ranking.points and (pair.clear or pair.doubts)]
-    return min(notable, key=rank, default=None)
-
-
-def _add_doubts(sweep: SweptPoints, pair: PointPair, advice: Recommendation) -> PointPair:
-    """Return a pair with the costs that are large, but not significant."""
-    profile = sweep.summaries[0].profile
-    unclear = []
-    for metric in advice.possible.get((pair.start.name, pair.end.name), ()):
-        before = sweep.estimates.estimate((pair.start.name, profile), metric)
-        after = sweep.estimates.estimate((pair.end.name, profile), metric)
-        if before is not None and after is not None and not (before.needed or after.needed):
-            unclear.append(Gap(metric, before, after))
-    return replace(pair, doubts=list_doubts(unclear, [shift.metric for shift in pair.costs]))
 
 
 def _label_current(sweep: SweptPoints) -> dict[str, str]:
@@ -141,27 +88,6 @@ def _wins_by_bad_year(advice: Recommendation | None) -> bool:
         metrics for (design, _), metrics in advice.decisive.items() if design in advice.contenders
     )
     return (WORST_YEAR,) in wins
-
-
-def _build_ranking(
-    sweep: SweptPoints, points: _Points, group: Sequence[DesignSummary], advice: Recommendation
-) -> Ranking:
-    finished = [point for point in group if point.runs]
-    finished.sort(key=lambda point: (weigh_point(point), point.design))
-    by_harm = [point.design for point in finished]
-    contenders = [name for name in by_harm if name in advice.contenders]
-    ranked = [points[name] for name in dict.fromkeys((*advice.leaders, *contenders, *by_harm))]
-    choices = [points[name] for name in advice.lead.choices]
-    reference = sweep.find_reference(group)
-    return Ranking(
-        points=ranked,
-        lowest=ranked[: len(advice.leaders)],
-        choices=choices,
-        contenders=ranked[: len(contenders)],
-        advice=advice,
-        rates=sweep.read_rates(reference),
-        caveat=find_caveat(sweep, ranked, choices, points[reference.design]),
-    )
 
 
 def _read_point(

@@ -9,11 +9,19 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
+import numpy as np
+
 from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.spec.overrides import read_value
 from sengu.sim.distributions.base import Distribution
 from sengu.sim.distributions.mapping import distribution_from_mapping
 from sengu.sim.distributions.text import describe_shape, distribution_to_text, format_rounded
+
+HYPOTHETICAL: Final = "hypothetical"
+"""The mark of a value that the real program does not offer."""
+
+_LONG_DECIMAL: Final = re.compile(r"\d+\.\d{7,}(?=[a-z]*$)")
+"""A computed number, or the number of a duration, such as `numpy.geomspace` returns."""
 
 _SAME_MEAN_RATIO: Final = 1.01
 """Heuristic: means this close were meant to be equal, and differ by a rounded scale."""
@@ -57,7 +65,7 @@ def collect_values(points: Iterable[Mapping[str, str]]) -> dict[str, list[str]]:
 
 def label_values(texts: Sequence[str]) -> dict[str, str]:
     """Return the shortest labels that distinguish the values of one parameter."""
-    plain = {text: _flatten(_parse(text)) for text in texts}
+    plain = _round_labels({text: _flatten(_parse(text)) for text in texts})
     distributions = _read_distributions(texts)
 
     shapes = {text: describe_shape(each) for text, each in distributions.items()}
@@ -68,8 +76,7 @@ def label_values(texts: Sequence[str]) -> dict[str, str]:
     complete = {text: distribution_to_text(each) for text, each in distributions.items()}
 
     candidates = [with_means, complete]
-    means_s = [each.mean_s for each in distributions.values()]
-    if len(means_s) == len(texts) and max(means_s) <= _SAME_MEAN_RATIO * min(means_s):
+    if len(distributions) == len(texts) and have_same_mean(distributions.values()):
         candidates.insert(0, shapes)
 
     for candidate in candidates:
@@ -77,6 +84,29 @@ def label_values(texts: Sequence[str]) -> dict[str, str]:
         if len(set(labels.values())) == len(texts):
             return labels
     return {text: text for text in texts}
+
+
+def have_same_mean(distributions: Iterable[Distribution]) -> bool:
+    """Return whether some distributions have the same mean, apart from rounding."""
+    means_s = [each.mean_s for each in distributions]
+    return max(means_s) <= _SAME_MEAN_RATIO * min(means_s)
+
+
+def _round_labels(labels: Mapping[str, str]) -> dict[str, str]:
+    """Round computed numbers to three significant digits, or as many as keep them apart."""
+
+    def round_label(label: str, digits: int) -> str:
+        number = _LONG_DECIMAL.match(label)
+        if number is None:
+            return label
+        rounded = np.format_float_positional(float(number[0]), digits, fractional=False, trim="-")
+        return rounded + label[number.end() :]
+
+    for digits in range(3, 8):
+        rounded = {text: round_label(label, digits) for text, label in labels.items()}
+        if len(set(rounded.values())) == len(set(labels.values())):
+            return rounded
+    return dict(labels)
 
 
 def varies_shape(texts: Sequence[str]) -> bool:

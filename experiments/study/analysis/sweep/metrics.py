@@ -218,6 +218,8 @@ def define_metrics(
         ),
         FAILOVER_OUTAGE: f"Outage per failover: the median when the master's host {host} dies.",
         WRITE_OUTAGE: f"Write outage: the median time without writes to {store} when {host} dies.",
+        BUSIEST_SHARE: "Busiest instance: of an application, by its share of the requests.",
+        WORST_YEAR: "Bad year: 1 year in 20 has more downtime.",
         SPLIT_BRAIN_RISK: f"Risk: a split brain of over {limit} in a {point.period}.",
     }
     if brief:

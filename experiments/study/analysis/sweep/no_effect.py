@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from math import isclose
 from typing import TYPE_CHECKING
 
 from sengu.experiments.config_files.programs.application.loose_ends import find_unread_part
@@ -11,6 +12,8 @@ from sengu.experiments.results.metrics import (
     FAILOVERS_FALSE,
     FAILOVERS_MISSED,
     FAILOVERS_TRUE,
+    SPLIT_BRAIN_RISK,
+    WORST_YEAR,
     Metric,
 )
 from sengu.experiments.simulation.world.faults import resolve_targets
@@ -66,9 +69,11 @@ def _have_equal_results(estimates: AnnualEstimates, line: Sequence[DesignSummary
         numbers = [{**summary.numbers, **summary.downtime_by_cause} for summary in line]
         return bool(first.numbers) and all(other == numbers[0] for other in numbers)
 
-    loads = {repr(summary.estimate(BUSIEST_SHARE)) for summary in line}
-    if len(loads) > 1:
-        return False
+    # Equal means can hide another distribution of the years.
+    for metric in (BUSIEST_SHARE, WORST_YEAR, SPLIT_BRAIN_RISK):
+        values = [float(summary.estimate(metric) or 0.0) for summary in line]
+        if not isclose(min(values), max(values)):
+            return False
 
     for other in others:
         for metric in ESTIMATED:
@@ -95,7 +100,8 @@ def _describe_reason(path: str, summaries: Sequence[DesignSummary], point: Study
         reasons.append(f"In the model: {role.removesuffix('.')}.")
 
     has_failover = _is_seen(FAILOVERS_TRUE, summaries) or _is_seen(FAILOVERS_FALSE, summaries)
-    if point.design.stores and not has_failover:
+    has_replica = any(program.copies for program in point.design.programs())
+    if has_replica and not has_failover:
         sentence = "There was no failover"
         if _is_seen(FAILOVERS_MISSED, summaries):
             sentence += ", although some were needed; `sengu check` may show why"

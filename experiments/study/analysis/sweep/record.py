@@ -1,15 +1,15 @@
-"""The record of a sweep: everything that its table, its conclusion and its title say.
+"""The record of a sweep: its estimates, and which of their differences are clear.
 
 The table and the conclusion compare each point with its *reference*, which has the current values
 or else the first ones. If settings and rates are swept together, each rate has its own. A figure
 varies a parameter along a *line*, on which the others are constant.
-`judging.py` makes these decisions once. The renderings only word them, so they agree.
+`judging.py` makes these decisions once. The table, the figure and the conclusion all read them.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.experiments.decisions.lead import weigh_risk
@@ -27,7 +27,6 @@ from sengu.experiments.study.analysis.sweep.labels import format_values
 from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE, SWEPT, WRITE_OUTAGE
 
 if TYPE_CHECKING:
-    from sengu.experiments.decisions.lead import Gap
     from sengu.experiments.decisions.recommendation import Recommendation
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.study.analysis.verdict import SignTestCounts
@@ -89,52 +88,28 @@ class Shift(NamedTuple):
         return self.direction != "unclear"
 
     @property
-    def is_gain(self) -> bool:
-        """Whether something bad is clearly lower."""
-        return self.direction == "lower" and _is_bad(self.metric)
-
-    @property
-    def is_cost(self) -> bool:
-        """Whether something bad is clearly higher."""
-        return self.direction == "higher" and _is_bad(self.metric)
-
-    @property
     def weighted_s(self) -> float:
         """The amount as weighted harm; 0 for a metric without a weight."""
         return weigh(self.metric, self.amount)
 
 
-def _is_bad(metric: Metric) -> bool:
+def is_harm(metric: Metric) -> bool:
     """Return whether less of a metric is better. A true failover is neither good nor bad."""
     return metric.total in (*SWEPT, WRITE_OUTAGE) and metric != FAILOVERS_TRUE
 
 
 @dataclass(frozen=True, eq=False)
 class PointPair:
-    """Two points, and the shift of each metric that both have.
-
-    ``doubts`` are the costs of the end that are large, but not significant.
-    """
+    """Two points, and the shift of each metric that both have."""
 
     start: SweepPoint
     end: SweepPoint
     shifts: Mapping[Metric, Shift]
-    doubts: Sequence[Gap] = ()
 
     @property
     def clear(self) -> list[Shift]:
         """The shifts that are clear."""
         return [shift for shift in self.shifts.values() if shift.is_clear]
-
-    @property
-    def gains(self) -> list[Shift]:
-        """The respects in which the end is clearly better."""
-        return [shift for shift in self.shifts.values() if shift.is_gain]
-
-    @property
-    def costs(self) -> list[Shift]:
-        """The respects in which the end is clearly worse."""
-        return [shift for shift in self.shifts.values() if shift.is_cost]
 
     @property
     def size(self) -> tuple[float, float]:
@@ -160,55 +135,6 @@ class PointPair:
     def direction_of(self, metric: Metric) -> Direction:
         """Return the direction of a metric; it is unclear if a point lacks the metric."""
         return self.shifts[metric].direction if metric in self.shifts else "unclear"
-
-
-class Caveat(NamedTuple):
-    """A reason not to rely on a best value.
-
-    Attributes:
-        kind: it reacts faster, under a profile that cannot punish that; its gain is small; or most
-            of its gain comes from guessed rates.
-        rival: the point over which it gains.
-        gain_s: that gain, in seconds of weighted harm a year.
-        causes: the faults with guessed rates, the one with the largest gain first.
-    """
-
-    kind: Literal["unpunished", "small", "guessed"]
-    rival: SweepPoint
-    gain_s: float
-    causes: Sequence[str] = ()
-
-
-class Ranking(NamedTuple):
-    """The points with the same rates, between which a designer can choose.
-
-    Attributes:
-        points: the leaders, the other contenders and the rest, each by weighted harm.
-        lowest: the leaders of ``advice``.
-        choices: its leaders among the points that lose no failover.
-        contenders: its contenders.
-        advice: what ``sengu compare`` says of these points.
-        rates: the values of the parameters that nobody chooses.
-        caveat: the first reason not to rely on the choices, if any.
-    """
-
-    points: Sequence[SweepPoint]
-    lowest: Sequence[SweepPoint]
-    choices: Sequence[SweepPoint]
-    contenders: Sequence[SweepPoint]
-    advice: Recommendation
-    rates: Mapping[str, str]
-    caveat: Caveat | None = None
-
-    @property
-    def is_tie(self) -> bool:
-        """Whether no contender has a decisive advantage over another."""
-        return self.advice.is_tie
-
-    @property
-    def tied(self) -> list[SweepPoint]:
-        """The contenders, the reference first."""
-        return sorted(self.contenders, key=lambda point: point.name != self.advice.lead.reference)
 
 
 @dataclass(frozen=True, eq=False)
@@ -248,10 +174,10 @@ class SweepRecord:
         lines: those of each parameter, the one through the reference first.
         metrics: the metrics that were compared; ``asked`` are those that the user named.
         dead_host: the host whose loss the outage per failover describes, if that was measured.
-        ranking: that of the focus; None if only rates vary, or if the sample is too small.
-        rankings: one for each value of ``rates``, in the order of the sweep.
+        recommendations: that among the rows with the same rates, by the name of their reference.
+            There is none if only rates vary, or if the sample is too small.
         rates: the parameters that nobody chooses, if settings are swept too.
-        focus: the pair that the conclusion and the title describe; None if no point has a mark.
+        hypothetical: the parameters and values that the real programs do not offer.
         store_risks: the split-brain risks of the swept stores, if the design has several stores.
     """
 
@@ -263,10 +189,9 @@ class SweepRecord:
     metrics: Sequence[Metric]
     asked: Sequence[Metric] = ()
     dead_host: str = ""
-    ranking: Ranking | None = None
-    rankings: Sequence[Ranking] = ()
+    recommendations: Mapping[str, Recommendation] = field(default_factory=dict)
     rates: Sequence[str] = ()
-    focus: PointPair | None = None
+    hypothetical: frozenset[tuple[str, str]] = frozenset()
     store_risks: Sequence[Metric] = ()
 
     @property
@@ -288,42 +213,6 @@ class SweepRecord:
     def read_settings(self, point: SweepPoint) -> dict[str, str]:
         """Return a point's values, without the rates under which it is compared."""
         return {name: point.values[name] for name in self.settings}
-
-    def list_common(self, groups: Sequence[Sequence[SweepPoint]]) -> list[SweepPoint]:
-        """Return the points of all groups whose settings occur in each group."""
-        settings = [[self.read_settings(point) for point in group] for group in groups]
-        return [
-            point
-            for group in groups
-            for point in group
-            if all(self.read_settings(point) in each for each in settings)
-        ]
-
-    @property
-    def lasting_choices(self) -> list[SweepPoint]:
-        """The points whose settings are among the choices at every rate."""
-        return self.list_common([ranking.choices for ranking in self.rankings])
-
-    @property
-    def changes_leader(self) -> bool:
-        """Whether no values of the settings are among the choices at every rate."""
-        return bool(self.rankings) and not self.lasting_choices
-
-    @property
-    def is_ranked_at_every_rate(self) -> bool:
-        """Whether several rates are swept, and the sample is large enough to choose at each."""
-        return 1 < len(self.rankings) == len({pair.start for pair in self.marks.values()})
-
-    @property
-    def best(self) -> str | None:
-        """The name of the point that is recommended at the reference's rates, if any.
-
-        There is none if no settings have the least harm at every rate.
-        """
-        if not self.list_common([ranking.lowest for ranking in self.rankings]):
-            return None
-        own = (each.advice.design for each in self.rankings if self.reference in each.points)
-        return next(own, "") or None
 
     def is_current(self, point: SweepPoint) -> bool:
         """Return whether a point is the unchanged design under the unchanged profile."""

@@ -18,16 +18,18 @@ from sengu.experiments.commands.review.choice import choose_design
 from sengu.experiments.commands.review.design_table import build_rows, is_best
 from sengu.experiments.commands.review.review import DesignReview
 from sengu.experiments.commands.review.year_table import list_notes
-from sengu.experiments.decisions.recommendation import recommend
-from sengu.experiments.decisions.recommendation_reasons import WEIGHTS
-from sengu.experiments.fmea.differences.annual_effect import recommend_by_year
+from sengu.experiments.conclusion.judging import conclude
+from sengu.experiments.conclusion.text import WEIGHTS
 from sengu.experiments.fmea.differences.counterparts import MatchedFault
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.trials.fault_row import NO_HARM
 from sengu.experiments.fmea.verdict.verdict import DesignVerdict, design_verdict
+from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.analysis.model_estimates import ModelEstimates
+from sengu.experiments.study.analysis.sweep.changes import SweptPoints
+from sengu.experiments.study.failover_outages import FailoverOutages
 
 CRASH = IncidentSource("crash", "a", 1.0)
 
@@ -51,7 +53,7 @@ def make_review() -> Any:
         sengu.design("deck-redis").spec,
         DesignVerdict("It survives.", None),
     )
-    return SimpleNamespace(
+    review = SimpleNamespace(
         subject="fast",
         designs={
             name: SimpleNamespace(
@@ -60,25 +62,34 @@ def make_review() -> Any:
             for name in years
         },
         annual={(name, "any"): year for name, year in years.items()},
-        recommendations={"any": recommend_by_year({f"“{k}”": v for k, v in years.items()})},
         findings=[],
         results=SimpleNamespace(decisions=()),
         plan=SimpleNamespace(long_split_brain_s=60),
     )
+    return decide(review)
+
+
+def decide(review: Any, fatal: str = "") -> Any:
+    """Give a review the conclusion of its annual estimates; ``fatal`` never fails over."""
+    summaries = [DesignSummary(*point, 100, 0, 100, "year", 100) for point in review.annual]
+    outages = FailoverOutages("", {}, {fatal: ["a"]})
+    points = SweptPoints(ModelEstimates(review.annual, 60), summaries, outages=outages)
+    review.conclusion = conclude(points)
+    review.recommendations = {"any": review.conclusion.main.advice}
+    return review
 
 
 def test_a_comparison_has_its_reasons() -> None:
     """If this fails, the title would differ from the recommendation of `compare`."""
     title, lines = choose_design(make_review())
-    assert title == "A trade-off: “fast” has less downtime, “safe” fewer lost writes"
-    weighing = f"“fast” has less weighted harm. {WEIGHTS}"
+    assert title == "Prefer “fast”, in a trade-off: “safe” cuts lost writes, but raises downtime"
     assert lines == [
-        ("Result", f"A trade-off between “fast” and “safe”. {weighing}"),
         ("Compared", "“safe” instead of “fast”"),
         ("Better", "lost writes from 500 to 50"),
         ("Worse", "downtime from 1.7 to 5 min"),
         ("Cause", "crash (a): all of the extra lost writes of “fast”"),
         ("Cause", "crash (a): all of the extra downtime of “safe”"),
+        ("Notes", f"Weighted harm is lower with “fast” than with “safe”. {WEIGHTS}"),
     ]
 
 
@@ -86,14 +97,14 @@ def test_an_insignificant_disadvantage_is_no_trade_off_and_not_green() -> None:
     """If this fails, a title or a green cell would state what may be noise as a fact."""
     review = make_review()
     review.annual["fast", "any"] = make_year(100, 500, lost_error=2000)
-    years = {f"“{name}”": year for (name, _), year in review.annual.items()}
-    review.recommendations["any"] = recommend_by_year(years)
+    decide(review)
     title, lines = choose_design(review)
-    assert title == "“fast” leads: “safe” raises downtime from 1.7 to 5 min a year"
+    assert title == "Prefer “fast”, since “safe” raises downtime from 1.7 to 5 min a year"
 
-    review.recommendations["any"] = recommend_by_year(dict(reversed(years.items())))
+    review.annual = dict(reversed(review.annual.items()))
+    decide(review)
     title, lines = choose_design(review)
-    assert title == "“fast” cuts downtime from 5 to 1.7 min a year"
+    assert title == "Prefer “fast”: it cuts downtime from 5 to 1.7 min a year"
     assert dict(lines)["Unclear"] == "lost writes from 50 to 500 (not significant)"
 
     review.plan.slo = None
@@ -115,11 +126,10 @@ def test_the_page_names_a_loss_that_only_the_winner_survives(
     """If this fails, a few seconds a year would stand for surviving the loss of a site."""
     review = make_review()
     review.annual["safe", "any"] = make_year(300, 500)
-    years = {f"“{name}”": year for (name, _), year in review.annual.items()}
-    review.recommendations["any"] = recommend_by_year(years)
+    decide(review)
     review.designs["fast"].survived_losses, review.designs["safe"].survived_losses = own, others
     title, lines = choose_design(review)
-    assert title == "Take “fast”: “safe” raises downtime from 1.7 to 5 min a year"
+    assert title == "Choose “fast”, since “safe” raises downtime from 1.7 to 5 min a year"
     assert dict(lines).get("Only “fast”", "") == reason
 
 
@@ -144,12 +154,8 @@ def test_the_losses_that_a_design_survives(sites: str, sentinels: str, survived:
 
 def test_a_title_warns_of_a_design_that_loses_a_failover() -> None:
     """If this fails, a page would weigh a design without saying that it never fails over."""
-    review = make_review()
-    estimates = ModelEstimates(review.annual, 60)
-    advice = recommend(estimates, list(review.annual), name="“{}”", unsafe=["safe"])
-    review.recommendations["any"] = advice
-    title, _ = choose_design(review)
-    assert title == "“safe” has fewer lost writes than “fast”, but can leave users down"
+    title, _ = choose_design(decide(make_review(), fatal="safe"))
+    assert title.endswith("“safe” cuts lost writes, but can leave users down")
 
 
 def test_a_trade_off_is_named_with_both_sides() -> None:
@@ -158,10 +164,10 @@ def test_a_trade_off_is_named_with_both_sides() -> None:
     years = {"fast": make_year(100, 500), "bad": make_year(900, 900), "safe": make_year(300, 50)}
     review.designs["bad"] = review.designs["safe"]
     review.annual = {(name, "any"): year for name, year in years.items()}
-    review.recommendations = {"any": recommend_by_year({f"“{k}”": v for k, v in years.items()})}
+    decide(review)
     title, lines = choose_design(review)
-    assert title == "A trade-off: “fast” has less downtime, “safe” fewer lost writes"
-    assert dict(lines)["Result"].endswith("Ruled out: “bad”.")
+    assert title == "Prefer “fast”, in a trade-off: “safe” cuts lost writes, but raises downtime"
+    assert "Ruled out: “bad”." in dict(lines)["Notes"]
 
 
 @pytest.mark.parametrize(("frequency", "remark"), [
@@ -195,7 +201,7 @@ def test_a_harm_without_a_rate_is_weighed(tmp_path: Path) -> None:
     stalls = sengu.profile({"title": "Stalls", "faults": faults})
     sengu.review([fast, safe], profile=stalls, out=tmp_path / "page.html", workers=1)
     page = " ".join((tmp_path / "page.html").read_text(encoding="utf-8").split())
-    assert "<h1>“fast” leads: “safe” raises downtime from " in page
+    assert "<h1>Choose “fast” by the annual figures, which omit one of its flaws" in page
     assert "acknowledged writes are lost. Not so in “safe”." in page
 
 
@@ -238,4 +244,4 @@ def test_a_difference_is_explained_by_its_finding(tmp_path: Path) -> None:
     reason = "site-loss (west): all of the extra downtime of “two”</dd>"
     assert reason in " ".join(page.split())
     comparison = " ".join(str(sengu.run(designs, profile, workers=1).compare()).split())
-    assert "Cause site-loss (west): all of the extra downtime of two" in comparison
+    assert "Cause site-loss (west): all of the extra downtime of “two”" in comparison

@@ -14,6 +14,7 @@ import pytest
 from matplotlib.figure import Figure
 
 import sengu
+from sengu.experiments.conclusion.text import word_conclusion
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.wording import STAGES
 from tests.support.few_trials import one_trial_each
@@ -77,8 +78,9 @@ def test_every_result_gives_the_same_estimates(sweep: Any) -> None:
     """If this fails, `run`, `compare`, `sweep` and `assess` would disagree about one design."""
     comparison = sweep.compare()
     assert comparison.frame.equals(sweep.frame)
-    (advice,) = comparison._recommendations.values()
-    for fact in (advice.headline, *advice.fields["Better"]):
+    assert (comparison.best, comparison.conclusion) == (sweep.best, sweep.conclusion)
+    statement = word_conclusion(comparison._decision)
+    for fact in (statement.headline, *statement.fields["Better"]):
         assert fact in comparison.conclusion and fact in " ".join(str(comparison).split())
     design = sengu.design(DESIGN).set(TIMEOUT, "5s")
     alone: Any = sengu.run(design, PROFILE, workers=1)

@@ -63,10 +63,9 @@ def test_a_comparison_and_a_sweep_draw_and_decide_alike(comparison) -> None:
     assert read_headings(comparison.figure().figure) == PANELS
     assert read_headings(sweep.figure().figure) == PANELS
 
-    (advice,) = comparison._recommendations.values()
     assert (sweep.best is None) == (comparison.best is None)
-    assert ("A trade-off" in sweep.conclusion) == (advice.outcome == "trade-off")
-    assert read_title(comparison.figure().figure).startswith(f"“{advice.leaders[0]}” ")
+    assert sweep.json()["conclusion"]["outcome"] == comparison.json()["conclusion"]["outcome"]
+    assert comparison.conclusion.startswith(read_title(comparison.figure().figure).split(":")[0])
     assert "outage per failover from" in comparison.conclusion
 
 
@@ -79,7 +78,7 @@ def test_the_profiles_own_rate_is_current() -> None:
     text = " ".join(str(sweep).split())
     assert "with crash.mtbf=4y (current)" in text
     assert "Differs clearly from boot=2min with the same crash.mtbf" in text
-    assert "The choice holds: boot=2min (current) leads with every crash.mtbf" in text
+    assert "Conclusion: Keep boot=2min at every swept crash.mtbf" in text
     assert sweep.best == "crash.mtbf=4y, boot=2min"
     assert {"crash.mtbf", "crash.mtbf_s", "boot"} <= set(sweep.frame)
 
@@ -97,7 +96,7 @@ def test_a_comparison_draws_bars_by_default() -> None:
     crashes = profile(crash=fault("down", ["db"], "4y", "1min"))
     slow = sengu.design(ALONE).set("hosts.db.boot", "20min")
     comparison = sengu.run({"fast": ALONE, "slow": slow}, crashes, workers=1).compare()
-    assert read_title(comparison.figure().figure).startswith("“fast” leads: with “slow”, downtime")
+    assert read_title(comparison.figure().figure).startswith("Choose “fast”, since “slow” raises")
 
     headings = read_headings(comparison.figure().figure)
     assert read_headings(comparison.figure(ax=new_figure()[1]).figure) == headings

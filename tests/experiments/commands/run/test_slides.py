@@ -33,13 +33,15 @@ def test_three_designs_count_from_today() -> None:
     results = sengu.run(designs, PROFILE, workers=1)
     comparison = results.compare()
     assert comparison.best is None
-    assert "Better with third site instead of today: lost writes from" in comparison.conclusion
+    assert "Better with “third site” instead of “today”: lost writes from" in comparison.conclusion
 
     for picture in (comparison.figure(), comparison.figure("pareto"), results.figure()):
-        assert read_title(picture.figure).startswith("“third site” cuts")
-        assert any(text.startswith("Cost: downtime rises") for text in read_texts(picture.figure))
+        assert read_title(picture.figure).startswith("Prefer “third site”, in a trade-off: it cuts")
+        assert any(
+            "Cost: 1 more site; downtime from" in text for text in read_texts(picture.figure)
+        )
 
-    for kind in ("split-brain", "ccdf", "waterfall"):
+    for kind in ("differences", "ccdf", "waterfall"):
         title = read_title(comparison.figure(kind).figure)
         assert ("quorum 3" in title) == (WARNING in title), title
 
@@ -50,7 +52,7 @@ def test_three_designs_count_from_today() -> None:
         ({"profile.scale": [1, 10]}, "failure rate", "failure rates \N{MULTIPLICATION SIGN} 1"),
         (
             {"profile.faults.host-crash.mtbf": ["10y", "1y"]},
-            "rate",  # The name of this rate would not fit on the line.
+            "MTBF of host crash",
             "host-crash MTBF 10y",
         ),
     ],
@@ -58,6 +60,9 @@ def test_three_designs_count_from_today() -> None:
 def test_a_quorum_with_a_rate_has_bars_and_says_that_the_choice_holds(rates, scope, group) -> None:
     """The other rate would have no values, or a quorum without failover would be best."""
     figure = sengu.sweep(BASKET, PROFILE, {QUORUM: [2, 3]} | rates, workers=1).figure().figure
-    assert read_title(figure) == f"Keep Sentinel quorum 2 at every swept {scope}: 3 {WARNING}"
+    assert read_title(figure) == (
+        f"Keep Sentinel quorum 2 at every swept {scope}, in a trade-off: "
+        f"3 cuts lost writes, but {WARNING}"
+    )
     assert f"{group} (current)" in read_texts(figure)
     assert [len(ax.patches) for ax in figure.axes] == [4, 4, 4, 4]

@@ -2,16 +2,13 @@
 
 import pytest
 
+from sengu.experiments.conclusion.judging import conclude
+from sengu.experiments.conclusion.text import word_conclusion
 from sengu.experiments.decisions.lead import loses_failover
-from sengu.experiments.figures.choice_title import title_designs
-from sengu.experiments.figures.claim import Panels
 from sengu.experiments.figures.parameter_names import name_in_words
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
-from sengu.experiments.study.analysis.design_choice import choose_designs
-from sengu.experiments.study.analysis.sweep.conclusion import conclude
-from sengu.experiments.study.analysis.sweep.judging import judge_sweep
-from sengu.experiments.study.analysis.sweep.labels import label_name
-from tests.support.given_sweeps import given_sweep, title_of_sweep
+from sengu.experiments.study.analysis.sweep.labels import label_name, label_values
+from tests.support.given_sweeps import given_sweep, list_sentences, title_of_sweep
 
 METRICS = (DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
 TODAY = (14, 570, 0.12, 26_000)
@@ -36,41 +33,38 @@ def build(rows, error=0.05, **options):
 
 
 def title_of(rows, metrics=()):
-    points = build(rows)
-    panels = Panels(metrics or METRICS, are_chosen=bool(metrics))
-    return title_designs(points.summaries, choose_designs(points, asked=metrics), panels)
+    return title_of_sweep(build(rows), metrics)
 
 
 @pytest.mark.parametrize("rows", [THREE, FOUR], ids=["three", "four"])
 @pytest.mark.parametrize(
-    ("metrics", "gain"),
+    ("metrics", "gain", "levels"),
     [
-        ((), "lost writes from 26,000 to 2,200 a year"),
-        ((DOWNTIME, SPLIT_BRAIN), "split brain from 9.5 to 1.6 min a year"),
-        ((DOWNTIME, SPLIT_BRAIN_RISK), "split-brain risk from 12 to 2.9 %"),
+        ((), "lost writes", "from 26,000 to 2,200 a year"),
+        ((DOWNTIME, SPLIT_BRAIN), "split brain", "from 9.5 to 1.6 min a year"),
+        ((DOWNTIME, SPLIT_BRAIN_RISK), "split-brain risk", "from 12 to 2.9 %"),
     ],
 )
-def test_the_title_says_what_changes_from_today(rows, metrics, gain):
+def test_the_title_says_what_changes_from_today(rows, metrics, gain, levels):
     """A design that raises the downtime would be said to cut it."""
     title = title_of(rows, metrics)
-    assert title.text == f"“third site” cuts {gain}"
-    assert title.subtitle == (
-        "Cost: downtime rises from 14 to 21 min a year. Compared with “today”. "
-        "Not chosen: “quorum 3”, which can leave users down."
-    )
+    assert title.text == f"Prefer “third site”, in a trade-off: it cuts {gain}, but raises downtime"
+    first, second = title.subtitle.splitlines()
+    assert first.startswith(f"Gain of “third site” instead of “today”: {gain} {levels}")
+    assert second == "Cost: downtime from 14 to 21 min a year."
 
 
 def test_the_conclusion_describes_the_design_that_still_fails_over():
     """The text would list a gain over today as a disadvantage, or recommend no failover."""
-    advice = choose_designs(build(THREE))["p"].advice
-    assert (advice.design, advice.outcome) == ("", "trade-off")
-    assert advice.fields == {
+    conclusion = conclude(build(THREE))
+    assert (conclusion.best, conclusion.outcome) == (None, "trade-off")
+
+    statement = word_conclusion(conclusion)
+    assert statement.fields == {
         "Better": ["lost writes from 26,000 to 2,200", "split-brain risk from 12 to 2.9 %"],
         "Worse": ["downtime from 14 to 21 min"],
     }
-    assert advice.brief.endswith(
-        "But quorum 3 can leave users down; of those that lose no failover, third site leads."
-    )
+    assert "Not chosen: “quorum 3”, which can leave users down." in statement.remarks
 
 
 @pytest.mark.parametrize(
@@ -78,24 +72,34 @@ def test_the_conclusion_describes_the_design_that_still_fails_over():
     [
         (
             {"today": TODAY, "quorum 3": QUORUM_3},
-            "“today” leads: “quorum 3” cuts lost writes, but can leave users down",
+            "Prefer “today”, in a trade-off: “quorum 3” cuts lost writes, but can leave users down",
         ),
-        ({"quorum 3": QUORUM_3, "today": TODAY}, "“quorum 3” leads, but can leave users down"),
+        (
+            {"quorum 3": QUORUM_3, "today": TODAY},
+            "Prefer “quorum 3” (which can leave users down), in a trade-off: "
+            "“today” cuts downtime, but raises lost writes",
+        ),
         (
             {"today": TODAY, "quorum 3": TODAY},
-            "A tie between “today” and “quorum 3”, but “quorum 3” can leave users down",
+            "Prefer “today”; no design is clearly better",
+        ),
+        (
+            {"today": TODAY, "quorum 3": (22, *TODAY[1:])},
+            "Choose “today”, since “quorum 3” can leave users down",
         ),
     ],
 )
 def test_a_design_without_a_failover_has_its_warning(rows, title):
     """A slide would name a design without saying that it never fails over."""
     assert title_of(rows).text == title
+    assert "host a" in title_of(rows).subtitle
 
 
-def test_every_figure_of_a_quorum_that_only_harms_has_the_warning():
-    """The warning would depend on whether the figure shows a gain."""
+def test_every_figure_of_a_trade_off_has_the_choice_and_the_warning():
+    """The choice or the warning would depend on whether the figure shows a gain."""
     title = title_of({"today": TODAY, "quorum 3": QUORUM_3}, [DOWNTIME])
-    assert title.text == "“today” leads: “quorum 3” raises downtime and can leave users down"
+    assert title.text == "Prefer “today”, in a trade-off"
+    assert "Cost of “quorum 3”: users still down after 30 min if host a is lost" in title.subtitle
 
 
 @pytest.mark.parametrize(
@@ -117,9 +121,10 @@ def test_two_settings_describe_the_row_that_still_fails_over():
     }
     sweep = build(rows, settings=["quorum", "ops"], current={"quorum": "2", "ops": "paris"})
     title = title_of_sweep(sweep, words=WORDS)
-    assert title.text == "Moving ops to lille cuts lost writes from 26,000 to 2,200 a year"
-    assert title.subtitle.endswith("Not chosen: Sentinel quorum 3, which can leave users down.")
-    assert "  Worse: downtime from 14 to 21 min." in conclude(judge_sweep(sweep))
+    assert title.text.startswith(
+        "Prefer Sentinel quorum 2 and ops in lille, in a trade-off: it cuts"
+    )
+    assert "Worse: downtime from 14 to 21 min." in list_sentences(sweep)
 
 
 def test_a_number_with_a_rate_says_that_the_choice_holds():
@@ -132,13 +137,15 @@ def test_a_number_with_a_rate_says_that_the_choice_holds():
     }
     sweep = build(rows, settings=["quorum"], current={"quorum": "2", "scale": "1"})
     title = title_of_sweep(sweep, words=WORDS)
-    assert (
-        title.text == "Keep Sentinel quorum 2 at every swept failure rate: 3 can leave users down"
+    assert title.text == (
+        "Keep Sentinel quorum 2 at every swept failure rate, in a trade-off: "
+        "3 cuts lost writes, but can leave users down"
     )
     assert title.subtitle.startswith(
-        "With 3, lost writes fall from 26,000 to 2,100 a year. But downtime rises from 14 to 22"
+        "Gain of 3 instead of 2 (current), with failure rates \N{MULTIPLICATION SIGN} 1: "
+        "lost writes from 26,000 to 2,100 a year"
     )
-    assert judge_sweep(sweep).best is None
+    assert conclude(sweep).best is None
 
 
 def test_a_tie_is_drawn_as_a_tie_with_its_unclear_cost():
@@ -150,21 +157,22 @@ def test_a_tie_is_drawn_as_a_tie_with_its_unclear_cost():
     }
     sweep = build(rows, error=0.1, settings=["interval"], current={"interval": "10s"})
     title = title_of_sweep(sweep, words=WORDS)
-    assert title.text == "A tie between Consul check interval 10s (current) and 2s"
-    assert title.subtitle.startswith(
-        "Possible cost of 2s: downtime rises from 13.5 to 14.3 min a year (not significant)."
+    assert title.text == "Keep Consul check interval 10s; no value is clearly better"
+    assert title.subtitle.splitlines()[1] == (
+        "Cost of 2s: perhaps downtime from 13.5 to 14.3 min a year (not significant)."
     )
-    unclear = "  Unclear: downtime from 13.5 to 14.3 min (not significant)."
-    assert unclear in conclude(judge_sweep(sweep))
+    sentences = list_sentences(sweep)
+    assert sentences[0] == "Keep interval=10s; no value is clearly better."
+    assert "Unclear: downtime from 13.5 to 14.3 min (not significant)." in sentences
+    assert conclude(sweep).best is None
 
 
 def test_an_insignificant_cost_of_a_leader_is_named():
-    """A title would say "no clear cost" above a much longer bar."""
+    """A title would deny any cost above a much longer bar."""
     points = build({"today": TODAY, "new": (16, 570, 0.12, 2000)}, error=0.3)
-    title = title_designs(points.summaries, choose_designs(points), Panels(METRICS))
-    assert title.subtitle == (
-        "Possible cost: downtime rises from 14 to 16 min a year (not significant). "
-        "Compared with “today”."
+    assert title_of_sweep(points).subtitle == (
+        "With “new” instead of “today”.\n"
+        "Cost: perhaps downtime from 14 to 16 min a year (not significant)."
     )
 
 
@@ -174,7 +182,18 @@ def test_the_best_row_is_never_that_of_another_rate(own_rate, best):
     names = ["x=1, y=1", "x=2, y=1", "x=1, y=2", "x=2, y=2"]
     current = {"x": "1", "y": own_rate}
     sweep = given_sweep(names, {DOWNTIME: [60, 60, 9, 3]}, settings=["x"], current=current)
-    assert judge_sweep(sweep).best == best
+    assert conclude(sweep).best == best
+
+
+def test_computed_values_are_rounded():
+    """A tick would read 2.154434690031884, or two values would get the same label."""
+    assert [*label_values(["1.0", "2.154434690031884", "464.15888336127773s"]).values()] == [
+        "1.0",
+        "2.15",
+        "464s",
+    ]
+    assert [*label_values(["1.00012345678", "1.00023456789"]).values()] == ["1.0001", "1.0002"]
+    assert label_values(["99.9995"]) == {"99.9995": "99.9995"}
 
 
 def test_a_name_never_shows_json():

@@ -6,13 +6,14 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
+from sengu.experiments.phrases import QUOTED
 from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.wording import cause_label
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.annual.sources import IncidentSource
-    from sengu.experiments.decisions.recommendation import Recommendation
+    from sengu.experiments.conclusion.record import Choice
 
 
 class DifferenceSource(NamedTuple):
@@ -48,21 +49,23 @@ class DifferenceSource(NamedTuple):
         return f"{fault}: {amount} of the extra {self.metric.name} of {worse}"
 
 
-def explain_differences(advice: Recommendation, years: Mapping[str, YearlyTotal]) -> Iterator[str]:
-    """Name the main source of the alternative's largest advantage, and of its largest disadvantage.
+def explain_differences(choice: Choice, years: Mapping[str, YearlyTotal]) -> Iterator[str]:
+    """Name the main source of the step's largest gain, and of its largest cost.
 
     ``years`` has each design's annual estimate; whole years have none.
     """
-    if not years:
+    step = choice.step
+    if not years or step is None or choice.advice is None:
         return
 
-    lead = advice.lead
-    pair = lead.alternative, lead.reference
-    for gap in (*lead.better[:1], *lead.worse[:1]):
-        better, worse = pair if gap.change < 0 else reversed(pair)
-        metric = SPLIT_BRAIN if gap.metric == SPLIT_BRAIN_RISK else gap.metric
-        if metric in HARM and metric in advice.clear[better, worse]:
-            yield _find_main_source(metric, years[better], years[worse]).describe(worse)
+    pair = step.end.name, step.start.name
+    costs = [change for change in step.costs if change.decides]
+    for change in (*step.gains[:1], *costs[:1]):
+        better, worse = reversed(pair) if change.is_rise else pair
+        metric = SPLIT_BRAIN if change.metric == SPLIT_BRAIN_RISK else change.metric
+        if metric in HARM and metric in choice.advice.clear[better, worse]:
+            source = _find_main_source(metric, years[better], years[worse])
+            yield source.describe(QUOTED.format(worse))
 
 
 def _find_main_source(metric: Metric, better: YearlyTotal, worse: YearlyTotal) -> DifferenceSource:
