@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from math import sqrt
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from markupsafe import Markup
@@ -225,5 +226,5 @@ def choose_font_size_pt(html: str) -> float:
     largest_pt, smallest_pt = _FONT_SIZES_PT
 
     # The area of a text grows with the square of its font size.
-    fitting_pt = largest_pt * (_ROOMY_CHARACTERS / len(Markup(html).striptags())) ** 0.5
+    fitting_pt = largest_pt * sqrt(_ROOMY_CHARACTERS / len(Markup(html).striptags()))
     return round(max(smallest_pt, min(largest_pt, fitting_pt)), 1)
