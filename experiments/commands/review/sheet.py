@@ -180,7 +180,7 @@ def list_drawbacks(review: Review) -> Iterator[tuple[str, str]]:
     plan = review.changes
     worse, *remaining = list_outlook(review.outlook, plan, coverage=())
     if plan.steps:
-        for text in worse.values or ["No simulated fault or annual figure; load is not simulated."]:
+        for text in worse.values or ["Nothing that was simulated; load is not."]:
             yield worse.label, text
 
     for label, texts in remaining:
