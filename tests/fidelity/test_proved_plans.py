@@ -6,9 +6,11 @@ from pathlib import Path
 
 import pytest
 
+from sengu.experiments.spec.catalogue import load_design
 from tests.support.paths import ROOT
-from tests.validation.plans.__main__ import print_plan
+from tests.validation.plans.__main__ import print_plan, read_instructions
 from tests.validation.plans.catalogue import PLANS
+from tests.validation.plans.files import HaproxyFile
 from tests.validation.plans.printed import (
     Instruction,
     InstructionError,
@@ -16,7 +18,7 @@ from tests.validation.plans.printed import (
     leave_out,
     parse_plan,
 )
-from tests.validation.plans.proof import collect_lines, read_proof, render_lines
+from tests.validation.plans.proof import read_proof, render_blocks, select_executed
 from tests.validation.plans.trial import main
 
 REPEAT = "run the lab again: see tests/validation/README.md#whole-plans"
@@ -36,24 +38,73 @@ In an average year
      # in sentinel.conf:
      timer 9
 """
+OLD_BACKEND = """\
+backend old
+    option httpchk
+    http-check send uri /health
+    server a 192.0.2.1:80 check inter 9s fastinter 5s
+"""
 each_plan = pytest.mark.parametrize("name", PLANS)
 
 
 @each_plan
 def test_the_lines_of_a_plan_are_those_that_were_proved(name: str) -> None:
-    """If this fails, sengu prints a line or a command that never ran on the real programs."""
+    """If this fails, lines that ran on the real programs are no longer printed as they ran."""
     plan = PLANS[name]
-    lines = render_lines(plan.directory / "design.yaml", plan.directory / "improved.yaml")
-    assert lines == read_proof(plan)["lines"], REPEAT
+    blocks = render_blocks(plan.directory / "design.yaml", plan.directory / "improved.yaml")
+    assert select_executed(blocks, plan) == read_proof(plan)["lines"], REPEAT
 
 
 @pytest.mark.slow
 @each_plan
 def test_the_proved_plan_is_still_the_advice(name: str, tmp_path: Path) -> None:
     """If this fails, the search advises other steps than those that were proved together."""
-    instructions = parse_plan(print_plan(PLANS[name], tmp_path))
-    lines = collect_lines(instruction.lines for instruction in instructions)
-    assert lines == read_proof(PLANS[name])["lines"], REPEAT
+    plan = PLANS[name]
+    instructions = read_instructions(plan, print_plan(plan, tmp_path))
+
+    _, advised = load_design(str(tmp_path / "improved.yaml"))
+    _, proved = load_design(str(plan.directory / "improved.yaml"))
+    assert advised == proved, REPEAT
+
+    blocks = [instruction.lines for instruction in instructions]
+    assert select_executed(blocks, plan) == read_proof(plan)["lines"], REPEAT
+
+
+def test_a_pin_notices_any_change_of_an_executed_block() -> None:
+    """If this fails, a line can enter or leave a proved block without a new proof."""
+    plan = PLANS["patroni"]
+    proved = read_proof(plan)["lines"]
+    first, *others = filter(
+        None, render_blocks(plan.directory / "design.yaml", plan.directory / "improved.yaml")
+    )
+
+    assert select_executed([first, *others, ("another line",)], plan) == proved
+    assert select_executed([(*first, "another line"), *others], plan) != proved
+    assert select_executed(others, plan) != proved
+
+
+def test_a_failover_to_the_new_replica_was_proved() -> None:
+    """If this fails, no real client had to find a replica that a plan added by its Consul name."""
+    plan = PLANS["consul-name"]
+    before = load_design(str(plan.directory / "design.yaml"))[1].redis["cache"]
+    after = load_design(str(plan.directory / "improved.yaml"))[1].redis["cache"]
+    (new,) = {*after.replicas} - {*before.replicas}
+
+    result = read_proof(plan)["faults"][f"down {before.master}"]
+    assert result["final_master"] == f"{new}, {new}, {new} (predicted: {new})"
+    assert result["back_at_end"] == "True, True, True (predicted: True)"
+
+
+def test_the_lab_removes_only_what_a_text_names(tmp_path: Path) -> None:
+    """If this fails, the lab hides an old check that an instruction forgets to remove."""
+    file = tmp_path / "haproxy.cfg"
+    file.write_text(OLD_BACKEND, encoding="utf-8")
+
+    HaproxyFile(file).remove_check("backend old", "option httpchk, and inter of its servers")
+    assert HaproxyFile(file).sections["backend old"] == [
+        "http-check send uri /health",
+        "server a 192.0.2.1:80 check fastinter 5s",
+    ]
 
 
 def test_the_readmes_design_is_the_one_that_was_proved() -> None:

@@ -13,8 +13,9 @@ import re
 import shutil
 import subprocess
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from itertools import islice
 from pathlib import Path
 from typing import Any, Final
 
@@ -42,25 +43,18 @@ def print_plan(plan: Plan, out: Path) -> str:
     return subprocess.check_output(command, cwd=out, env=environment, encoding="utf-8")
 
 
-def predict(chain: Chain) -> list[Outcome]:
+def predict(plan: Plan, chain: Chain) -> list[Outcome]:
     """Return the outcomes of ``sengu inject``, in trials that start as the lab's do."""
     trials = (run_trial(chain.order(replication)) for replication in range(10 * _SIMULATED))
-    outcomes = []
-    for trial in filter(_has_labs_leader, trials):
-        outcomes.append(summarise_trial(trial))
-        if len(outcomes) == _SIMULATED:
-            break
-    return outcomes
+    if plan.consul_leader:
+        leader = f"consul/server/{plan.consul_leader}"
+        trials = (trial for trial in trials if _find_first_leader(trial) == leader)
+    return [summarise_trial(trial) for trial in islice(trials, _SIMULATED)]
 
 
-def _has_labs_leader(trial: Trial) -> bool:
-    """Return whether Consul, if there is one, starts with its first server as the leader."""
-    consul = trial.config.design.consul
-    if consul is None:
-        return True
+def _find_first_leader(trial: Trial) -> object:
     events = as_events(trial.world.trace.records, trial.start_ns)
-    leader = next(event["entity"] for event in events if event["event"] == "leader-established")
-    return bool(leader == f"consul/server/{consul.servers[0]}")
+    return next(event["entity"] for event in events if event["event"] == "leader-established")
 
 
 def measure(
@@ -109,6 +103,7 @@ def _make_parser() -> argparse.ArgumentParser:
     parser.add_argument("--out", type=Path, required=True, help="a directory for the results")
     parser.add_argument("--fault", action="append", help="such as 'down a', instead of the plan's")
     parser.add_argument("--without", help="leave out the lines and targets that contain this text")
+    parser.add_argument("--reuse", action="store_true", help="take the plan and predictions in OUT")
     parser.add_argument("--runs", type=int, default=_RUNS, help="real trials of each fault")
     parser.add_argument("--jobs", type=int, default=3, help="trials to run in parallel")
     return parser
@@ -123,14 +118,39 @@ def _require_programs(plan: Plan) -> None:
         raise ValueError("must run as root to create network namespaces")
 
 
-def _read_instructions(plan: Plan, out: Path, without: str | None) -> list[Instruction]:
-    screen = print_plan(plan, out)
-    (out / "printed.txt").write_text(screen, encoding="utf-8")
-
+def read_instructions(plan: Plan, screen: str) -> list[Instruction]:
+    """Return the instructions that the plan's operator follows."""
     instructions = parse_plan(screen)
     if not instructions:
-        raise InstructionError(f"{out / 'printed.txt'} has no plan")
-    return leave_out(instructions, without) if without else instructions
+        raise InstructionError("sengu has printed no plan")
+    return leave_out(instructions, plan.declined) if plan.declined else instructions
+
+
+def _save_predictions(plan: Plan, chains: Mapping[str, Chain], out: Path) -> None:
+    """Search for the plan, and predict its faults before any server starts."""
+    out.mkdir(parents=True, exist_ok=True)
+    (out / "printed.txt").write_text(print_plan(plan, out), encoding="utf-8")
+
+    predicted = {fault: predict(plan, chain) for fault, chain in chains.items()}
+    (out / "predicted.json").write_text(json.dumps(predicted), encoding="utf-8")
+
+
+def _read_predictions(faults: Iterable[str], out: Path) -> dict[str, list[Outcome]]:
+    saved = json.loads((out / "predicted.json").read_bytes())
+    if missing := [fault for fault in faults if fault not in saved]:
+        raise ValueError(f"{out} has no prediction of '{missing[0]}'; omit --reuse")
+    return {fault: [Outcome(*row) for row in rows] for fault, rows in saved.items()}
+
+
+def _find_differences(measured: Sequence[Outcome], predicted: Sequence[Outcome]) -> list[str]:
+    """Return what contradicts the prediction in any single trial."""
+    masters = {outcome.final_master for outcome in predicted}
+    differences = []
+    for real in measured:
+        differences += find_contradictions([real], predicted)
+        if real.final_master not in masters:
+            differences.append(f"the final master '{real.final_master}' was not predicted")
+    return differences
 
 
 def main() -> int:
@@ -143,9 +163,12 @@ def main() -> int:
     chains = {fault: plan.make_chain(improved, fault) for fault in arguments.fault or plan.faults}
     try:
         _require_programs(plan)
-        out.mkdir(parents=True, exist_ok=True)
-        instructions = _read_instructions(plan, out, arguments.without)
-        predicted = {fault: predict(chain) for fault, chain in chains.items()}
+        if not arguments.reuse:
+            _save_predictions(plan, chains, out)
+        predicted = _read_predictions(chains, out)
+        instructions = read_instructions(plan, (out / "printed.txt").read_text(encoding="utf-8"))
+        if arguments.without:
+            instructions = leave_out(instructions, arguments.without)
     except (OSError, ValueError, InstructionError) as error:
         parser.error(str(error))
 
@@ -163,15 +186,14 @@ def main() -> int:
     for fault, trials in futures.items():
         truths = [truth for trial in trials if (truth := trial.result())]
         measured = [Outcome(*(truth[field] for field in Outcome._fields)) for truth in truths]
-        differences = [
-            text for real in measured for text in find_contradictions([real], predicted[fault])
-        ]
+        differences = _find_differences(measured, predicted[fault])
         if len(truths) < len(trials):
             differences.append("not all trials are valid")
         is_proved &= not differences
 
         comparison = compare(measured, predicted[fault])
-        print(f"{fault}: {'; '.join(dict.fromkeys(differences)) or 'as predicted'}")
+        verdict = "as predicted" if trials else "not run"
+        print(f"{fault}: {'; '.join(dict.fromkeys(differences)) or verdict}")
         print(*(f"  {field:14} {text}" for field, text in comparison.items()), sep="\n")
         results["faults"][fault] = comparison
         for truth in truths:

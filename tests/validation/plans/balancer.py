@@ -1,14 +1,14 @@
 """The load balancer that sengu assumes in front of an application, and the users behind it.
 
 It is an HAProxy on a host of its own, at none of the design's sites. Unchanged, it checks only that
-an instance accepts connections, and retries a failed connection on another one.
+an instance is alive, and retries a failed connection on another one. Its backend and servers have
+names of their own, and any remainder of the old check breaks or delays the new one.
 """
 
 from __future__ import annotations
 
 import asyncio
 import itertools
-import re
 import time
 from contextlib import closing, suppress
 from typing import Final, NamedTuple
@@ -17,15 +17,16 @@ from sengu.models.assembly.design.design import DesignSpec
 from tests.validation.chains.cluster import NO_ANSWER, Client, Cluster, wait_until
 from tests.validation.chains.hosts import WORK, Hosts, Program
 from tests.validation.plans.files import HaproxyFile
-from tests.validation.plans.machines import restart, run_on
+from tests.validation.plans.machines import fill_in_addresses, locate, restart, run_on
 from tests.validation.plans.printed import Instruction, Rules
-from tests.validation.plans.web import PORT, Instance
+from tests.validation.plans.web import LIVENESS_PAGE, LIVENESS_REPLY, PORT, Instance
 
 HOST: Final = "balancer"
 REQUESTS_PER_S: Final = 20
 PATIENCE_S: Final = 2.5
 
-_FILE: Final = """global
+_BACKEND: Final = "app_servers"
+_FILE: Final = f"""global
     maxconn 500
     nbthread 1
 defaults
@@ -37,9 +38,14 @@ defaults
     option redispatch
 frontend users
     bind 127.0.0.1:80
-    default_backend {name}
-backend {name}
+    default_backend {_BACKEND}
+backend {_BACKEND}
     balance roundrobin
+    option httpchk
+    http-check send meth GET uri {LIVENESS_PAGE}
+    http-check expect string {LIVENESS_REPLY}
+    timeout check 20s
+    default-server inter 20s fastinter 20s downinter 1m
 """
 
 
@@ -61,6 +67,7 @@ class Balancer:
         self.instances = [Instance(on, use, cluster) for on in self.application.instances.values()]
         self.requests: list[Request] = []
         self._numbers = itertools.count(1)
+        self._kept_lines: list[str] = []
 
     @property
     def rules(self) -> Rules:
@@ -68,14 +75,17 @@ class Balancer:
         return {
             rf"^afterwards, {self.name} serves /": self._add_readiness_page,
             r"in place of its backend": self._replace_backend,
-            r"in the frontend": self._extend_frontend,
+            r"^at the end of haproxy\.cfg, with the lines .* kept": self._write_backend,
+            r"^in the frontend": self._extend_frontend,
+            r"^haproxy -c ": self._check_file,
         }
 
     def start(self) -> None:
         """Start HAProxy with the unchanged file."""
-        text = _FILE.format(name=self.name)
-        for name, host in self.application.instances.items():
-            text += f"    server {name} {self.hosts.network.addresses[host]}:{PORT} check\n"
+        text = _FILE
+        for number, host in enumerate(self.application.instances.values(), start=1):
+            address = f"{self.hosts.network.addresses[host]}:{PORT}"
+            text += f"    server node{number} {address} check fall 9 weight 10\n"
         file = self.hosts.write(HOST, "haproxy.cfg", text)
         self.hosts.start(Program("haproxy", HOST, f"haproxy -db -f {file}", None))
 
@@ -123,16 +133,29 @@ class Balancer:
             instance.readiness_page = instruction.find(r"serves (/\w+)")
 
     async def _replace_backend(self, instruction: Instruction) -> None:
-        self._open_file().replace_backend(map(self._fill_in, instruction.lines))
-        await self.restart()
+        file = self._open_file()
+        section = f"backend {_BACKEND}"
+        file.remove_check(section, instruction.find(r"Remove its old check: (.+?)\. "))
+
+        self._kept_lines = file.sections[section]
+        await self._write_backend(instruction)
+
+    async def _write_backend(self, instruction: Instruction) -> None:
+        self._open_file().write_backend(map(self._fill_in, instruction.lines), self._kept_lines)
 
     async def _extend_frontend(self, instruction: Instruction) -> None:
-        self._open_file().append("frontend users", instruction.lines)
-        await self.restart()
+        self._open_file().append("frontend users", map(self._fill_in, instruction.lines))
+
+    async def _check_file(self, instruction: Instruction) -> None:
+        for line in instruction.lines:
+            command, _, path = line.rpartition(" ")
+            run_on(HOST, f"{command} {locate(HOST, path)}")
+        if "needs a restart" in instruction.text:
+            await self.restart()
 
     def _fill_in(self, line: str) -> str:
-        addresses = self.hosts.network.addresses
-        return re.sub(r"ADDRESS_(\w+):PORT", lambda at: f"{addresses[at[1].lower()]}:{PORT}", line)
+        line = line.replace("BACKEND", _BACKEND).replace("PORT", str(PORT))
+        return fill_in_addresses(self.hosts, line)
 
     def _open_file(self) -> HaproxyFile:
         return HaproxyFile(WORK / HOST / "haproxy.cfg")

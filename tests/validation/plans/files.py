@@ -10,7 +10,15 @@ from typing import Final
 from tests.validation.plans.printed import InstructionError
 
 _INDENT: Final = "    "
-_CHECKS: Final = ("option httpchk", "option tcp-check", "http-check ", "tcp-check ")
+_CHECK_LINES: Final = (
+    "option httpchk",
+    "option tcp-check",
+    "http-check",
+    "tcp-check",
+    "timeout check",
+)
+_CHECK_OPTIONS: Final = ("addr", "port", "inter", "fastinter", "downinter", "fall", "rise")
+"""The options of a server's check. Each takes one value."""
 
 
 def replace_options(file: Path, lines: Sequence[str], name_of: Callable[[str], object]) -> None:
@@ -33,10 +41,16 @@ class HaproxyFile:
         self.sections[section] += lines
         self._save()
 
-    def replace_check(self, section: str, lines: Iterable[str]) -> None:
-        """Remove the lines that define a section's check, and add these at its end."""
-        self.sections[section] = _without(self.sections[section], *_CHECKS)
-        self.append(section, lines)
+    def remove_check(self, section: str, text: str) -> None:
+        """Remove those lines and server options of a section's check that a text names."""
+        prefixes = tuple(name for name in _CHECK_LINES if _has_word(text, name))
+        lines = [line for line in self.sections[section] if not line.startswith(prefixes)]
+
+        for option in _CHECK_OPTIONS:
+            if _has_word(text, option):
+                lines = [_remove_server_option(line, option) for line in lines]
+        self.sections[section] = lines
+        self._save()
 
     def insert_above_servers(self, section: str, lines: Iterable[str]) -> None:
         """Add lines above the first server of a section."""
@@ -45,11 +59,27 @@ class HaproxyFile:
         old[first:first] = lines
         self._save()
 
-    def replace_backend(self, lines: Iterable[str]) -> None:
-        """Put some backends in place of the first of them, each with its other options."""
-        backends = _parse_sections(lines)
-        others = _without(self.sections[next(iter(backends))], "server ", *_CHECKS)
-        self.sections |= {name: [*others, *own] for name, own in backends.items()}
+    def write_backend(self, lines: Iterable[str], kept: Sequence[str]) -> None:
+        """Write a printed backend, with the ``kept`` lines and server options of the old one.
+
+        The kept lines come last, where an old check overrides the new one.
+        """
+        ((section, printed),) = _parse_sections(lines).items()
+        old_servers = {line.split()[2]: line for line in kept if line.startswith("server ")}
+
+        options = []
+        servers = []
+        for line in printed:
+            if line.startswith("server "):
+                _, _, address, *new = line.split()
+                _, name, _, *old = old_servers[address].split()
+                old.remove("check")
+                servers.append(" ".join(["server", name, address, *new, *old]))
+            else:
+                options.append(line)
+
+        others = [line for line in kept if not line.startswith("server ")]
+        self.sections[section] = [*options, *others, *servers]
         self._save()
 
     def _save(self) -> None:
@@ -59,8 +89,13 @@ class HaproxyFile:
         self.file.write_text("\n".join([*lines, ""]), encoding="utf-8")
 
 
-def _without(lines: Iterable[str], *prefixes: str) -> list[str]:
-    return [line for line in lines if not line.startswith(prefixes)]
+def _has_word(text: str, word: str) -> bool:
+    return re.search(rf"(?<![\w-]){word}(?![\w-])", text) is not None
+
+
+def _remove_server_option(line: str, option: str) -> str:
+    is_server = line.startswith(("server ", "default-server "))
+    return re.sub(rf" {option} \S+", "", line) if is_server else line
 
 
 def _parse_sections(lines: Iterable[str]) -> dict[str, list[str]]:

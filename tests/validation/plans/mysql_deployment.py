@@ -90,7 +90,7 @@ class MysqlDeployment:
             command = f"mysqld --defaults-file={self.hosts.write(host, 'my.cnf', text)}"
             run_on(host, f"{command} --initialize-insecure")
             self.hosts.start(Program("mysql", host, command, self.spec.restart))
-        self.monitor.start_consul()
+        self.monitor.consul.start_servers()
 
         master, *slaves = self.servers
         for host in self.servers:
@@ -103,7 +103,7 @@ class MysqlDeployment:
 
     async def restart_servers(self) -> None:
         """Restart the master and then the replicas, while the monitor is stopped."""
-        async with self.monitor.paused(force=True):
+        async with self.monitor.paused():
             for host in self.servers:
                 await restart(self.hosts, f"mysql@{host}")
                 await wait_until(host, partial(_is_up, host))
@@ -114,7 +114,7 @@ class MysqlDeployment:
 
     async def connect(self, host: str, use: StoreUseSpec) -> Client:
         """Connect to the server that Consul's DNS names on a host."""
-        address = await self.monitor.look_up_master(host)
+        address = await self.monitor.consul.look_up_master(host)
         return await MysqlClient.log_in(
             await self.hosts.network.connect(host, address, _PORT), "app"
         )

@@ -9,7 +9,7 @@ from tests.validation.chains.cluster import wait_until
 from tests.validation.chains.hosts import WORK
 from tests.validation.chains.patroni import Patroni
 from tests.validation.plans.files import HaproxyFile
-from tests.validation.plans.machines import restart
+from tests.validation.plans.machines import restart, run_on
 from tests.validation.plans.printed import Instruction, Rules
 
 _Edit = Callable[[HaproxyFile, str, Iterable[str]], None]
@@ -20,9 +20,10 @@ class PatroniDeployment(Patroni):
 
     @property
     def rules(self) -> Rules:
-        """The instructions for those HAProxies. A line without a stated position goes last."""
+        """The instructions for Patroni and HAProxy. A line without a stated position goes last."""
         return {
-            r"^in the check of the section": partial(self._edit, HaproxyFile.replace_check),
+            r"^in the dynamic configuration \(patronictl edit-config\)": self._edit_config,
+            r"^in the check of the section": self._replace_check,
             r"above the first server": partial(self._edit, HaproxyFile.insert_above_servers),
             r"^in the section": partial(self._edit, HaproxyFile.append),
         }
@@ -47,6 +48,19 @@ class PatroniDeployment(Patroni):
         if len(primaries) != 1 or await self.count_replicas(primaries[0]) < len(self.servers) - 1:
             return False
         return await self.members_are_streaming()
+
+    async def _edit_config(self, instruction: Instruction) -> None:
+        host = self.servers[0]
+        file = self.hosts.write(host, "change.yml", "\n".join([*instruction.lines, ""]))
+        patronictl = f"patronictl -c {WORK / host / 'patroni.yml'}"
+        run_on(host, f"{patronictl} edit-config --force --apply {file}")
+
+    async def _replace_check(self, instruction: Instruction) -> None:
+        def replace(file: HaproxyFile, section: str, lines: Iterable[str]) -> None:
+            file.remove_check(section, instruction.find(r"in place of (.+?);"))
+            file.append(section, lines)
+
+        await self._edit(replace, instruction)
 
     async def _edit(self, edit: _Edit, instruction: Instruction) -> None:
         section = "listen " + instruction.find(r"the section (\S+)")

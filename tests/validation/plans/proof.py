@@ -27,10 +27,19 @@ def collect_lines(blocks: Iterable[Sequence[str]]) -> list[str]:
     return sorted(lines)
 
 
-def render_lines(design: Path, improved: Path) -> list[str]:
-    """Return the lines that sengu prints today for a change of a design, without a search."""
+def select_executed(blocks: Iterable[Sequence[str]], plan: Plan) -> list[str]:
+    """Return the lines of those blocks of which the lab has executed any line.
+
+    They equal the proved lines unless such a block has gained or lost a line, or is missing.
+    """
+    proved = {*read_proof(plan)["lines"]}
+    return collect_lines(block for block in blocks if proved.intersection(collect_lines([block])))
+
+
+def render_blocks(design: Path, improved: Path) -> list[Sequence[str]]:
+    """Return the blocks of lines that sengu prints today for a change, without a search."""
     steps = list_steps(load_design(str(design))[1], load_design(str(improved))[1])
-    return collect_lines(step.lines for step in steps)
+    return [step.lines for step in steps]
 
 
 def read_proof(plan: Plan) -> dict[str, Any]:

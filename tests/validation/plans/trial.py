@@ -23,6 +23,7 @@ from tests.validation.chains.trial import observe
 from tests.validation.chains.truth import Ack, Interval, Observations, intersect, merge
 from tests.validation.plans.balancer import HOST, REQUESTS_PER_S, Balancer
 from tests.validation.plans.catalogue import PLANS, Plan
+from tests.validation.plans.machines import replace_host
 from tests.validation.plans.printed import Instruction, InstructionError, find_action
 
 # Faults occur at a random phase of each timer. The longest is mysqlfailover's cycle.
@@ -44,11 +45,11 @@ class PlanTrial:
     def __init__(self, plan: Plan, chain: Chain, name: str) -> None:
         design = load_design(str(plan.directory / "design.yaml"))[1]
         (store,) = design.stores
-        with_balancer = load_design(chain.design, [f"hosts.{HOST}={{site: public}}"])[1]
+        with_balancer = chain._replace(design=f"{chain.design} --set hosts.{HOST}={{site: public}}")
 
         self.chain = chain
         self.sites = {name: host.site for name, host in design.hosts.items()}
-        self.hosts = Hosts(with_balancer, Streams(0, 0).stream("lab", name))
+        self.hosts = Hosts(with_balancer.spec, Streams(0, 0).stream("lab", name))
         self.store = plan.deploy(design, store, self.hosts)
         self.balancer = Balancer(design, self.hosts, self.store)
         self.probes: dict[str, list[float]] = {}
@@ -94,8 +95,10 @@ class PlanTrial:
             raise InstructionError("the instructions leave a host at another site than the design")
 
     async def _move_host(self, instruction: Instruction) -> None:
-        """Change a host's site, which only decides the links that a fault cuts."""
-        self.sites[instruction.find(r"replacement of (\S+)")] = instruction.find(r"is at ([\w-]+)")
+        """Replace a host by an empty one. Its site only decides the links that a fault cuts."""
+        host = instruction.find(r"replacement of (\S+)")
+        replace_host(self.hosts, host)
+        self.sites[host] = instruction.find(r"is at ([\w-]+)")
 
     async def _restart_servers(self) -> None:
         """Restart everything once; raises if that, or any step, has lost a write."""

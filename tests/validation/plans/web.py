@@ -17,11 +17,13 @@ from tests.validation.chains.cluster import NO_ANSWER, Client, Cluster, ServerEr
 from tests.validation.chains.network import enter_host
 
 PORT: Final = 8080
+LIVENESS_PAGE: Final = "/health"
+LIVENESS_REPLY: Final = "alive"
 _READINESS_WRITE: Final = 0
 
 
 class Instance:
-    """An instance that serves ``/NUMBER``, and also ``readiness_page`` once that is set."""
+    """An instance that serves ``/NUMBER``, a liveness page, and ``readiness_page`` once set."""
 
     def __init__(self, host: str, use: StoreUseSpec, cluster: Cluster) -> None:
         self.host = host
@@ -54,13 +56,19 @@ class Instance:
     async def _respond(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         with closing(writer), suppress(*NO_ANSWER):
             path = (await reader.readuntil(b"\r\n\r\n")).decode().split()[1]
-            if path == self.readiness_page:
+            body = ""
+            if path == LIVENESS_PAGE:
+                status = 200
+                body = LIVENESS_REPLY
+            elif path == self.readiness_page:
                 status = await self._write(_READINESS_WRITE)
             elif path[1:].isdecimal():
                 status = await self._write(int(path[1:]))
             else:
                 status = 404
-            writer.write(f"HTTP/1.0 {status} -\r\nContent-Length: 0\r\n\r\n".encode())
+
+            head = f"HTTP/1.0 {status} -\r\nContent-Length: {len(body)}"
+            writer.write(f"{head}\r\n\r\n{body}".encode())
 
     async def _write(self, number: int) -> int:
         """Store a number, and return the HTTP status."""
