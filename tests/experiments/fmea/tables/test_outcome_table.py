@@ -6,7 +6,7 @@ import pytest
 
 import sengu
 from sengu.experiments.api.display import render_text
-from sengu.experiments.commands.compare.survival import Resilience
+from sengu.experiments.commands.compare.single_faults import read_losses
 from sengu.experiments.fmea.tables import outcome_table
 from sengu.experiments.fmea.tables.outcome_rows import DesignTrials
 from sengu.experiments.fmea.tables.outcome_table import tabulate_outcomes
@@ -311,7 +311,7 @@ def test_the_table_and_a_comparison_name_the_same_losses(design, lost, fatal, la
 
     assert read(verdict, design=design) == {label: ("down",)}
     assert verdict.fatal.hosts + verdict.fatal.sites == fatal.split()
-    assert Resilience.of(verdict.survival).fatal == fatal.split()
+    assert read_losses(verdict.survival).fatal == fatal.split()
 
 
 @pytest.mark.parametrize(
@@ -337,4 +337,4 @@ def test_survives_means_that_no_trial_was_slow_or_fatal(trials, predicate):
     verdict = judge({"down a": trials}, design=guarded)
 
     assert verdict.text == f"The design {predicate}"
-    assert ("a" in Resilience.of(verdict.survival).survived) is verdict.is_sound
+    assert ("a" in read_losses(verdict.survival).survived) is verdict.is_sound
