@@ -12,7 +12,7 @@ from docs.writers.markdown import ROOT
 
 _IMAGES: Final = ROOT / "docs/images"
 _FIGURES: Final[dict[str, tuple[str | None, ...]]] = {
-    "01-failure-distributions": (None, "shapes.png"),
+    "01-failure-distributions": (None, "shapes.png", None),
     "02-sentinel-quorum": ("quorums.png",),
     "03-mysqlfailover-pings": ("pings.png",),
     "04-consul-check-interval": ("intervals.png",),
