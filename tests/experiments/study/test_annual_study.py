@@ -237,9 +237,9 @@ def test_a_read_only_study_answers_without_its_table(released, monkeypatch, code
 def test_an_absurd_rate_is_refused(mtbf, tmp_path) -> None:
     """A mistyped unit would keep the user waiting for days."""
     rates = {"faults": {"crash": {"fault": "down", "on": "hosts", "mtbf": mtbf, "mttr": "1s"}}}
-    for ask in (sengu.run, partial(sengu.run, out=tmp_path), sengu.faults):
+    for ask in (sengu.run, partial(sengu.run, out=tmp_path), sengu.assess, sengu.faults):
         with pytest.raises(sengu.StudyRefused, match=r"'crash'\. .* The limit is 100,000 a year"):
-            ask(SHOP, profile=rates, workers=1)
+            str(ask(SHOP, profile=rates, workers=1))
 
 
 def test_the_fallback_does_not_advise_leaving_out_years() -> None:
