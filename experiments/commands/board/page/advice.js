@@ -53,7 +53,14 @@ function renderStep(step, index) {
   return make(
     "div",
     { className: "step" },
-    make("p", {}, action, " ", make("b", {}, `${count}${isMarked(step) ? "*" : ""} `), joinUnits(text)),
+    make(
+      "p",
+      {},
+      action,
+      " ",
+      make("b", {}, `${count}${isMarked(step) ? "*" : ""} `),
+      joinUnits(text),
+    ),
     ...remarks.map((remark) => hint(joinUnits(remark))),
     lines.length > 0 && make("pre", { className: "steps" }, lines.join("\n")),
   );
