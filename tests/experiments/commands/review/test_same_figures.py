@@ -14,10 +14,14 @@ from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.simulator import Simulator
 from sengu.experiments.commands.board.state import BoardState
 from sengu.experiments.commands.review import appendix
+from sengu.experiments.conclusion.judging import conclude
+from sengu.experiments.conclusion.text import write_conclusion
 from sengu.experiments.fixes.search import forward_pass
-from sengu.experiments.fmea.differences.annual_effect import recommend_by_year
 from sengu.experiments.results.formatting import format_seconds, short_number
-from sengu.experiments.results.metrics import DOWNTIME, HARM, WRITES_LOST
+from sengu.experiments.results.metrics import DOWNTIME, HARM, LONG_SPLIT_BRAIN_S, WRITES_LOST
+from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.study.analysis.model_estimates import ModelEstimates
+from sengu.experiments.study.analysis.sweep.changes import SweptPoints
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.workers import InlineExecutor
 from sengu.sim.process_lock import PROCESS_LOCK
@@ -99,12 +103,13 @@ def test_annual_differences_are_weighed_in_the_unit_of_their_metric(tmp_path: Pa
     profile.write_text(PROFILE)
     year = estimate_year(sengu.parse_design(DESIGN).spec, sengu.profile(profile).spec)
     worse = year.restrict_to(fault.scaled(1.01) for fault in year.faults)
-    advice = recommend_by_year({"a": year, "b": worse})
-    assert not advice.design
-    assert (
-        f"b has {format_seconds(0.01 * year.mean_of('total_downtime_s'))} more downtime"
-        in advice.text
-    )
+    estimates = ModelEstimates({("a", "p"): year, ("b", "p"): worse}, LONG_SPLIT_BRAIN_S)
+    summaries = [DesignSummary(design, "p", 40, 0, 40, "year", 40) for design in "ab"]
+    conclusion = conclude(SweptPoints(estimates, summaries))
+    assert conclusion.best is None
+
+    excess = format_seconds(0.01 * year.mean_of("total_downtime_s"))
+    assert f"“b” has {excess} more downtime" in write_conclusion(conclusion)
 
 
 def read_row(screen: str, label: str) -> tuple[int, list[str]]:
