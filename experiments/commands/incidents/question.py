@@ -84,8 +84,8 @@ def incidents(
 
 @question(
     examples=(
-        "sengu replay results deck-redis/cloud-2015/6/128",
-        "sengu replay results deck-redis/cloud-2015/6/128 --post-mortem incident.md --timeline "
+        "sengu replay results deck-redis/cloud-2015/48/22",
+        "sengu replay results deck-redis/cloud-2015/48/22 --post-mortem incident.md --timeline "
         "incident.png",
     ),
     typed={"directory": "DIR", "identity": "ID"},
@@ -121,8 +121,8 @@ def replay(directory: Path | str, identity: str) -> Replay:
 
 @question(
     examples=(
-        "sengu shrink results deck-redis/cloud-2015/6/128",
-        "sengu shrink results deck-redis/cloud-2015/6/128 --keep split-brain",
+        "sengu shrink results deck-redis/cloud-2015/48/22",
+        "sengu shrink results deck-redis/cloud-2015/48/22 --keep split-brain",
     ),
     typed={
         "directory": "DIR",
