@@ -65,7 +65,10 @@ def test_a_comparison_and_a_sweep_draw_and_decide_alike(comparison) -> None:
 
     assert (sweep.best is None) == (comparison.best is None)
     assert sweep.json()["conclusion"]["outcome"] == comparison.json()["conclusion"]["outcome"]
-    assert comparison.conclusion.startswith(read_title(comparison.figure().figure).split(":")[0])
+    # Both name the same choice. The title's reason is a metric that has a panel.
+    title = read_title(comparison.figure().figure)
+    assert title.startswith("Prefer “hasty”, since “patient” raises downtime from")
+    assert comparison.conclusion.startswith("Prefer “hasty”, since “patient” raises split brain")
     assert "outage per failover from" in comparison.conclusion
 
 

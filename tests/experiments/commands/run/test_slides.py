@@ -52,7 +52,7 @@ def test_three_designs_count_from_today() -> None:
         ({"profile.scale": [1, 10]}, "failure rate", "failure rates \N{MULTIPLICATION SIGN} 1"),
         (
             {"profile.faults.host-crash.mtbf": ["10y", "1y"]},
-            "MTBF of host crash",
+            "MTBF of host-crash",
             "host-crash MTBF 10y",
         ),
     ],
