@@ -92,8 +92,11 @@ def _word_steps(steps: Sequence[Proposal]) -> dict[str, str]:
 def _list_rows(
     review: Review, steps: Sequence[Proposal], texts: dict[str, str]
 ) -> Iterator[StepRow]:
-    # Consecutive steps without a text share a key, and therefore a row.
-    for label, group in groupby(steps, key=lambda step: step.label if step.label in texts else ""):
+    def choose_row(step: Proposal) -> str:
+        """Return the label of a step with a text. Consecutive other steps share a row."""
+        return step.label if step.label in texts else ""
+
+    for label, group in groupby(steps, key=choose_row):
         members = list(group)
         numbers = [int(step.label) for step in members]
         is_main = any(step.is_main for step in members) or not review.changes.main_steps
