@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from sengu.experiments.study.analysis.verdict import SignTestCounts
 
 Outcome = Literal["best", "ahead", "trade-off", "tie", "too few years", "effect", "no effect"]
-"""How the leader compares with the other options.
+"""The result of comparing the leader with the other options.
 
 It dominates them all; or it only leads; or it and a rival each have an advantage; or no contender
 has one. The last three have no leader. An *effect* is a difference where nothing can be chosen,
@@ -56,7 +56,7 @@ class Option:
 
     @property
     def key(self) -> object:
-        """What identifies the option under every condition."""
+        """The identifier of the option, which is the same under every condition."""
         return tuple(self.values.items()) or self.name
 
 
@@ -80,7 +80,7 @@ class Change(NamedTuple):
 
 
 class Step(NamedTuple):
-    """What changes from the reference, ``start``, to another option.
+    """The differences between the reference, ``start``, and another option.
 
     Attributes:
         changes: the clear ones, the most harmful first.

@@ -99,7 +99,7 @@ class Assessment(Answer):
         return self._screen
 
     def json(self) -> dict[str, Any]:
-        """Return all members as plain values; ``with_steps`` is None if there is no step."""
+        """Return all members as JSON data; ``with_steps`` is None if there is no step."""
         findings = enumerate(self.findings, 1)
         return {
             "estimate": self.estimate.json(),

@@ -65,7 +65,7 @@ printed font, and the characters that leave room for the drawing at the largest.
 
 
 class Decision(NamedTuple):
-    """What to do, as the page's title, and a sentence on what that costs or why."""
+    """The recommendation, as the page's title, and a sentence with its cost or reason."""
 
     title: str
     detail: str

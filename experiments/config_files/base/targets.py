@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 class State(Enum):
-    """What becomes true of a host. The values say what a target's ``owner`` is."""
+    """A target state of a host. Each value describes the ``owner`` of such a target."""
 
     PLACED = "the host is at this site"
     RUNS = "the host runs a program of this block"

@@ -254,7 +254,7 @@ def _list_shortenings(labels: Sequence[str], max_length: int) -> Iterator[list[s
         yield [_cut_middle(label, head_length, max_length) for label in labels]
 
     long_labels = [label for label in labels if cell_len(label) > max_length]
-    prefix = commonprefix(long_labels)  # noqa: RUF071 - these are no paths
+    prefix = commonprefix(long_labels)  # noqa: RUF071 - labels are not paths
     rests = {label: f"…{label.removeprefix(prefix)}" for label in long_labels}
     yield [_cut_middle(rests.get(label, label), room, max_length) for label in labels]
 
