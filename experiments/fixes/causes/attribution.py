@@ -64,7 +64,7 @@ def find_responsible_options(
     """Return the options whose change removes most of a harm, if there are any.
 
     Of changes with about the same effect, the first counts, and of its options only those that
-    contribute, and are valid without the rest of the change. With ``overridden``, an option at its
+    contribute, and matter without the rest of the change. With ``overridden``, an option at its
     default is not blamed. ``mean_harm_with`` covers many trials. It then chooses among the options
     of one change, since a different timer may decide each trial.
     """
@@ -81,9 +81,12 @@ def find_responsible_options(
 
         if mean_harm_with and len(blamable) > 1:
             needed = _select_needed_on_average(change, blamable, mean_harm_with)
+            measure = mean_harm_with
         else:
             needed = _select_needed(change, blamable, remaining_harm + margin, harm_with)
-        if needed and harm_with(tuple(needed)) is not None:
+            measure = harm_with
+
+        if needed and _matter_alone(needed, measure):
             least_harm = remaining_harm
             responsible = needed
 
@@ -93,6 +96,15 @@ def find_responsible_options(
         description = describe_option(design, setting, overridden=overridden)
         options.append(BlamedOption(key, description, list_stores_of(design, setting)))
     return tuple(dict.fromkeys(options))
+
+
+def _matter_alone(settings: list[str], harm_with: Counterfactual) -> bool:
+    """Return whether some settings change a harm. The timeout of a disabled feature does not."""
+    before = harm_with(())
+    after = harm_with(tuple(settings))
+    if before is None or after is None:
+        return False
+    return abs(after - before) > MIN_EFFECT * before
 
 
 def _select_needed_on_average(
