@@ -28,7 +28,7 @@ from sengu.experiments.fixes.candidates.errors import (
     list_error_fixes,
 )
 from sengu.experiments.fixes.search.forward_pass import MAX_CHECKS, StepSearch
-from sengu.experiments.fixes.search.race import NEARLY
+from sengu.experiments.fixes.search.race import MIN_GAIN_S, NEARLY
 from sengu.experiments.fixes.steps.costs import CLEAN_TRIALS
 from sengu.experiments.fixes.steps.fatal_losses import is_cured, replay_losses
 from sengu.experiments.fixes.steps.step import PlanStep, PlanSteps, check_step
@@ -153,8 +153,10 @@ def _find_survival_step(search: StepSearch, steps: PlanSteps) -> PlanStep | None
         if adds_error(evaluator, change):
             continue
 
-        # The single faults judge it like a step with a large gain.
-        step = _check_harmless(search, evaluator, change, min_gain_s=HOST_GAIN_S)
+        # It is judged like a step with a large gain, which a few more lost writes do not outweigh.
+        step = _check_harmless(
+            search, evaluator, change, min_gain_s=HOST_GAIN_S, tolerance_s=MIN_GAIN_S
+        )
         if step:
             return step._replace(cures_losses=True)
     return None
@@ -251,9 +253,16 @@ def _is_halved(evaluator: FixEvaluator, failover: Failover, settings: Settings) 
 
 
 def _check_harmless(
-    search: StepSearch, evaluator: ChangedEvaluator, change: ProposedChange, min_gain_s: float = 0.0
+    search: StepSearch,
+    evaluator: ChangedEvaluator,
+    change: ProposedChange,
+    min_gain_s: float = 0.0,
+    tolerance_s: float = 0.0,
 ) -> PlanStep | None:
-    """Return a change as a step, unless it raises a harm or has an unacceptable cost."""
+    """Return a change as a step, unless it raises a harm or has an unacceptable cost.
+
+    A weighted harm of the sample may rise by ``tolerance_s`` a year.
+    """
     if change.settings in search.history.disproven:
         return None
 
@@ -261,7 +270,7 @@ def _check_harmless(
     before_s = sample.measure(evaluator.settings, sample.settings).sum(axis=0)
     after_s = sample.measure(evaluator.add(change.settings), evaluator.settings).sum(axis=0)
     for harm, old_s, new_s in zip(WEIGHTS_S, before_s, after_s, strict=True):
-        if _rises_materially(harm, old_s, new_s):
+        if new_s - old_s > tolerance_s and _rises_materially(harm, old_s, new_s):
             return None
 
     step = check_step(evaluator, change, search.findings)
@@ -272,4 +281,4 @@ def _check_harmless(
 def _rises_materially(harm: Metric, before_s: float, after_s: float) -> bool:
     """Return whether a weighted annual harm rises by enough to matter."""
     margin = Margin(ANNUAL_SHARE, WEIGHTS_S[harm] * NEGLIGIBLE[harm])
-    return after_s > before_s and margin.is_exceeded(after_s - before_s, after_s)
+    return margin.is_exceeded(after_s - before_s, after_s)

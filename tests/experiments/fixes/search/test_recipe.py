@@ -213,12 +213,21 @@ def test_a_kept_change_is_checked_on_the_final_design(partner, is_vetoed):
 
 
 @pytest.mark.parametrize(
-    ("monitor", "is_advised"),
-    [("ops", True), ("db1", False)],
-    ids=["the old master returns writable", "the monitor dies with the master"],
+    ("monitor", "writes_cost_s", "is_advised"),
+    [("ops", 0.0, True), ("ops", 0.3, True), ("ops", 60.0, False), ("db1", 0.0, False)],
+    ids=[
+        "the old master returns writable",
+        "the sample loses five more writes",
+        "the sample loses a thousand more writes",
+        "the monitor dies with the master",
+    ],
 )
-def test_a_setting_that_leaves_no_fatal_loss_is_a_step(monitor, is_advised):
+def test_a_setting_that_leaves_no_fatal_loss_is_a_step(monitor, writes_cost_s, is_advised):
     """A rare loss would stay fatal for want of one setting, or that setting would be in vain."""
+
+    def measure(settings, base=(), numbers=None):
+        return np.array([[100.0, 0.0, writes_cost_s if settings else 0.0]])
+
     design = parse_design(f"""
         hosts: {{east: [db1, web1], west: [db2, web2], north: [ops]}}
         mysql: {{db: [db1, db2]}}
@@ -228,6 +237,7 @@ def test_a_setting_that_leaves_no_fatal_loss_is_a_step(monitor, is_advised):
           web: {{instances: [web1, web2], stores: {{db: {{resolver: consul, read-timeout: 5s}}}}}}
     """)
     search = make_search(design)
+    search.sample.measure = measure
     steps = add_required_steps(search, ())
     assert [step.cures_losses for step in steps] == [True] * is_advised
     if is_advised:
