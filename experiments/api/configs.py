@@ -16,8 +16,6 @@ from sengu.experiments.config_files.assembly.lint import RULES
 from sengu.experiments.config_files.assembly.programs import PROGRAMS
 from sengu.experiments.config_files.assembly.reading import ForeignFileError
 from sengu.experiments.config_files.assembly.text import MAX_BYTES
-from sengu.experiments.config_files.base.contents import read_bytes
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.config_files.base.findings import (
     LEVELS,
     Finding,
@@ -34,6 +32,8 @@ from sengu.experiments.config_files.programs.application.reader import (
 from sengu.experiments.spec.configs.drafts.sites import infer_sites_from_directories
 from sengu.experiments.spec.configs.file_set import read_files
 from sengu.experiments.spec.configs.reports import as_text, finding_to_row, format_counts
+from sengu.experiments.spec.contents import read_bytes
+from sengu.experiments.spec.errors import SpecError
 from sengu.models.base.spec.remarks import warn_once
 from sengu.sim.process_lock import exclusive
 

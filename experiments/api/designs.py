@@ -27,12 +27,12 @@ from sengu.experiments.api.client_paths import report_loose_ends
 from sengu.experiments.api.display import render_html_table
 from sengu.experiments.api.distributions import convert_distributions
 from sengu.experiments.api.provenance import report_provenance
-from sengu.experiments.config_files.base.contents import is_stream
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.spec.catalogue import Document, find, is_path
 from sengu.experiments.spec.completion import Assumption, assumption_comments, format_assumptions
+from sengu.experiments.spec.contents import is_stream
 from sengu.experiments.spec.draft_location import suggest_directory
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.load import read_spec
 from sengu.experiments.spec.overrides import is_replaced, read_override
 from sengu.experiments.spec.positions import Place, locate, root_place

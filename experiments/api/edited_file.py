@@ -24,7 +24,7 @@ def edit_design(
     ``destination`` is the directory of the new file. A note names the comments that are lost.
     """
     from sengu.experiments.api.designs import Design
-    from sengu.experiments.config_files.base.errors import SpecError
+    from sengu.experiments.spec.errors import SpecError
     from sengu.experiments.spec.rewriting.source_comments import mark_changes
     from sengu.experiments.spec.rewriting.splicing import list_lost_comments
     from sengu.models.base.spec.quantities import printable
@@ -112,7 +112,7 @@ def relocate(text: str, folder: Path | None, destination: Path = Path()) -> str:
 
 def has_byte_order_mark(document: Document) -> bool:
     """Return whether a document's file starts with the mark of UTF-8, which its text lacks."""
-    from sengu.experiments.config_files.base.contents import MAX_BYTES, read_bytes
+    from sengu.experiments.spec.contents import MAX_BYTES, read_bytes
 
     if document.is_shipped:
         return False

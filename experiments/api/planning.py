@@ -27,7 +27,6 @@ from sengu.experiments.api.arguments import (
 )
 from sengu.experiments.api.designs import Design, Profile, format_yaml_value, list_arguments
 from sengu.experiments.api.profile_targets import fit_profile
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.metrics import to_word
 from sengu.experiments.results.statistics.stopping import FIRST_CHECK_SIZE
@@ -40,6 +39,7 @@ from sengu.experiments.simulation.world.faults import (
 )
 from sengu.experiments.simulation.world.unmodelled import describe_unmodelled_faults
 from sengu.experiments.spec.catalogue import restore_profile_prefix, split_overrides
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.analysis.sweep.grid import Variation, name_values, read_variation
 from sengu.experiments.study.annual_goal import MODELLED_GOALS

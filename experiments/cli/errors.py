@@ -83,9 +83,9 @@ def _find_design(context: Any) -> str | None:
 
 def _suggest_fault(design: str | None) -> str:
     """Suggest a fault to inject. If the design can be loaded, target one of its hosts."""
-    from sengu.experiments.config_files.base.errors import SpecError
     from sengu.experiments.simulation.world.faults import first_store_host
     from sengu.experiments.spec.catalogue import load_design
+    from sengu.experiments.spec.errors import SpecError
 
     try:
         host = first_store_host(load_design(design)[1]) if design else ""
@@ -135,7 +135,7 @@ def report_os_error(error: OSError) -> int:
 
 def report_bug(error: Exception, argv: Sequence[str]) -> int:
     """Report an internal error in one line, save its traceback, and return the exit code."""
-    from sengu.experiments.config_files.base.credentials import redact_secrets
+    from sengu.experiments.spec.credentials import redact_secrets
     from sengu.experiments.study.version import program_version
 
     if _may_quote_config(error):

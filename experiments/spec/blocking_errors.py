@@ -43,8 +43,8 @@ def find_design_errors(
     """Return the errors of a design's files, and its own: programs that would not start."""
     from sengu.experiments.config_files.assembly.from_design import design_to_deployments
     from sengu.experiments.config_files.assembly.rules.registry import FILE_RULES
-    from sengu.experiments.config_files.base.errors import Mark
     from sengu.experiments.config_files.base.findings import find
+    from sengu.experiments.spec.errors import Mark
 
     errors = {error.rule: error for error in list_blocking_errors(design.provenance, files)}
     rules = [rule for rule in FILE_RULES if rule.prevents_start]

@@ -15,7 +15,6 @@ from typing import Any, NamedTuple, TypeVar, cast
 
 from pydantic import ValidationError
 
-from sengu.experiments.config_files.base.errors import Mark, SpecError
 from sengu.experiments.phrases import join_words
 from sengu.experiments.spec.completion import Completed, complete_document
 from sengu.experiments.spec.error_wording import (
@@ -25,6 +24,7 @@ from sengu.experiments.spec.error_wording import (
     describe_unknown_key,
     respell_keys,
 )
+from sengu.experiments.spec.errors import Mark, SpecError
 from sengu.experiments.spec.host_aliases import resolve_path
 from sengu.experiments.spec.inheritance import drop_outdated_sources
 from sengu.experiments.spec.migrations import migrate_document

@@ -12,8 +12,8 @@ from dataclasses import replace
 from functools import lru_cache
 from typing import Final
 
-from sengu.experiments.config_files.base.errors import Mark, SpecError
 from sengu.experiments.phrases import pluralise
+from sengu.experiments.spec.errors import Mark, SpecError
 from sengu.experiments.spec.host_aliases import resolve_aliases
 from sengu.experiments.spec.nodes import (
     Entry,

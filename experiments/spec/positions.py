@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from sengu.experiments.config_files.base.errors import Mark
+from sengu.experiments.spec.errors import Mark
 from sengu.experiments.spec.nodes import ListNode, MappingNode, Node, ScalarNode, recall_spelling
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import file_key, format_value

@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
-from sengu.experiments.config_files.base.errors import Mark
+from sengu.experiments.spec.errors import Mark
 from sengu.experiments.spec.nodes import (
     Entry,
     ListNode,

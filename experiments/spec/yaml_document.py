@@ -15,15 +15,8 @@ from typing import Any
 from ruamel.yaml import YAML
 from ruamel.yaml import events as yaml
 
-from sengu.experiments.config_files.base.contents import MAX_BYTES, read_bytes, size_error
-from sengu.experiments.config_files.base.errors import Mark, SpecError
-from sengu.experiments.config_files.base.syntax_errors import (
-    MAX_CHARACTERS,
-    check_text,
-    is_split_by_decimal_comma,
-    no_break_space_error,
-    syntax_error,
-)
+from sengu.experiments.spec.contents import MAX_BYTES, read_bytes, size_error
+from sengu.experiments.spec.errors import Mark, SpecError
 from sengu.experiments.spec.nodes import (
     Entry,
     ListNode,
@@ -34,6 +27,13 @@ from sengu.experiments.spec.nodes import (
 )
 from sengu.experiments.spec.ranges import mask_ranges, unmask_ranges
 from sengu.experiments.spec.scalars import check_characters, join_surrogates, parse_plain_scalar
+from sengu.experiments.spec.syntax_errors import (
+    MAX_CHARACTERS,
+    check_text,
+    is_split_by_decimal_comma,
+    no_break_space_error,
+    syntax_error,
+)
 from sengu.models.base.spec.quantities import format_value
 from sengu.sim.encoding import DecodeError, decode_text
 

@@ -13,7 +13,7 @@ from itertools import combinations, count, cycle
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.designs import Design, parse_design
-from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.rewriting.editing import (
     Path,
     Tree,

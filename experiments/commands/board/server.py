@@ -30,10 +30,10 @@ from sengu.experiments.commands.board.answer import Board
 from sengu.experiments.commands.board.routes import ROUTES, Route
 from sengu.experiments.commands.board.simulator import OutdatedError
 from sengu.experiments.commands.board.state import BoardState
-from sengu.experiments.config_files.base.contents import MAX_BYTES
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.spec.catalogue import is_path, split_overrides
+from sengu.experiments.spec.contents import MAX_BYTES
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.rewriting.editing import apply_settings
 from sengu.experiments.study.interruption import raise_on_termination
 from sengu.sim.process_lock import PROCESS_LOCK, suspend_lock

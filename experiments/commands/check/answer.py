@@ -21,8 +21,6 @@ from sengu.experiments.api.progress import is_command_line
 from sengu.experiments.api.terminal import print_to_stderr
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import URL, ForeignFileError
-from sengu.experiments.config_files.base.contents import is_stream
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.spec.configs.drafts.build import (
     require_draft,
     summarise,
@@ -36,6 +34,8 @@ from sengu.experiments.spec.configs.reports import (
     format_finding_lines,
     format_github_annotation,
 )
+from sengu.experiments.spec.contents import is_stream
+from sengu.experiments.spec.errors import SpecError
 from sengu.models.base.local_shell import join, quote
 from sengu.models.base.spec.quantities import printable
 

@@ -8,8 +8,8 @@ from sengu.experiments.api.answer import Answer, ExitStatus
 from sengu.experiments.api.arguments import read_choice
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.api.display import YamlText
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.spec.configs.drafts.build import template, templates
+from sengu.experiments.spec.errors import SpecError
 
 
 class Drafted(Answer):

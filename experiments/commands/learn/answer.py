@@ -46,8 +46,8 @@ from sengu.experiments.commands.learn.profile import (
 )
 from sengu.experiments.commands.learn.record_files import read_records
 from sengu.experiments.commands.learn.yearly_counts import count_in_years
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.spec.catalogue import Document, load_profile
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.resolved import resolved_yaml
 from sengu.models.base.spec.quantities import format_value
 

@@ -12,7 +12,7 @@ from typing import Final, Literal, NamedTuple
 
 from dateutil import parser
 
-from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.spec.errors import SpecError
 from sengu.models.base.spec.quantities import format_value
 from sengu.sim.clock import parse_duration, to_seconds
 

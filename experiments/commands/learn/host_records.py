@@ -18,7 +18,7 @@ from numpy.typing import NDArray
 
 from sengu.experiments.commands.learn.dates import read_date
 from sengu.experiments.commands.learn.outage import Outage, Records, Span
-from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.spec.errors import SpecError
 
 Floats = NDArray[np.float64]
 

@@ -31,8 +31,8 @@ from sengu.experiments.commands.learn.dates import (
     read_length,
 )
 from sengu.experiments.commands.learn.outage import Outage, Records
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.spec.errors import SpecError
 from sengu.models.base.local_shell import quote
 from sengu.models.base.spec.quantities import format_value
 

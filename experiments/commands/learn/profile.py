@@ -34,9 +34,9 @@ from sengu.experiments.commands.learn.rates import (
 )
 from sengu.experiments.commands.learn.significance import describe_last_year, describe_trend
 from sengu.experiments.commands.learn.yearly_counts import FaultCount
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.formatting import format_seconds, short_number
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.models.base.local_shell import quote
 from sengu.models.base.spec.remarks import user_stacklevel

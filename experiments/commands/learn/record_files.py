@@ -19,8 +19,8 @@ from sengu.experiments.commands.learn.host_records import (
 )
 from sengu.experiments.commands.learn.outage import Records
 from sengu.experiments.commands.learn.outage_tables import ParseOptions, read_csv, read_rows
-from sengu.experiments.config_files.base.contents import read_bytes
-from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.spec.contents import read_bytes
+from sengu.experiments.spec.errors import SpecError
 from sengu.sim.encoding import DecodeError, decode_text
 
 _MAX_BYTES: Final = 100_000_000

@@ -7,9 +7,9 @@ from math import isclose
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.designs import Design, Profile
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.spec.catalogue import split_overrides
+from sengu.experiments.spec.errors import SpecError
 from sengu.sim.clock import parse_duration, to_seconds
 from sengu.sim.distributions import Exponential, Weibull
 from sengu.sim.distributions.text import describe_shape

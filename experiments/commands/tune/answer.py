@@ -60,7 +60,6 @@ from sengu.experiments.commands.tune.wording import (
     describe_values,
 )
 from sengu.experiments.config_files.assembly.instructions import list_steps
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.config_files.base.instructions import Step
 from sengu.experiments.fixes.text.report import indent_steps
 from sengu.experiments.results.metrics import (
@@ -70,6 +69,7 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.study.analysis.assumed_rates import describe_mistakes, describe_rates
 from sengu.experiments.study.analysis.sweep.grid import read_variation
 from sengu.experiments.study.size_limit import refuse_large_design

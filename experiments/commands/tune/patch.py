@@ -14,9 +14,9 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.config_files.assembly import programs as configured
 from sengu.experiments.config_files.assembly.deployment import Deployment
-from sengu.experiments.config_files.base.credentials import may_hold_secret
 from sengu.experiments.config_files.base.edits import Edit, manual_edit
 from sengu.experiments.config_files.programs.patroni.reader import PATRONI_FILES
+from sengu.experiments.spec.credentials import may_hold_secret
 
 _LONE_RETURN: Final = re.compile("\r(?!\n)")
 _NO_NEWLINE: Final = "\n\\ No newline at end of file\n"

@@ -8,7 +8,6 @@ from functools import cached_property
 from typing import Final, NamedTuple
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.findings import OTHER_VALUE, UNREAD_SETTING
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
@@ -16,6 +15,7 @@ from sengu.experiments.config_files.base.shell.expansion import is_known
 from sengu.experiments.config_files.programs.kubernetes.pods import PodSet
 from sengu.experiments.config_files.programs.redis.role_reset import RoleReset
 from sengu.experiments.config_files.programs.redis.sentinel_query import SentinelQuery
+from sengu.experiments.spec.errors import Mark
 
 TEMPLATE_NOTE: Final = "a template, so its variables are assumed; pass the rendered file"
 

@@ -34,7 +34,6 @@ from sengu.experiments.config_files.assembly.units import (
 )
 from sengu.experiments.config_files.base.addresses import Address
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.gaps import Gap, is_within
 from sengu.experiments.config_files.base.hosts import host_in_path
 from sengu.experiments.config_files.base.placeholders import is_placeholder
@@ -47,6 +46,7 @@ from sengu.experiments.config_files.programs.sentinel.announcements import (
     hide_foreign_announcements,
 )
 from sengu.experiments.config_files.programs.sentinel.membership import Membership
+from sengu.experiments.spec.errors import Mark
 
 _SKIPPED_FILE: Final = re.compile(
     r"(?:.*: not read|left out): (?P<file>\S+)"

@@ -16,9 +16,9 @@ from typing import Final
 
 from sengu.experiments.config_files.assembly.text import read_text_or_empty
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.shell.files import Files, Span, lines_at
 from sengu.experiments.config_files.base.shell.interpreter import Shell
+from sengu.experiments.spec.errors import Mark
 
 _COMMENT: Final = re.compile(r"(?m)^[ \t]*#.*$")
 _CONTINUATION: Final = re.compile(r"\\[ \t]*\n")

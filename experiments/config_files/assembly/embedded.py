@@ -20,7 +20,6 @@ from sengu.experiments.config_files.assembly.parsing import Parser, parse_lines,
 from sengu.experiments.config_files.assembly.programs import PROGRAMS_BY_PRECEDENCE
 from sengu.experiments.config_files.base.containers import Container
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
 from sengu.experiments.config_files.base.shell.files import Text, lines_at
 from sengu.experiments.config_files.programs.application.connections.connection import HOST_VARIABLE
@@ -29,6 +28,7 @@ from sengu.experiments.config_files.programs.application.connections.lines impor
     is_auxiliary,
 )
 from sengu.experiments.config_files.programs.application.reader import APPLICATION_FILES
+from sengu.experiments.spec.errors import Mark
 from sengu.sim.encoding import decode_text
 
 _INFRASTRUCTURE: Final = re.compile(

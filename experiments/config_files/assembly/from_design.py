@@ -14,9 +14,9 @@ from sengu.experiments.config_files.assembly.config import Config
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.programs import PROGRAMS, SYSTEMD
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.options import Options, file_options
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
+from sengu.experiments.spec.errors import Mark
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.redis.versions import REDIS_RELEASES

@@ -6,9 +6,9 @@ from dataclasses import replace
 from pathlib import PurePath
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.config_files.base.groups import Group, Member
 from sengu.experiments.config_files.base.hosts import HostAliases
+from sengu.experiments.spec.errors import SpecError
 from sengu.models.base.spec.sourced import PLACED
 
 if TYPE_CHECKING:

@@ -14,7 +14,7 @@ from typing import Final
 
 from sengu.experiments.config_files.assembly.text import read_text_or_empty
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
+from sengu.experiments.spec.errors import Mark
 
 _REFERENCE: Final = re.compile(
     r"\$(?:\$|(?P<bare>[A-Za-z_]\w*)|\{(?P<name>\w+)(?P<sign>:?[-+?]|(?=\})))"

@@ -19,7 +19,6 @@ from sengu.experiments.config_files.assembly.programs import (
     program_of,
 )
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark, SpecError
 from sengu.experiments.config_files.base.formats.mappings import read_documents
 from sengu.experiments.config_files.base.placeholders import strip_template, trim_blocks
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
@@ -32,6 +31,7 @@ from sengu.experiments.config_files.programs.consul_template.reader import (
 from sengu.experiments.config_files.programs.etcd.reader import ETCD_FILES
 from sengu.experiments.config_files.programs.mysqlfailover.reader import MYSQLFAILOVER_FILES
 from sengu.experiments.config_files.programs.patroni.reader import PATRONI_FILES
+from sengu.experiments.spec.errors import Mark, SpecError
 
 Parser = Callable[[str, str], list[Config]]
 """A function that parses a text, given the name of its file."""

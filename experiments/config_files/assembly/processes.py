@@ -19,7 +19,6 @@ from sengu.experiments.config_files.assembly.parsing import parse_as, parse_line
 from sengu.experiments.config_files.assembly.programs import PROGRAMS
 from sengu.experiments.config_files.base.containers import Container
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.config_files.base.gaps import Gap, report_gap
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
 from sengu.experiments.config_files.base.shell.files import Span, first_gap
@@ -31,6 +30,7 @@ from sengu.experiments.config_files.programs.redis.role_reset import (
     find_sentinel_query,
 )
 from sengu.experiments.config_files.programs.sentinel.reader import SENTINEL_FILES
+from sengu.experiments.spec.errors import SpecError
 
 TOOLS: Final = re.compile(
     r"exporter|insight|-stat\b|monitor|commander|admin|shell|backup|client|_ui\b|-ui\b"

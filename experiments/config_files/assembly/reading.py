@@ -43,9 +43,7 @@ from sengu.experiments.config_files.assembly.programs import (
 )
 from sengu.experiments.config_files.assembly.scripts import is_script, read_script
 from sengu.experiments.config_files.assembly.text import read_text
-from sengu.experiments.config_files.base.contents import is_stream
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark, SpecError
 from sengu.experiments.config_files.base.formats.mappings import is_yaml, read_documents
 from sengu.experiments.config_files.base.placeholders import strip_template
 from sengu.experiments.config_files.programs.application.connections.connection import assign_client
@@ -53,6 +51,8 @@ from sengu.experiments.config_files.programs.application.reader import APPLICATI
 from sengu.experiments.config_files.programs.consul.reader import CONSUL_SCRIPTS
 from sengu.experiments.config_files.programs.mysql.topology import TOPOLOGY_FILES
 from sengu.experiments.config_files.programs.mysqlfailover.reader import MYSQLFAILOVER_FILES
+from sengu.experiments.spec.contents import is_stream
+from sengu.experiments.spec.errors import Mark, SpecError
 
 URL: Final = "URL"
 """The file name used in messages when a connection URL is passed instead of a file."""

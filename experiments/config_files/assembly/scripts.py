@@ -19,11 +19,11 @@ from sengu.experiments.config_files.assembly.processes import CONFIG_NAME, confi
 from sengu.experiments.config_files.assembly.programs import PROGRAMS
 from sengu.experiments.config_files.assembly.text import read_text_or_empty
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark, SpecError
 from sengu.experiments.config_files.base.shell.expansion import is_known
 from sengu.experiments.config_files.base.shell.files import Files, lines_at
 from sengu.experiments.config_files.base.shell.interpreter import Shell
 from sengu.experiments.config_files.base.shell.utilities import Command
+from sengu.experiments.spec.errors import Mark, SpecError
 
 _EXECUTABLES: Final = [name for program in PROGRAMS for name in program.started_as]
 _RELEVANT: Final = re.compile("|".join(("mysql", "maria", "redis", *_EXECUTABLES)), re.IGNORECASE)

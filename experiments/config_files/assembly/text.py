@@ -13,10 +13,10 @@ from contextvars import ContextVar
 from pathlib import Path
 from typing import Final
 
-from sengu.experiments.config_files.base.contents import MAX_BYTES as MAX_YAML_BYTES
-from sengu.experiments.config_files.base.contents import is_stream, read_bytes, size_error
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.config_files.base.formats.mappings import is_yaml
+from sengu.experiments.spec.contents import MAX_BYTES as MAX_YAML_BYTES
+from sengu.experiments.spec.contents import is_stream, read_bytes, size_error
+from sengu.experiments.spec.errors import SpecError
 from sengu.sim.encoding import NUL_CAUSE, decode_text
 
 MAX_BYTES: Final = 10_000_000

@@ -1,12 +1,8 @@
-"""Shared code for configuration readers: syntax tree, formats, errors, rules and edits.
+"""Shared code for configuration readers: syntax tree, formats, rules and edits.
 
 It is independent of any program. Each one has its reader and lint rules in ``programs``.
 
-contents.py       read a file, with a size limit
-errors.py         positions in files, and errors at a position
-credentials.py    keeps passwords and tokens out of all output
 gaps.py           the parts of the input that were skipped or guessed
-syntax_errors.py  helpful messages for YAML syntax errors
 directives.py     the syntax tree of every configuration file
 formats/          a parser for each file format
 shell/            static evaluation of shell scripts

@@ -11,10 +11,10 @@ from functools import cached_property
 from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.shell.files import Files, Span, Text, is_below, lines_at
 from sengu.experiments.config_files.base.shell.interpreter import BlindWrite, Shell
 from sengu.experiments.config_files.base.shell.utilities import Command
+from sengu.experiments.spec.errors import Mark
 
 ENTRYPOINT: Final = "entrypoint"
 """A placeholder for the image's entrypoint, which receives any command that starts with a dash."""

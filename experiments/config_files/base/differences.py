@@ -11,8 +11,8 @@ from collections.abc import Callable, Collection, Sequence
 from typing import Final, NamedTuple
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.findings import Level
+from sengu.experiments.spec.errors import Mark
 from sengu.models.base.spec.host_ranges import natural_key
 from sengu.models.base.spec.sourced import Sourced
 

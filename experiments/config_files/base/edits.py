@@ -10,8 +10,8 @@ import re
 from collections.abc import Callable, Sequence
 from typing import Final, NamedTuple
 
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.placeholders import is_placeholder
+from sengu.experiments.spec.errors import Mark
 from sengu.sim.clock import NS_PER_S, parse_duration
 
 LineEdit = Callable[[str], str | None]

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from sengu.experiments.config_files.base.errors import Mark
+from sengu.experiments.spec.errors import Mark
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment

@@ -19,7 +19,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from sengu.experiments.config_files.base.errors import Mark, SpecError
+from sengu.experiments.spec.errors import Mark, SpecError
 
 
 @dataclass(frozen=True)

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.config_files.base.credentials import strip_credentials
+from sengu.experiments.spec.credentials import strip_credentials
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config

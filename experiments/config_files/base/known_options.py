@@ -26,8 +26,8 @@ from pathlib import Path
 from typing import Any, Final
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.placeholders import is_placeholder
+from sengu.experiments.spec.errors import Mark
 
 _CONFIG_FILES: Final = Path(__file__).parents[1]
 

@@ -8,9 +8,9 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path, PurePath
 from typing import Final
 
-from sengu.experiments.config_files.base.contents import MAX_BYTES, read_bytes
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.spec.contents import MAX_BYTES, read_bytes
+from sengu.experiments.spec.errors import SpecError
 from sengu.sim.encoding import decode_text
 
 _COMMENT: Final = re.compile(r"(?m)^\s*#.*")

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
+from sengu.experiments.spec.errors import Mark
 from sengu.sim.clock import format_duration, from_seconds, parse_duration
 
 _SECONDS: Final = {"us": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "h": 3600.0, "d": 86400.0}

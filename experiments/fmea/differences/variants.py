@@ -10,7 +10,6 @@ from sengu.experiments.api.added_targets import extend_profile
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design, apply_change
 from sengu.experiments.config_files.assembly.instructions import list_steps
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.fmea.differences.workers import Workers
 from sengu.experiments.fmea.trials.failure_modes import (
     OPERATIONS,
@@ -22,6 +21,7 @@ from sengu.experiments.fmea.trials.failure_modes import (
 from sengu.experiments.fmea.trials.fault import Fault
 from sengu.experiments.fmea.trials.placements import INITIAL, Placement
 from sengu.experiments.simulation.trials.trial import parse_script
+from sengu.experiments.spec.errors import SpecError
 from sengu.models.base.spec.remarks import warn_once
 
 if TYPE_CHECKING:

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING
 
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.findings import Finding, find
+from sengu.experiments.spec.errors import Mark
 from sengu.models.base.spec.cache import cache_per_design
 
 if TYPE_CHECKING:

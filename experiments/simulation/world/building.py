@@ -7,7 +7,6 @@ from functools import partial
 from itertools import combinations
 from typing import Literal
 
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.simulation.world.applications import build_instances, connect
 from sengu.experiments.simulation.world.callees import Callees
 from sengu.experiments.simulation.world.faults import draw_faults, replay_faults
@@ -24,6 +23,7 @@ from sengu.experiments.simulation.world.pod_operations import (
 )
 from sengu.experiments.simulation.world.service_state import ServiceState
 from sengu.experiments.simulation.world.world import World
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.design.links import declared_links

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from itertools import groupby
 from typing import Any, Final
 
-from sengu.experiments.config_files.base.errors import Mark, SpecError
+from sengu.experiments.spec.errors import Mark, SpecError
 from sengu.experiments.spec.nodes import to_node, to_plain
 from sengu.experiments.spec.ranges import expand_node_ranges
 from sengu.experiments.spec.rewriting.source import OrderedTable, format_canonical, is_same

@@ -12,7 +12,7 @@ from sengu.experiments.commands.board.state import BoardState
 from sengu.experiments.commands.learn.outage_tables import ParseOptions
 from sengu.experiments.commands.learn.record_files import read_records
 from sengu.experiments.commands.overview.files import is_drafted
-from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.spec.errors import SpecError
 from sengu.models.script.code import Code, CodeError
 from sengu.sim.distributions import distribution_from_mapping
 from sengu.sim.encoding import DecodeError, decode_text

@@ -14,8 +14,8 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 import sengu
-from sengu.experiments.config_files.base.contents import MAX_BYTES
-from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.spec.contents import MAX_BYTES
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.json_schema import json_schema
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import ProfileSpec

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from sengu.experiments.cli import main
-from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.load import parse_spec
 from sengu.models.assembly.design.design import DesignSpec
 from tests.experiments.cli.wrong_files import DESIGN, PROFILE, WRONG_DESIGNS, WRONG_PROFILES

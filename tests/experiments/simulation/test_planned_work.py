@@ -8,8 +8,8 @@ import pytest
 
 import sengu
 from sengu.experiments.commands.review.assumptions import main_cause
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.simulation.trials.trial import parse_script
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.annual_study import estimate_year

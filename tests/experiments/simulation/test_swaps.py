@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.spec.errors import SpecError
 from sengu.sim.engine import Engine
 from tests.support.people_worlds import ACKNOWLEDGE_S, FAILOVER_S, RESTART_S, OperatorWorld
 from tests.support.shipped_specs import design_of

@@ -10,8 +10,8 @@ import pytest
 import sengu
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import parse_configs
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.spec.configs.drafts.build import draft_yaml
+from sengu.experiments.spec.errors import SpecError
 
 PATRONI = """\
 scope: shop

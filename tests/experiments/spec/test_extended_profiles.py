@@ -9,8 +9,8 @@ import pytest
 
 from sengu.experiments.api.designs import Profile, parse_profile
 from sengu.experiments.commands.check.documents import describe_document
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.spec.catalogue import load_profile
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.shipped import shipped
 
 OWN = """\

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 import sengu
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.spec.catalogue import load_profile
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.sim.distributions import Exponential, Fixed, Lognormal, Mixture, Weibull

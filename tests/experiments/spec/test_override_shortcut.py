@@ -6,9 +6,9 @@ from unittest.mock import patch
 
 import pytest
 
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.fixes.candidates.changes import proposed_changes
 from sengu.experiments.spec import load
+from sengu.experiments.spec.errors import SpecError
 from sengu.models.assembly.design.design import DesignSpec
 from tests.support.generated_designs import generate_design
 from tests.support.parameters import seeds_by_tier

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.spec.catalogue import load_design, load_profile
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.sim.clock import NS_PER_S

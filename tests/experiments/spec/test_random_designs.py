@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from sengu.experiments.api.designs import parse_design
-from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.spec.errors import SpecError
 from tests.support.parameters import seeds_by_tier
 from tests.support.random_designs import as_text, drawn
 from tests.validation.consistency.random_designs import trial

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.spec.errors import SpecError
 from tests.support.short_trials import parse_design
 
 

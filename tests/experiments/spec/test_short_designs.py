@@ -15,9 +15,9 @@ from pydantic import ValidationError
 
 import sengu
 from sengu.experiments.api.designs import parse_design
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.spec.catalogue import find
 from sengu.experiments.spec.completion import complete_document
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.json_schema import editor_schema
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.nodes import to_plain

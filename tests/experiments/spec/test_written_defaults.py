@@ -12,7 +12,7 @@ import pytest
 from ruamel.yaml import YAML
 
 import sengu
-from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.load import read_spec
 from sengu.experiments.spec.nodes import to_node, to_plain
 from sengu.experiments.spec.resolved import resolved_yaml

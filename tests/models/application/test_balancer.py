@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.simulation.trials.causes import CauseRecorder
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
+from sengu.experiments.spec.errors import SpecError
 from sengu.sim.clock import from_seconds
 from tests.support.short_trials import downtime_s, parse_design, run_faults
 

@@ -6,10 +6,10 @@ from dataclasses import replace
 
 import pytest
 
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.simulation.trials.stale_names import describe_stale_name
 from sengu.experiments.simulation.trials.still_failing import describe_failures
 from sengu.experiments.simulation.trials.trial import Trial, run_trial
+from sengu.experiments.spec.errors import SpecError
 from sengu.models.application.call_advice import propose_next_address, propose_no_dns_cache
 from sengu.models.application.system import APPLICATION
 from tests.support.short_trials import downtime_s, parse_design, run_faults

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import pytest
 
-from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.faults.kinds import build_effect, target_host

@@ -15,11 +15,11 @@ import pytest
 from pydantic import ValidationError
 
 from sengu import models
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.simulation.trials.trial import no_faults
 from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.simulation.world.kinds import MANAGERS
 from sengu.experiments.spec.catalogue import load_design
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.shipped import shipped
 from sengu.models.assembly.design.design import DesignSpec

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.spec.errors import SpecError
 from sengu.models.consul.spec import DnsConfigSpec, Era
 from sengu.models.mysql.spec import MySqlSpec
 from sengu.models.redis.spec import RedisSpec

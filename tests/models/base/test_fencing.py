@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.fixes.candidates.changes import proposed_changes
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.study.serialization import from_json, to_json
 from sengu.models.assembly.design.design import DesignSpec

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.load import parse_spec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import from_seconds

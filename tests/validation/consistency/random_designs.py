@@ -18,10 +18,10 @@ from typing import Any, Final, NamedTuple
 
 from sengu.experiments.api.configs import check_design
 from sengu.experiments.api.designs import parse_design, parse_profile
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.results.tables import table_from_rows
 from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.simulation import RunRecord, simulate
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.resolved import resolved_yaml
 from sengu.experiments.study.workers import map_in_order, process_pool
 from sengu.sim.clock import NS_PER_S

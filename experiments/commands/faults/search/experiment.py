@@ -15,11 +15,11 @@ from sengu.experiments.cache.memoize import cached
 from sengu.experiments.commands.faults.search.chain import Chain
 from sengu.experiments.commands.faults.search.goals import Goal
 from sengu.experiments.commands.faults.search.states import Phase, StateRecorder
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.trials.runner import TrialRunner
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
+from sengu.experiments.spec.errors import SpecError
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.script.code import CodeError
 

@@ -23,10 +23,10 @@ from sengu.experiments.config_files.assembly.ansible.sources import (
     as_list,
     as_mapping,
 )
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.shell.files import Span, Text, join_lines, lines_at
 from sengu.experiments.config_files.base.shell.interpreter import Shell
+from sengu.experiments.spec.errors import Mark
 
 
 @dataclass

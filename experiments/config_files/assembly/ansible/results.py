@@ -23,7 +23,6 @@ from sengu.experiments.config_files.assembly.scripts import read_docker_runs
 from sengu.experiments.config_files.assembly.units import find_started_program
 from sengu.experiments.config_files.base.containers import Container
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.config_files.base.hosts import is_generic_host
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
 from sengu.experiments.config_files.base.shell.files import Span, Text, join_lines
@@ -35,6 +34,7 @@ from sengu.experiments.config_files.programs.mysql.reader import MYSQL_FILES
 from sengu.experiments.config_files.programs.names.resolver_files import RESOLVER_FILES
 from sengu.experiments.config_files.programs.patroni.reader import PATRONI_FILES
 from sengu.experiments.config_files.programs.proxysql.reader import ADMIN_SQL, PROXYSQL_FILES
+from sengu.experiments.spec.errors import SpecError
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.ansible.modules import Host

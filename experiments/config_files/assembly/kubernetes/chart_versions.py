@@ -11,8 +11,8 @@ from typing import Final, NamedTuple
 from sengu.experiments.config_files.assembly.kubernetes.pod_files import PodFile
 from sengu.experiments.config_files.assembly.text import read_text_or_empty
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.config_files.base.formats.mappings import read_documents
+from sengu.experiments.spec.errors import SpecError
 
 _READ_RELEASES: Final = {
     "redis": ("23.1", 20),

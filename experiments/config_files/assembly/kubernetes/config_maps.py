@@ -13,8 +13,8 @@ from sengu.experiments.config_files.assembly.kubernetes.opstree import INCLUDE, 
 from sengu.experiments.config_files.assembly.parsing import parse_as, parse_lines
 from sengu.experiments.config_files.assembly.paths import shared_path_depth
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.config_files.programs.redis.reader import REDIS_FILES
+from sengu.experiments.spec.errors import SpecError
 
 
 def include_config_maps(configs: Sequence[Config], manifests: Sequence[Manifest]) -> list[Config]:

@@ -29,8 +29,8 @@ from sengu.experiments.config_files.assembly.kubernetes.helm_functions import (
     index,
 )
 from sengu.experiments.config_files.assembly.text import read_text_or_empty
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.shell.files import Span, Text
+from sengu.experiments.spec.errors import Mark
 
 _MAX_STEPS: Final = 20_000
 _STRING: Final = r'"(?>\\.|[^"\\\n])*+"|`[^`]*+`'

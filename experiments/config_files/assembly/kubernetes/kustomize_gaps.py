@@ -13,8 +13,8 @@ from typing import Final
 
 from sengu.experiments.config_files.assembly.kubernetes.helm_chart import PROGRAM_NAMES
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.gaps import report_gap, unevaluated_gap
+from sengu.experiments.spec.errors import Mark
 from sengu.models.base.local_shell import quote
 
 MERGED_BY_NAME: Final = ("containers", "initContainers", "env", "volumes", "imagePullSecrets")

@@ -36,11 +36,11 @@ from sengu.experiments.config_files.assembly.kubernetes.operators import (
 )
 from sengu.experiments.config_files.assembly.kubernetes.pod_files import PodFile, directive
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark, SpecError
 from sengu.experiments.config_files.base.formats.mappings import read_documents
 from sengu.experiments.config_files.base.placeholders import strip_template
 from sengu.experiments.config_files.base.shell.files import Text, join_lines
 from sengu.experiments.config_files.programs.kubernetes.reader import MANIFESTS
+from sengu.experiments.spec.errors import Mark, SpecError
 
 IS_MANIFEST: Final = re.compile(r"^kind *: *['\"]?(\w+)", re.MULTILINE)
 _DOCUMENT_START: Final = re.compile(r"^(?=---(?:\s|$))", re.MULTILINE)

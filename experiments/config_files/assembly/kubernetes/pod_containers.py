@@ -31,7 +31,6 @@ from sengu.experiments.config_files.assembly.processes import (
 from sengu.experiments.config_files.assembly.text import read_text_or_empty
 from sengu.experiments.config_files.base.containers import Container, Mount
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.gaps import report_gap, unevaluated_gap
 from sengu.experiments.config_files.base.shell.files import Span, Text, lines_at
 from sengu.experiments.config_files.base.values import is_enabled
@@ -39,6 +38,7 @@ from sengu.experiments.config_files.programs.kubernetes.pods import get_labels
 from sengu.experiments.config_files.programs.mysql.reader import MYSQL_FILES
 from sengu.experiments.config_files.programs.redis.reader import REDIS_FILES
 from sengu.experiments.config_files.programs.sentinel.reader import SENTINEL_FILES
+from sengu.experiments.spec.errors import Mark
 
 _SERVERS: Final = re.compile(r"(?:redis|valkey|mysql|mariadb)(?:-\w+)?|.*(?:patroni|spilo).*")
 """Images that run a data store even without settings; other images may just have a similar name."""

@@ -13,7 +13,6 @@ from typing import NamedTuple
 from sengu.experiments.config_files.assembly.config import Config, Instance
 from sengu.experiments.config_files.assembly.parsing import parse_synthetic
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.formats.lines import read_lines
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
 from sengu.experiments.config_files.base.values import read_int
@@ -30,6 +29,7 @@ from sengu.experiments.config_files.programs.redis.sentinel_query import Sentine
 from sengu.experiments.config_files.programs.redis_cluster.creation import cluster_nodes
 from sengu.experiments.config_files.programs.redis_cluster.reader import CLUSTER_NODES
 from sengu.experiments.config_files.programs.sentinel.reader import SENTINEL_FILES
+from sengu.experiments.spec.errors import Mark
 from sengu.models.base.spec.sourced import MAX_HOSTS
 
 

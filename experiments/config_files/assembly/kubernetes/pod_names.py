@@ -10,7 +10,7 @@ from typing import Final
 from sengu.experiments.config_files.assembly.kubernetes.manifests import Manifest
 from sengu.experiments.config_files.assembly.kubernetes.pod_containers import Workload
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
+from sengu.experiments.spec.errors import Mark
 
 _ADDRESS: Final = re.compile(
     r"address|host|seeds|announce-ip|node-name|(?:slave|replica)of|monitor"

@@ -7,8 +7,8 @@ from collections import Counter
 from collections.abc import Iterator
 
 from sengu.experiments.config_files.assembly.deployment import Deployment
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.findings import Breach, rule
+from sengu.experiments.spec.errors import Mark
 
 
 @rule(

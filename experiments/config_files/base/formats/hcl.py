@@ -15,7 +15,7 @@ from itertools import islice
 from typing import Final, NamedTuple
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
+from sengu.experiments.spec.errors import Mark
 
 _TOKEN: Final = re.compile(
     r"(?P<space>\s+|\#[^\n]*|//[^\n]*|/\*.*?\*/)"

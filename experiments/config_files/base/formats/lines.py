@@ -12,8 +12,8 @@ from collections.abc import Iterator
 from typing import Final
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.placeholders import is_placeholder
+from sengu.experiments.spec.errors import Mark
 
 _QUOTING: Final = re.compile(r"[\"'\\]")
 _UNCLOSED_QUOTE: Final = "a quote is never closed on this line"

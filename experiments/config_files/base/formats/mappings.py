@@ -10,9 +10,9 @@ from collections.abc import Iterator
 from typing import Any, Final
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark, SpecError
 from sengu.experiments.config_files.base.formats.hcl import read_hcl
 from sengu.experiments.config_files.base.gaps import refuse_file
+from sengu.experiments.spec.errors import Mark, SpecError
 
 _MAX_VALUES: Final = 100_000
 """The maximum number of values in a file. A few lines of aliases could otherwise exhaust memory."""
@@ -81,7 +81,7 @@ def read_documents(
     from ruamel.yaml import YAML
     from ruamel.yaml.error import MarkedYAMLError, YAMLError
 
-    from sengu.experiments.config_files.base.syntax_errors import (
+    from sengu.experiments.spec.syntax_errors import (
         MAX_CHARACTERS,
         no_break_space_error,
     )

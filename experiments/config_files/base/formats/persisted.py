@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark, SpecError
+from sengu.experiments.spec.errors import Mark, SpecError
 
 
 def read_persisted(text: str, name: str) -> Directive:

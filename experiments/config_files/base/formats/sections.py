@@ -11,8 +11,8 @@ from collections.abc import Iterable, Iterator
 from typing import Final
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.formats.lines import numbered_lines
+from sengu.experiments.spec.errors import Mark
 
 _VALUE: Final = re.compile(r"""(?:"[^"]*"|'[^']*'|\\.|[^#"'\\])*""")
 """The text before a comment, which starts at any unquoted # (``mysys/my_default.cc``)."""

@@ -17,7 +17,6 @@ from functools import cache, lru_cache, partial
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.gaps import Gap, attach_gap, unevaluated_gap
 from sengu.experiments.config_files.base.shell.conditions import (
     evaluate,
@@ -40,6 +39,7 @@ from sengu.experiments.config_files.base.shell.probes import (
     unknown_option,
     uses_tested_file,
 )
+from sengu.experiments.spec.errors import Mark
 
 if TYPE_CHECKING:
     from tree_sitter import Node, Parser

@@ -8,8 +8,8 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.gaps import Gap, attach_gap
+from sengu.experiments.spec.errors import Mark
 
 SCRIPT_REMEDY: Final = "pass the file that the script writes"
 

@@ -10,10 +10,10 @@ from collections.abc import Iterator
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.gaps import attach_gap
 from sengu.experiments.config_files.base.shell.expansion import MAX_WORDS, compile_pattern, unescape
 from sengu.experiments.config_files.base.shell.files import Span, Text, lines_at, taint_lines
+from sengu.experiments.spec.errors import Mark
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.base.shell.interpreter import Shell

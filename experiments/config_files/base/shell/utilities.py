@@ -12,7 +12,6 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.gaps import attach_gap
 from sengu.experiments.config_files.base.shell.expansion import (
     MAX_WORDS,
@@ -29,6 +28,7 @@ from sengu.experiments.config_files.base.shell.files import (
     taint_lines,
 )
 from sengu.experiments.config_files.base.shell.sed import sed
+from sengu.experiments.spec.errors import Mark
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.base.shell.interpreter import Shell

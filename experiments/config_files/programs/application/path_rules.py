@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.findings import Breach, Level, rule
 from sengu.experiments.config_files.base.hosts import host_of
 from sengu.experiments.config_files.base.placeholders import is_placeholder
@@ -27,6 +26,7 @@ from sengu.experiments.config_files.programs.consul.services import (
     registrations,
 )
 from sengu.experiments.config_files.programs.names.forwarding import find_mismatches
+from sengu.experiments.spec.errors import Mark
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment

@@ -9,7 +9,6 @@ from functools import cached_property, lru_cache
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.hosts import dns_name, host_of, is_generic_host, is_local
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
@@ -32,6 +31,7 @@ from sengu.experiments.config_files.programs.application.destinations import (
     find_replica_service,
 )
 from sengu.experiments.config_files.programs.application.pinned_names import find_pinned_names
+from sengu.experiments.spec.errors import Mark
 from sengu.models.application.clients import CLIENTS
 from sengu.models.application.driver import (
     CONNECT_MS,

@@ -7,7 +7,6 @@ from itertools import product
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.config_files.base.addresses import address_of
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.findings import Breach, rule
 from sengu.experiments.config_files.base.values import format_seconds, is_enabled
 from sengu.experiments.config_files.programs.application.destinations import STORE_BLOCKS, find_pin
@@ -22,6 +21,7 @@ from sengu.experiments.config_files.programs.application.reader import (
     connections,
 )
 from sengu.experiments.config_files.programs.mysql.reader import is_galera, is_on, mysql_servers
+from sengu.experiments.spec.errors import Mark
 from sengu.models.application.driver import (
     KERNEL,
     KERNEL_DOCS,

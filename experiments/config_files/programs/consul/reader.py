@@ -13,7 +13,6 @@ from sengu.experiments.config_files.base.containers import Container
 from sengu.experiments.config_files.base.differences import Consequence, ServerSettings
 from sengu.experiments.config_files.base.directives import Directive, with_mark
 from sengu.experiments.config_files.base.edits import Edit, format_like, manual_edit, replace_value
-from sengu.experiments.config_files.base.errors import Mark, SpecError
 from sengu.experiments.config_files.base.formats.hcl import read_hcl
 from sengu.experiments.config_files.base.formats.lines import numbered_lines
 from sengu.experiments.config_files.base.gaps import attach_gap, unevaluated_gap
@@ -43,6 +42,7 @@ from sengu.experiments.config_files.programs.consul.services import (
     registrations,
     script_commands,
 )
+from sengu.experiments.spec.errors import Mark, SpecError
 from sengu.models.base.spec.sourced import ASSUMED, Sourced, as_name
 from sengu.sim.clock import format_duration
 

@@ -7,13 +7,13 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from sengu.experiments.config_files.base.directives import Directive, with_mark
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.formats.hcl import read_hcl
 from sengu.experiments.config_files.base.formats.lines import numbered_lines
 from sengu.experiments.config_files.base.hosts import host_of
 from sengu.experiments.config_files.base.known_options import KnownOptions
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.programs import ConfiguredProgram, name_pattern
+from sengu.experiments.spec.errors import Mark
 
 CONSUL_TEMPLATE_FILES: Final = ConfiguredProgram(
     "consul-template",

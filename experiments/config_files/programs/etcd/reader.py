@@ -9,13 +9,13 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.config_files.base.containers import Container
 from sengu.experiments.config_files.base.differences import ServerSettings
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.groups import Group
 from sengu.experiments.config_files.base.hosts import host_aliases, host_of
 from sengu.experiments.config_files.base.known_options import KnownOptions
 from sengu.experiments.config_files.base.options import Options
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
+from sengu.experiments.spec.errors import Mark
 from sengu.models.base.spec.sourced import Sourced
 
 if TYPE_CHECKING:

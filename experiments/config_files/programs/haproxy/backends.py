@@ -14,7 +14,6 @@ from itertools import product
 from typing import TYPE_CHECKING, Final, Literal
 
 from sengu.experiments.config_files.base.addresses import Address, address_of
-from sengu.experiments.config_files.base.credentials import strip_credentials
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.hosts import dns_name, host_of
 from sengu.experiments.config_files.base.placeholders import is_placeholder
@@ -23,6 +22,7 @@ from sengu.experiments.config_files.programs.haproxy.defaults import (
     merge_sections,
     pair_with_defaults,
 )
+from sengu.experiments.spec.credentials import strip_credentials
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config

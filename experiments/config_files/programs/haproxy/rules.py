@@ -6,7 +6,6 @@ import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.config_files.base.credentials import may_hold_secret
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.findings import Breach, Effect, rule
 from sengu.experiments.config_files.base.placeholders import is_filled_in
@@ -32,6 +31,7 @@ from sengu.experiments.config_files.programs.patroni.reader import (
 )
 from sengu.experiments.config_files.programs.redis.reader import REDIS_FILES, is_multi_master
 from sengu.experiments.config_files.programs.sentinel.reader import SENTINEL_FILES
+from sengu.experiments.spec.credentials import may_hold_secret
 from sengu.models.haproxy.system import check_connect_timeout
 
 if TYPE_CHECKING:

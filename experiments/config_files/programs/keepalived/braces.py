@@ -11,8 +11,8 @@ from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.formats.lines import numbered_lines
+from sengu.experiments.spec.errors import Mark
 
 _MAX_DEPTH: Final = 50
 _WORD: Final = re.compile(r'"([^"]*)"|([{}])|([!#].*)|((?:\$\{\w*\}|[^\s"{}])+)')

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.findings import Breach, rule
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.values import format_seconds, read_int, time_setting
@@ -22,6 +21,7 @@ from sengu.experiments.config_files.programs.keepalived.reader import (
     instances,
     list_scripts,
 )
+from sengu.experiments.spec.errors import Mark
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config

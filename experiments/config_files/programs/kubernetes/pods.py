@@ -12,7 +12,7 @@ from typing import Final, Literal
 
 from sengu.experiments.config_files.base.containers import Frequency
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
+from sengu.experiments.spec.errors import Mark
 
 ZONE: Final = "topology.kubernetes.io/zone"
 NODE: Final = "kubernetes.io/hostname"

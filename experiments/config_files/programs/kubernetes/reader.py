@@ -8,10 +8,10 @@ from itertools import cycle
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.formats.mappings import read_yaml
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
 from sengu.experiments.config_files.programs.kubernetes.pods import ZONE, PodSet
+from sengu.experiments.spec.errors import Mark
 from sengu.models.base.spec.assumed import BOOT
 from sengu.models.base.spec.sourced import ASSUMED, RESTART, Sourced, as_name
 

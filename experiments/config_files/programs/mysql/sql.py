@@ -12,12 +12,12 @@ from dataclasses import replace
 from typing import Final
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.formats.sections import option_name
 from sengu.experiments.config_files.base.hosts import host_aliases
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.shell.files import Text, join_lines, lines_at
 from sengu.experiments.config_files.base.shell.utilities import Command
+from sengu.experiments.spec.errors import Mark
 
 HOST: Final = r"[A-Za-z0-9][\w.-]{0,250}"
 ALL: Final = "*"

@@ -12,7 +12,6 @@ from pathlib import PurePath
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.hosts import host_aliases, host_of
 from sengu.experiments.config_files.base.known_options import KnownOptions
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
@@ -24,6 +23,7 @@ from sengu.experiments.config_files.programs.mysql.sql import (
     read_client_command,
     read_sql,
 )
+from sengu.experiments.spec.errors import Mark
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment

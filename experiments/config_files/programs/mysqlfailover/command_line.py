@@ -11,8 +11,8 @@ import re
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.formats.lines import numbered_lines, split_line
+from sengu.experiments.spec.errors import Mark
 
 _SWITCHES: Final = ("force", "pedantic", "no-keyboard", "verbose", "help", "license", "version")
 _WITH_VALUE: Final = (

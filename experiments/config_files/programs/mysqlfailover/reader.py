@@ -15,7 +15,6 @@ from sengu.experiments.config_files.base.edits import (
     insert_after_word,
     replace_value,
 )
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.groups import Group
 from sengu.experiments.config_files.base.hosts import host_aliases, host_of, is_address, is_local
 from sengu.experiments.config_files.base.known_options import KnownOptions
@@ -30,6 +29,7 @@ from sengu.experiments.config_files.programs.mysqlfailover.command_line import (
     find_commands,
     spellings,
 )
+from sengu.experiments.spec.errors import Mark
 from sengu.models.base.fencing.names import MAKE_WRITABLE, POWER_OFF
 from sengu.models.base.spec.quantities import file_key
 from sengu.models.base.spec.sourced import ASSUMED, Sourced

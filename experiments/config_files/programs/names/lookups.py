@@ -12,7 +12,6 @@ from functools import cached_property
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.hosts import dns_name, is_address
 from sengu.experiments.config_files.programs.consul.listeners import locate_file
 from sengu.experiments.config_files.programs.dnsmasq.reader import (
@@ -25,6 +24,7 @@ from sengu.experiments.config_files.programs.dnsmasq.reader import (
     select_domain,
 )
 from sengu.experiments.config_files.programs.names.hosts import HOSTS, MovingNames, list_generators
+from sengu.experiments.spec.errors import Mark
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config

@@ -11,7 +11,6 @@ from pathlib import PurePath
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.hosts import dns_name
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
@@ -30,6 +29,7 @@ from sengu.experiments.config_files.programs.names.server_lists import (
     ServerList,
     ServerLists,
 )
+from sengu.experiments.spec.errors import Mark
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.inventory import Inventory

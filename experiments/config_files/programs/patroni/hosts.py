@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from pathlib import PurePath
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.config_files.base.credentials import strip_credentials
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.groups import Group, Member
 from sengu.experiments.config_files.base.hosts import host_aliases, own_aliases
@@ -14,6 +13,7 @@ from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.servers import Roster, Server, server_configs
 from sengu.experiments.config_files.programs.consul.reader import CONSUL_FILES
 from sengu.experiments.config_files.programs.etcd.reader import ETCD_FILES, locate_etcd
+from sengu.experiments.spec.credentials import strip_credentials
 from sengu.models.base.spec.sourced import ASSUMED, as_name
 
 if TYPE_CHECKING:

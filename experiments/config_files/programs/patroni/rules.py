@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.findings import Breach, rule
 from sengu.experiments.config_files.base.placeholders import is_filled_in
 from sengu.experiments.config_files.base.values import (
@@ -28,6 +27,7 @@ from sengu.experiments.config_files.programs.patroni.reader import (
     format_setting_advice,
     timer,
 )
+from sengu.experiments.spec.errors import Mark
 from sengu.models.patroni.timers import DEFAULTS_S, MIN_TIMERS
 from sengu.sim.clock import NS_PER_S
 

@@ -8,8 +8,8 @@ from typing import Final
 
 from sengu.experiments.config_files.base.containers import Container
 from sengu.experiments.config_files.base.directives import Directive, with_mark
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.formats.mappings import read_yaml
+from sengu.experiments.spec.errors import Mark
 
 _WHOLE_FILE: Final = ("PATRONI_CONFIGURATION", "SPILO_CONFIGURATION")
 """Variables that hold a whole patroni.yml."""

@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.config_files.base.addresses import Address
 from sengu.experiments.config_files.base.chains import describe_chain
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.formats.lines import numbered_lines
 from sengu.experiments.config_files.base.groups import Group
 from sengu.experiments.config_files.base.hosts import host_aliases
@@ -23,6 +22,7 @@ from sengu.experiments.config_files.base.known_options import KnownOptions
 from sengu.experiments.config_files.base.options import Options
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
 from sengu.experiments.config_files.base.servers import Roster, Server
+from sengu.experiments.spec.errors import Mark
 from sengu.models.base.spec.sourced import Sourced
 
 if TYPE_CHECKING:

@@ -15,7 +15,6 @@ from sengu.experiments.config_files.base.edits import (
     manual_edit,
     replace_value,
 )
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.formats.hcl import read_hcl
 from sengu.experiments.config_files.base.groups import Group
 from sengu.experiments.config_files.base.hosts import HostAliases, host_aliases, is_local
@@ -27,6 +26,7 @@ from sengu.experiments.config_files.base.shell.files import lines_at
 from sengu.experiments.config_files.programs.mysql.reader import STORE
 from sengu.experiments.config_files.programs.mysql.sql import client_input
 from sengu.experiments.config_files.programs.proxysql.admin_sql import TABLES, read_statements
+from sengu.experiments.spec.errors import Mark
 from sengu.models.base.spec.sourced import ASSUMED, Sourced, as_name
 from sengu.models.proxysql.system import INTERVALS
 

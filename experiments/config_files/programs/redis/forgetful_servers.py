@@ -6,10 +6,10 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.groups import Group
 from sengu.experiments.config_files.programs.redis.reader import REDIS_FILES
 from sengu.experiments.config_files.programs.redis.role_reset import RoleReset, find_included_role
+from sengu.experiments.spec.errors import Mark
 from sengu.models.base.spec.sourced import Sourced
 
 if TYPE_CHECKING:

@@ -15,7 +15,6 @@ from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.config_files.base.containers import ENTRYPOINT, Container
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.shell.expansion import is_known
 from sengu.experiments.config_files.base.shell.files import is_below
 from sengu.experiments.config_files.base.shell.utilities import Command
@@ -30,6 +29,7 @@ from sengu.experiments.config_files.programs.redis.start_command import (
     flag_directives,
     master_line,
 )
+from sengu.experiments.spec.errors import Mark
 
 Cause = Literal[
     "flag",

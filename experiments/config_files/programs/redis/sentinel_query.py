@@ -8,11 +8,11 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from sengu.experiments.config_files.base.containers import Container, Frequency
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.shell.expansion import is_known
 from sengu.experiments.config_files.base.shell.files import Span, first_gap
 from sengu.experiments.config_files.base.shell.utilities import Command
 from sengu.experiments.config_files.programs.redis.start_command import find_start_commands
+from sengu.experiments.spec.errors import Mark
 
 SENTINEL_QUERY: Final = re.compile(r"get-(?:master|primary)-addr|sentinel\s+master", re.IGNORECASE)
 

@@ -9,10 +9,10 @@ from typing import Final
 
 from sengu.experiments.config_files.base.containers import ENTRYPOINT, Container
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark, SpecError
 from sengu.experiments.config_files.base.formats.lines import split_arguments
 from sengu.experiments.config_files.base.shell.files import Span
 from sengu.experiments.config_files.base.shell.utilities import Command
+from sengu.experiments.spec.errors import Mark, SpecError
 
 _WITH_SEVERAL_VALUES: Final = (
     *("save", "bind", "replicaof", "slaveof", "client-output-buffer-limit", "oom-score-adj-values"),

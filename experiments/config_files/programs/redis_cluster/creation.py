@@ -12,12 +12,12 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.config_files.base.containers import Container
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.hosts import host_of, own_aliases
 from sengu.experiments.config_files.base.shell.expansion import is_known
 from sengu.experiments.config_files.base.shell.utilities import Command
 from sengu.experiments.config_files.base.values import is_enabled
 from sengu.experiments.config_files.programs.redis.reader import REDIS_FILES
+from sengu.experiments.spec.errors import Mark
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config

@@ -6,7 +6,6 @@ from collections.abc import Iterator
 from itertools import permutations
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.findings import Breach, rule
 from sengu.experiments.config_files.programs.redis.reader import drop_included
 from sengu.experiments.config_files.programs.redis.start_command import master_line
@@ -22,6 +21,7 @@ from sengu.experiments.config_files.programs.sentinel.reader import (
     SENTINEL_FILES,
     monitored_masters,
 )
+from sengu.experiments.spec.errors import Mark
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from sengu.experiments.config_files.base.credentials import strip_credentials
 from sengu.experiments.config_files.base.findings import Breach, rule
 from sengu.experiments.config_files.base.hosts import host_aliases
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.programs.vip_manager.reader import VIP_MANAGER_FILES
+from sengu.experiments.spec.credentials import strip_credentials
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment

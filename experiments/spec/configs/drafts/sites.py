@@ -16,10 +16,10 @@ from typing import Final
 from sengu.experiments.config_files.assembly.config import Config
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.draft import Draft
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.config_files.base.hosts import host_in_path, is_site_name, own_aliases
 from sengu.experiments.config_files.base.servers import ROLE
 from sengu.experiments.phrases import join_words
+from sengu.experiments.spec.errors import SpecError
 from sengu.models.base.spec.host_ranges import natural_key
 from sengu.models.base.spec.sourced import ASSUMED, ASSUMED_HOSTS, as_name
 

@@ -11,7 +11,7 @@ from typing import Final
 
 import numpy as np
 
-from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.overrides import read_value
 from sengu.sim.distributions.base import Distribution
 from sengu.sim.distributions.mapping import distribution_from_mapping

@@ -6,7 +6,7 @@ import sengu
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.commands.board.edits import NEW_STORES, apply_edit
 from sengu.experiments.commands.board.view import describe_design
-from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.rewriting.editing import apply_settings
 from sengu.experiments.spec.shipped import shipped
 

@@ -14,7 +14,7 @@ from sengu.experiments.commands.learn.columns import detect_roles
 from sengu.experiments.commands.learn.dates import read_date, read_length
 from sengu.experiments.commands.learn.outage_tables import ParseOptions
 from sengu.experiments.commands.learn.record_files import read_records
-from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.spec.errors import SpecError
 
 # Column names as in PagerDuty, Statuspage's API and hand-written lists.
 PAGER = {

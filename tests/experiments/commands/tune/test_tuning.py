@@ -17,8 +17,8 @@ from sengu.experiments.commands.tune.timeouts import (
     list_timeouts,
 )
 from sengu.experiments.commands.tune.wording import describe_baseline
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.results.metrics import DOWNTIME
+from sengu.experiments.spec.errors import SpecError
 from tests.support.single_faults import year_with
 
 TOY = {

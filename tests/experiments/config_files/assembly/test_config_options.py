@@ -10,7 +10,6 @@ import sengu
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import parse_configs
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.options import Options, file_options
 from sengu.experiments.config_files.programs.consul import reader as consul
 from sengu.experiments.config_files.programs.consul import services as config_services
@@ -30,6 +29,7 @@ from sengu.experiments.config_files.programs.redis_cluster import reader as redi
 from sengu.experiments.config_files.programs.sentinel import reader as sentinel
 from sengu.experiments.config_files.programs.vip_manager import reader as vip_manager
 from sengu.experiments.spec.configs.drafts.build import draft_yaml
+from sengu.experiments.spec.errors import Mark
 from sengu.models.assembly.design.design import DesignSpec
 from tests.support.config_rule_cases import GTIDS, nodes
 

@@ -13,9 +13,9 @@ from sengu.experiments.config_files.assembly.config import Config
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.kubernetes.manifests import Manifest
 from sengu.experiments.config_files.assembly.reading import parse_configs, read_configs
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.config_files.base.placeholders import is_placeholder, strip_template
 from sengu.experiments.config_files.programs.mysql.reader import mysql_servers
+from sengu.experiments.spec.errors import SpecError
 
 
 def read(folder: Path, name: str, text: str | bytes) -> list[Config]:

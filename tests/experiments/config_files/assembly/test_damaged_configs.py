@@ -9,8 +9,8 @@ import pytest
 from sengu.experiments.api.configs import check_configs
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import parse_configs
-from sengu.experiments.config_files.base.errors import SpecError
 from sengu.experiments.spec.configs.drafts.build import draft_yaml
+from sengu.experiments.spec.errors import SpecError
 from tests.support.config_rule_cases import CASES, SITES
 
 ODD = ("${A}", "#", "0", "-1", "9" * 20, "{", "}", "\n", "5s", "[a, b]", ":", "::1", "[::1]:5")

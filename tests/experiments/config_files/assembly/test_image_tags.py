@@ -10,7 +10,7 @@ import pytest
 import sengu
 from sengu.experiments.config_files.assembly.processes import parse_image_release
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
+from sengu.experiments.spec.errors import Mark
 from tests.support.deployments import design_of, write
 
 LINE = Directive(("image",), Mark("compose.yaml", 1, 1))

@@ -2,8 +2,8 @@
 
 import pytest
 
-from sengu.experiments.config_files.base.errors import Mark, SpecError
 from sengu.experiments.config_files.base.formats.lines import split_arguments
+from sengu.experiments.spec.errors import Mark, SpecError
 
 MARK = Mark("redis.conf", 1, 1)
 

@@ -10,9 +10,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from sengu.experiments.config_files.assembly.text import read_text_or_empty
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.shell.files import Files, join_lines, lines_at
 from sengu.experiments.config_files.base.shell.interpreter import Shell
+from sengu.experiments.spec.errors import Mark
 
 WRITE_OUT = [
     'echo "port ${PORT:-6379} $ROLE" > out',

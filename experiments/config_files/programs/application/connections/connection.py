@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import Final, Literal, NamedTuple, cast
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
+from sengu.experiments.spec.errors import Mark
 from sengu.models.application.drivers import (
     DRIVERS,
     POOLS,

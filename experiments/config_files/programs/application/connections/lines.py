@@ -13,7 +13,6 @@ from dataclasses import replace
 from typing import Final
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.programs.application.connections.connection import (
     HOST_VARIABLE,
     READER,
@@ -25,6 +24,7 @@ from sengu.experiments.config_files.programs.application.connections.urls import
     parse_urls,
     split_hosts,
 )
+from sengu.experiments.spec.errors import Mark
 from sengu.models.application.drivers import DRIVERS, POOLS
 
 Line = tuple[Mark, str]

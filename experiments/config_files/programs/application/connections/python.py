@@ -11,7 +11,6 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.programs.application.connections.connection import (
     Setting,
     connection,
@@ -30,6 +29,7 @@ from sengu.experiments.config_files.programs.application.connections.values impo
     last_name,
     parse_module,
 )
+from sengu.experiments.spec.errors import Mark
 
 _ENGINES: Final = {"postgres": "libpq", "postgis": "libpq", "mysql": "mysqlclient"}
 """The driver of each Django backend, keyed by a substring of the backend's name."""

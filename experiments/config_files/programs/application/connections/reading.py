@@ -6,7 +6,6 @@ import re
 from typing import Final
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark, SpecError
 from sengu.experiments.config_files.base.formats.mappings import is_yaml, read_documents
 from sengu.experiments.config_files.programs.application.connections.lines import (
     HOST_NAME,
@@ -20,6 +19,7 @@ from sengu.experiments.config_files.programs.application.connections.sections im
     read_pgbouncer,
     read_rails,
 )
+from sengu.experiments.spec.errors import Mark, SpecError
 
 SIGNATURE: Final = (
     r"(?:postgres(?:ql)?|mysql|mariadb|redis(?:s|-sentinel)?)(?=(?:[+:][\w-]{1,20})?://)"

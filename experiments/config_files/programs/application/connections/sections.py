@@ -11,7 +11,6 @@ from collections.abc import Iterator
 from typing import Final
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.base.formats.lines import numbered_lines
 from sengu.experiments.config_files.programs.application.connections.connection import (
     Setting,
@@ -22,6 +21,7 @@ from sengu.experiments.config_files.programs.application.connections.urls import
     parse_urls,
     split_hosts,
 )
+from sengu.experiments.spec.errors import Mark
 
 POOLER: Final = re.compile(r"^[ \t]*\[(databases|pgbouncer)\][ \t]*$", re.MULTILINE | re.IGNORECASE)
 

@@ -11,11 +11,11 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.errors import Mark
 from sengu.experiments.config_files.programs.application.connections.connection import (
     Setting,
     connection,
 )
+from sengu.experiments.spec.errors import Mark
 from sengu.models.application.drivers import DRIVERS, MULTI_HOST_MODE
 
 SCHEMES: Final = (

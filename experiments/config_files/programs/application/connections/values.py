@@ -10,7 +10,7 @@ import warnings
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from sengu.experiments.config_files.base.errors import Mark
+from sengu.experiments.spec.errors import Mark
 
 _UNKNOWN: Final = "${UNKNOWN}"
 _MAX_DEPTH: Final = 9

@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 from typing import Final
 
-from sengu.experiments.config_files.base.errors import SpecError
+from sengu.experiments.spec.errors import SpecError
 from sengu.models.base.overwrite_guard import protect_config
 from sengu.models.base.spec.quantities import format_value
 

@@ -12,7 +12,7 @@ from typing import Any
 from ruamel.yaml.error import MarkedYAMLError
 from ruamel.yaml.events import ScalarEvent
 
-from sengu.experiments.config_files.base.errors import Mark, SpecError
+from sengu.experiments.spec.errors import Mark, SpecError
 
 MAX_CHARACTERS = 1_000_000
 """The maximum size of a YAML file, with its aliases expanded."""

@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from sengu.experiments.config_files.base.credentials import redact_secrets
+from sengu.experiments.spec.credentials import redact_secrets
 from sengu.models.base.errors import SenguError
 from sengu.models.base.spec.quantities import printable
 
