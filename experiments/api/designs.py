@@ -262,7 +262,7 @@ class Design(Loaded[DesignSpec]):
     @property
     def deployment(self) -> Deployment | None:
         """The configuration files from which this process drafted the design, if any."""
-        return self._document.deployment
+        return cast("Deployment | None", self._document.deployment)
 
     @property
     def draft_arguments(self) -> tuple[str, ...]:

@@ -14,7 +14,7 @@ from sengu.models.base.errors import SenguError
 from sengu.models.base.spec.quantities import printable
 
 if TYPE_CHECKING:
-    from sengu.experiments.config_files.base.gaps import Gap
+    from sengu.experiments.spec.gap import Gap
 
 _MAX_LISTED = 10
 

@@ -35,12 +35,13 @@ from sengu.experiments.config_files.assembly.programs import MANAGERS
 from sengu.experiments.config_files.assembly.restart_policies import read_restart_policy
 from sengu.experiments.config_files.base.containers import Container, Mount, start_command
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.gaps import Gap, report_gap
+from sengu.experiments.config_files.base.gaps import report_gap
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
 from sengu.experiments.config_files.base.servers import ROLE
 from sengu.experiments.config_files.base.shell.files import Text
 from sengu.experiments.config_files.base.values import is_enabled
 from sengu.experiments.spec.errors import Mark
+from sengu.experiments.spec.gap import Gap
 from sengu.models.base.spec.sourced import MAX_HOSTS
 
 _CLUSTER_PARTS: Final = re.compile(f"router|proxy|keepalived|predixy|{MANAGERS.pattern}")

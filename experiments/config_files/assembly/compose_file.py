@@ -30,10 +30,11 @@ from sengu.experiments.config_files.assembly.interpolation import (
 from sengu.experiments.config_files.assembly.text import read_text_or_empty
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.formats.mappings import read_documents
-from sengu.experiments.config_files.base.gaps import Gap, attach_gap, report_gap, unevaluated_gap
+from sengu.experiments.config_files.base.gaps import attach_gap, report_gap, unevaluated_gap
 from sengu.experiments.config_files.base.shell.files import Text
 from sengu.experiments.spec.contents import is_stream
 from sengu.experiments.spec.errors import Mark, SpecError
+from sengu.experiments.spec.gap import Gap
 
 _SCALE: Final = re.compile(r"(?:--scale[ =]|compose scale |(?<=\d ))([\w-]+)=(\d{1,2})\b")
 _DEFAULT_NAME: Final = re.compile(r"(?:docker-)?compose\.ya?ml")

@@ -34,7 +34,7 @@ from sengu.experiments.config_files.assembly.units import (
 )
 from sengu.experiments.config_files.base.addresses import Address
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.gaps import Gap, is_within
+from sengu.experiments.config_files.base.gaps import is_within
 from sengu.experiments.config_files.base.hosts import host_in_path
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
@@ -47,6 +47,7 @@ from sengu.experiments.config_files.programs.sentinel.announcements import (
 )
 from sengu.experiments.config_files.programs.sentinel.membership import Membership
 from sengu.experiments.spec.errors import Mark
+from sengu.experiments.spec.gap import Gap
 
 _SKIPPED_FILE: Final = re.compile(
     r"(?:.*: not read|left out): (?P<file>\S+)"

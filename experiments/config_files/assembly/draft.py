@@ -23,7 +23,7 @@ from sengu.experiments.config_files.assembly.start_failures import StartFailures
 from sengu.experiments.config_files.assembly.units import restarts_itself
 from sengu.experiments.config_files.base.differences import Difference, Setting
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.gaps import Gap, is_within
+from sengu.experiments.config_files.base.gaps import is_within
 from sengu.experiments.config_files.base.groups import Group
 from sengu.experiments.config_files.base.options import Options
 from sengu.experiments.config_files.base.placeholders import is_placeholder
@@ -31,6 +31,7 @@ from sengu.experiments.config_files.base.values import to_duration
 from sengu.experiments.config_files.programs.application.destinations import STORE_BLOCKS
 from sengu.experiments.config_files.programs.application.reader import APPLICATION_FILES
 from sengu.experiments.spec.errors import Mark
+from sengu.experiments.spec.gap import Gap
 from sengu.models.assembly.design.client_paths import choose_path
 from sengu.models.assembly.design.unchecked import BlockContext
 from sengu.models.base.spec.sourced import ASSUMED, RESTART, Sourced

@@ -29,7 +29,6 @@ from sengu.experiments.config_files.assembly.programs import (
     STORE_PROGRAMS,
 )
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.gaps import Gap
 from sengu.experiments.config_files.base.groups import Group, Member
 from sengu.experiments.config_files.base.hosts import HostAliases, is_generic_host
 from sengu.experiments.config_files.base.placeholders import is_placeholder
@@ -44,6 +43,7 @@ from sengu.experiments.config_files.programs.haproxy.reader import HAPROXY_FILES
 from sengu.experiments.config_files.programs.kubernetes.pods import PodSet
 from sengu.experiments.config_files.programs.kubernetes.reader import pod_sets, running_pods
 from sengu.experiments.spec.errors import Mark, SpecError
+from sengu.experiments.spec.gap import Gap
 from sengu.models.base.spec.sourced import ASSUMED, ASSUMED_HOSTS, MAX_HOSTS, PLACED, as_name
 
 if TYPE_CHECKING:

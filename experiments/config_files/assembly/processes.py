@@ -19,7 +19,7 @@ from sengu.experiments.config_files.assembly.parsing import parse_as, parse_line
 from sengu.experiments.config_files.assembly.programs import PROGRAMS
 from sengu.experiments.config_files.base.containers import Container
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.gaps import Gap, report_gap
+from sengu.experiments.config_files.base.gaps import report_gap
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
 from sengu.experiments.config_files.base.shell.files import Span, first_gap
 from sengu.experiments.config_files.base.shell.utilities import Command
@@ -31,6 +31,7 @@ from sengu.experiments.config_files.programs.redis.role_reset import (
 )
 from sengu.experiments.config_files.programs.sentinel.reader import SENTINEL_FILES
 from sengu.experiments.spec.errors import SpecError
+from sengu.experiments.spec.gap import Gap
 
 TOOLS: Final = re.compile(
     r"exporter|insight|-stat\b|monitor|commander|admin|shell|backup|client|_ui\b|-ui\b"

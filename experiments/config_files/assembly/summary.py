@@ -8,8 +8,8 @@ from itertools import combinations
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.config_files.assembly.programs import MANAGERS, PROGRAMS
-from sengu.experiments.config_files.base.gaps import Gap
 from sengu.experiments.config_files.base.groups import Group
+from sengu.experiments.spec.gap import Gap
 from sengu.models.base.spec.host_ranges import MIN_RANGE_HOSTS, compress_names, natural_key
 from sengu.models.base.spec.sourced import ASSUMED, DECISIVE, describe_reading
 

@@ -11,8 +11,9 @@ from typing import Final
 
 from sengu.experiments.config_files.assembly.compose_file import find_default_overrides, is_rendered
 from sengu.experiments.config_files.assembly.text import read_text_or_empty
-from sengu.experiments.config_files.base.gaps import Gap, report_gap
+from sengu.experiments.config_files.base.gaps import report_gap
 from sengu.experiments.spec.contents import is_stream
+from sengu.experiments.spec.gap import Gap
 
 _SERVICES: Final = re.compile(r'(?m)^(?:\{? *"services": *\{|services:)')
 _FOREIGN_KEY: Final = re.compile(

@@ -49,12 +49,13 @@ from sengu.experiments.config_files.assembly.repository import (
 from sengu.experiments.config_files.assembly.summary import describe_gaps
 from sengu.experiments.config_files.assembly.text import BinaryFileError, allow_streams, read_text
 from sengu.experiments.config_files.base.formats.mappings import is_yaml
-from sengu.experiments.config_files.base.gaps import Gap, collect_gaps, is_within, report_gap
+from sengu.experiments.config_files.base.gaps import collect_gaps, is_within, report_gap
 from sengu.experiments.spec.configs.compose_projects import find_compose_projects
 from sengu.experiments.spec.configs.walk import DirectoryWalk
 from sengu.experiments.spec.contents import is_stream
 from sengu.experiments.spec.draft_location import shorten_path
 from sengu.experiments.spec.errors import SpecError
+from sengu.experiments.spec.gap import Gap
 from sengu.experiments.spec.shipped import shipped
 
 _GENERIC_SUFFIXES: Final = (".yml", ".yaml", ".json", ".hcl", ".ini")

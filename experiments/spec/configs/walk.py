@@ -8,7 +8,8 @@ from pathlib import Path
 from typing import Final
 
 from sengu.experiments.config_files.assembly.repository import is_named_after
-from sengu.experiments.config_files.base.gaps import Gap, is_within, report_gap
+from sengu.experiments.config_files.base.gaps import is_within, report_gap
+from sengu.experiments.spec.gap import Gap
 
 _VENDORED: Final = ("node_modules", "__pycache__", "site-packages")
 """Directories of installed packages, whose sample files are not the user's deployment."""

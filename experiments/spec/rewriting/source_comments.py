@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from sengu.experiments.spec.configs.drafts.writing import SOURCES_HEADING
 from sengu.experiments.spec.rewriting.source import Source, Span, is_same
 
 _CHANGED: Final = "# changed;"
@@ -57,3 +56,6 @@ def _describe_value(source: Source, span: Span | None) -> str:
     if span is None:
         return "not set"
     return " ".join(source.text[span.start : span.end].split())
+
+
+SOURCES_HEADING: Final = "# From your files; each comment gives the source."

@@ -20,9 +20,10 @@ from sengu.experiments.config_files.assembly.ansible.sources import (
     as_mapping,
     load_yaml,
 )
-from sengu.experiments.config_files.base.gaps import Gap, report_gap
+from sengu.experiments.config_files.base.gaps import report_gap
 from sengu.experiments.config_files.base.hosts import is_generic_host
 from sengu.experiments.spec.errors import Mark
+from sengu.experiments.spec.gap import Gap
 from sengu.models.base.spec.host_ranges import expand_range, is_range
 from sengu.models.base.spec.sourced import MAX_HOSTS
 

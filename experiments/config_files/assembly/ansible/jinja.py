@@ -27,9 +27,10 @@ from sengu.experiments.config_files.assembly.ansible.sandbox import (
     Instrumenter,
     LimitExceeded,
 )
-from sengu.experiments.config_files.base.gaps import Gap, attach_gap, unevaluated_gap
+from sengu.experiments.config_files.base.gaps import attach_gap, unevaluated_gap
 from sengu.experiments.config_files.base.shell.files import Span, Text, lines_at, taint_lines
 from sengu.experiments.spec.errors import Mark
+from sengu.experiments.spec.gap import Gap
 
 _LINE: Final = re.compile("\x1e(\\d+)\x1f")
 """A line-number marker. It is unambiguous because the input has no control characters."""

@@ -42,10 +42,11 @@ from sengu.experiments.config_files.assembly.ansible.task_gaps import (
 )
 from sengu.experiments.config_files.assembly.ansible.variables import Frame, InventoryState
 from sengu.experiments.config_files.assembly.processes import CONFIG_NAME
-from sengu.experiments.config_files.base.gaps import Gap, unevaluated_gap
+from sengu.experiments.config_files.base.gaps import unevaluated_gap
 from sengu.experiments.config_files.base.shell.files import taint_lines
 from sengu.experiments.config_files.base.shell.interpreter import taint_changed_lines
 from sengu.experiments.spec.errors import Mark
+from sengu.experiments.spec.gap import Gap
 
 _MAX_WORK: Final = 200_000
 _MAX_DEPTH: Final = 20

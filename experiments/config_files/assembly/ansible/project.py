@@ -29,13 +29,14 @@ from sengu.experiments.config_files.assembly.config import Config
 from sengu.experiments.config_files.assembly.parsing import Parser
 from sengu.experiments.config_files.assembly.paths import shared_path_depth, sort_production_first
 from sengu.experiments.config_files.assembly.programs import program_of
-from sengu.experiments.config_files.base.gaps import Gap, refuse_file, report_gap, unevaluated_gap
+from sengu.experiments.config_files.base.gaps import refuse_file, report_gap, unevaluated_gap
 from sengu.experiments.config_files.base.hosts import is_generic_host
 from sengu.experiments.config_files.base.placeholders import strip_template
 from sengu.experiments.config_files.programs.consul.reader import CONSUL_FILES
 from sengu.experiments.config_files.programs.mysql.topology import TOPOLOGY_FILES
 from sengu.experiments.spec.contents import is_stream
 from sengu.experiments.spec.errors import Mark, SpecError
+from sengu.experiments.spec.gap import Gap
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.ansible.plays import PlaybookRun

@@ -12,7 +12,7 @@ from typing import Any, Final
 
 from sengu.experiments.config_files.assembly.paths import shared_path_depth
 from sengu.experiments.config_files.assembly.text import read_text_or_empty
-from sengu.experiments.config_files.base.gaps import Gap
+from sengu.experiments.spec.gap import Gap
 
 Variables = dict[str, Any]
 

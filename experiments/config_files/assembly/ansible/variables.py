@@ -17,10 +17,10 @@ from sengu.experiments.config_files.assembly.ansible.hosts import AnsibleInvento
 from sengu.experiments.config_files.assembly.ansible.jinja import Renderer, Scope
 from sengu.experiments.config_files.assembly.ansible.modules import Host
 from sengu.experiments.config_files.assembly.ansible.sources import Sources, Variables, as_mapping
-from sengu.experiments.config_files.base.gaps import Gap
 from sengu.experiments.config_files.base.hosts import is_generic_host
 from sengu.experiments.config_files.base.shell.files import Files, join_lines
 from sengu.experiments.config_files.base.shell.interpreter import Shell
+from sengu.experiments.spec.gap import Gap
 
 _OWN_ADDRESS: Final = re.compile(
     r"ansible_(?:ssh_)?host|(?:\w*(?:private|internal|local|node|my|host)_?)?ip(?:_?addr\w*)?"

@@ -17,8 +17,9 @@ from sengu.experiments.config_files.assembly.kubernetes.helm_functions import (
     merge_values,
 )
 from sengu.experiments.config_files.assembly.text import read_text_or_empty
-from sengu.experiments.config_files.base.gaps import Gap, report_gap, unevaluated_gap
+from sengu.experiments.config_files.base.gaps import report_gap, unevaluated_gap
 from sengu.experiments.spec.errors import Mark
+from sengu.experiments.spec.gap import Gap
 from sengu.models.base.local_shell import join
 
 VALUES: Final = "values.yaml"

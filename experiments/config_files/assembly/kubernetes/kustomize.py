@@ -29,8 +29,9 @@ from sengu.experiments.config_files.assembly.paths import sort_production_first
 from sengu.experiments.config_files.assembly.text import read_text, read_text_or_empty
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.formats.mappings import read_documents, read_yaml
-from sengu.experiments.config_files.base.gaps import Gap, report_gap
+from sengu.experiments.config_files.base.gaps import report_gap
 from sengu.experiments.spec.errors import Mark, SpecError
+from sengu.experiments.spec.gap import Gap
 
 _NAMES: Final = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 _PATCHES: Final = ("patchesStrategicMerge", "patches", "patchesJson6902")

@@ -46,7 +46,7 @@ from sengu.experiments.config_files.assembly.processes import (
     overlay_settings,
 )
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.gaps import Gap, report_gap
+from sengu.experiments.config_files.base.gaps import report_gap
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.programs.kubernetes.pods import NO_VOLUME, NODE, PodSet
 from sengu.experiments.config_files.programs.kubernetes.reader import MANIFESTS
@@ -56,6 +56,7 @@ from sengu.experiments.config_files.programs.redis.start_command import master_l
 from sengu.experiments.config_files.programs.redis_cluster.reader import CLUSTER_NODES
 from sengu.experiments.config_files.programs.sentinel.reader import SENTINEL_FILES
 from sengu.experiments.spec.errors import SpecError
+from sengu.experiments.spec.gap import Gap
 
 _UNREAD: Final = re.compile("maxscale|pgpool|proxysql|haproxy|orchestrator|twemproxy|predixy")
 _HOOKS: Final = {"safely": re.compile(r"prestop-(?:redis|valkey)"), "plain": re.compile("failover")}

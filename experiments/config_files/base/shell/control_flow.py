@@ -17,7 +17,7 @@ from functools import cache, lru_cache, partial
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.config_files.base.gaps import Gap, attach_gap, unevaluated_gap
+from sengu.experiments.config_files.base.gaps import attach_gap, unevaluated_gap
 from sengu.experiments.config_files.base.shell.conditions import (
     evaluate,
     logical_and,
@@ -40,6 +40,7 @@ from sengu.experiments.config_files.base.shell.probes import (
     uses_tested_file,
 )
 from sengu.experiments.spec.errors import Mark
+from sengu.experiments.spec.gap import Gap
 
 if TYPE_CHECKING:
     from tree_sitter import Node, Parser

@@ -14,9 +14,10 @@ from fnmatch import fnmatchcase
 from itertools import islice
 from typing import Any, Final
 
-from sengu.experiments.config_files.base.gaps import Gap, unevaluated_gap
+from sengu.experiments.config_files.base.gaps import unevaluated_gap
 from sengu.experiments.config_files.base.shell.files import SCRIPT_REMEDY
 from sengu.experiments.spec.errors import Mark
+from sengu.experiments.spec.gap import Gap
 
 MAX_WORDS: Final = 1000
 """The maximum length of a range or of a list of words."""

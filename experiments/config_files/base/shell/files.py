@@ -8,8 +8,9 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
-from sengu.experiments.config_files.base.gaps import Gap, attach_gap
+from sengu.experiments.config_files.base.gaps import attach_gap
 from sengu.experiments.spec.errors import Mark
+from sengu.experiments.spec.gap import Gap
 
 SCRIPT_REMEDY: Final = "pass the file that the script writes"
 

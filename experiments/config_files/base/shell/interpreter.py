@@ -12,7 +12,7 @@ from dataclasses import replace
 from itertools import takewhile
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.config_files.base.gaps import Gap, attach_gap
+from sengu.experiments.config_files.base.gaps import attach_gap
 from sengu.experiments.config_files.base.shell.control_flow import (
     MAX_LINES,
     ControlFlow,
@@ -32,6 +32,7 @@ from sengu.experiments.config_files.base.shell.files import (
 )
 from sengu.experiments.config_files.base.shell.utilities import UTILITIES, Command, unwrap
 from sengu.experiments.spec.errors import Mark
+from sengu.experiments.spec.gap import Gap
 
 if TYPE_CHECKING:
     from tree_sitter import Node

@@ -17,6 +17,7 @@ from sengu.experiments.config_files.assembly.draft import Draft, strip_origins
 from sengu.experiments.config_files.assembly.summary import Summary
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.spec.configs.drafts.sites import assign_sites
+from sengu.experiments.spec.rewriting.source_comments import SOURCES_HEADING
 from sengu.experiments.spec.scalars import parse_plain_scalar
 from sengu.models.base.spec.assumed import BOOT, NETWORK, RATE, RESTART_DELAY, TIMEOUTS
 from sengu.models.base.spec.host_ranges import MIN_RANGE_HOSTS, compress_table, natural_key
@@ -32,7 +33,6 @@ _PLAIN: Final = re.compile(r"[&*]?[A-Za-z0-9][\w./%@ -]*")
 
 _NOT_SET: Final = "not set in any file"
 
-SOURCES_HEADING: Final = "# From your files; each comment gives the source."
 
 _HEADER: Final = """\
 # Made from {names}. Save it as my-design.yaml, then run:
