@@ -6,11 +6,11 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.api.progress import print_status_once
-from sengu.experiments.config_files.programs.application.loose_ends import (
+from sengu.experiments.phrases import join_words
+from sengu.experiments.spec.loose_ends import (
     find_unpublished_names,
     find_unused_parts,
 )
-from sengu.experiments.phrases import join_words
 from sengu.models.application.routes import Route, list_routes
 from sengu.models.base.spec.remarks import warn_once
 

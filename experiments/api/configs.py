@@ -25,13 +25,13 @@ from sengu.experiments.config_files.base.findings import (
     finding_sort_key,
 )
 from sengu.experiments.config_files.base.formats.mappings import is_yaml, read_documents
+from sengu.experiments.config_files.inputs.drafts.sites import infer_sites_from_directories
+from sengu.experiments.config_files.inputs.file_set import read_files
+from sengu.experiments.config_files.inputs.reports import as_text, finding_to_row, format_counts
 from sengu.experiments.config_files.programs.application.reader import (
     APPLICATION_FILES,
     connections,
 )
-from sengu.experiments.spec.configs.drafts.sites import infer_sites_from_directories
-from sengu.experiments.spec.configs.file_set import read_files
-from sengu.experiments.spec.configs.reports import as_text, finding_to_row, format_counts
 from sengu.experiments.spec.contents import read_bytes
 from sengu.experiments.spec.errors import SpecError
 from sengu.models.base.spec.remarks import warn_once
@@ -102,7 +102,7 @@ def draft(
     Raises SpecError as :func:`check` does, and if there is nothing in the files to simulate. Files
     of other programs are skipped, and listed in the design.
     """
-    from sengu.experiments.spec.configs.drafts.build import draft_yaml
+    from sengu.experiments.config_files.inputs.drafts.build import draft_yaml
 
     return draft_yaml(read_deployment(files, sites, versions, clients, places))
 

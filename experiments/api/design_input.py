@@ -14,8 +14,8 @@ from sengu.experiments.api.progress import print_status_once
 from sengu.experiments.api.provenance import report_provenance
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import read_configs
+from sengu.experiments.config_files.inputs.file_set import list_input_files
 from sengu.experiments.spec.catalogue import split_overrides
-from sengu.experiments.spec.configs.file_set import list_input_files
 from sengu.experiments.spec.contents import is_stream
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study.analysis.assumed_rates import describe_profile_guess, infer_site_kind

@@ -398,7 +398,7 @@ def apply_change(design: Design, settings: Sequence[str]) -> Design:
 
 def draft_document(deployment: Deployment, name: str, label: str) -> Document:
     """Draft a design from configuration files, which the document keeps for the text of fixes."""
-    from sengu.experiments.spec.configs.drafts.build import draft_yaml
+    from sengu.experiments.config_files.inputs.drafts.build import draft_yaml
 
     return Document(name, label, draft_yaml(deployment), None, deployment=deployment)
 

@@ -8,7 +8,7 @@ from contextvars import ContextVar
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.progress import print_status_once
-from sengu.experiments.spec.blocking_errors import (
+from sengu.experiments.config_files.blocking_errors import (
     list_blocking_errors,
 )
 

@@ -52,8 +52,8 @@ def list_shipped() -> None:
     Example: `sengu list`
     """
     from sengu.experiments.api.display import Verbatim
+    from sengu.experiments.config_files.inputs.drafts.build import templates
     from sengu.experiments.spec.catalogue import load_design, load_profile
-    from sengu.experiments.spec.configs.drafts.build import templates
     from sengu.experiments.spec.shipped import shipped
 
     designs = {name: load_design(name)[1].title for name in shipped("design")}

@@ -20,8 +20,8 @@ from sengu.experiments.api.terminal import print_to_stderr
 from sengu.models.base import local_shell
 from sengu.models.base.errors import SenguError
 
-_READERS: Final = ("sengu.experiments.config_files.", "sengu.experiments.spec.configs.")
-"""The packages that handle the text of configuration files."""
+_READERS: Final = "sengu.experiments.config_files."
+"""The package that handles the text of configuration files."""
 
 _WRITE_FAILURES: Final = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO)
 """The errors for which the disk is to blame, and not the path that the user gave."""

@@ -9,7 +9,7 @@ import sengu
 from sengu.experiments.config_files.assembly.config import Config
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import parse_configs
-from sengu.experiments.spec.configs.drafts.build import draft_yaml
+from sengu.experiments.config_files.inputs.drafts.build import draft_yaml
 from tests.support.config_rule_cases import UNAPPLIED, nodes, orchestrator, vip_manager
 
 A, B, C = "192.0.2.11", "192.0.2.12", "192.0.2.13"

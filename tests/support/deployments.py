@@ -7,7 +7,7 @@ from pathlib import Path
 
 import sengu
 from sengu.experiments.config_files.assembly.deployment import Deployment
-from sengu.experiments.spec.configs.drafts.build import summarise
+from sengu.experiments.config_files.inputs.drafts.build import summarise
 from sengu.models.assembly.design.design import DesignSpec
 
 LOOKUP_GUESS = "that looking up a dead server's name takes well under 1 s"

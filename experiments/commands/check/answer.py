@@ -21,14 +21,14 @@ from sengu.experiments.api.progress import is_command_line
 from sengu.experiments.api.terminal import print_to_stderr
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import URL, ForeignFileError
-from sengu.experiments.spec.configs.drafts.build import (
+from sengu.experiments.config_files.inputs.drafts.build import (
     require_draft,
     summarise,
     unused_options,
     validate_placements,
 )
-from sengu.experiments.spec.configs.file_set import read_files
-from sengu.experiments.spec.configs.reports import (
+from sengu.experiments.config_files.inputs.file_set import read_files
+from sengu.experiments.config_files.inputs.reports import (
     as_text,
     format_counts,
     format_finding_lines,

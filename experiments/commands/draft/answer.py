@@ -8,7 +8,7 @@ from sengu.experiments.api.answer import Answer, ExitStatus
 from sengu.experiments.api.arguments import read_choice
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.api.display import YamlText
-from sengu.experiments.spec.configs.drafts.build import template, templates
+from sengu.experiments.config_files.inputs.drafts.build import template, templates
 from sengu.experiments.spec.errors import SpecError
 
 

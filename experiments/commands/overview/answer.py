@@ -29,13 +29,13 @@ from sengu.experiments.commands.overview.files import read_all, write_draft
 from sengu.experiments.commands.overview.saving import require_one_result
 from sengu.experiments.commands.overview.violations import format_headlines
 from sengu.experiments.config_files.assembly.deployment import Deployment
-from sengu.experiments.config_files.programs.application.path_rules import LOOSE_END_RULES
-from sengu.experiments.spec.blocking_errors import list_blocking_errors
-from sengu.experiments.spec.configs.drafts.build import draft_yaml, list_not_simulated
-from sengu.experiments.spec.configs.reports import (
+from sengu.experiments.config_files.blocking_errors import list_blocking_errors
+from sengu.experiments.config_files.inputs.drafts.build import draft_yaml, list_not_simulated
+from sengu.experiments.config_files.inputs.reports import (
     format_counts,
     format_finding_lines,
 )
+from sengu.experiments.config_files.programs.application.path_rules import LOOSE_END_RULES
 from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.models.base.local_shell import quote

@@ -48,6 +48,7 @@ from sengu.experiments.commands.overview.reports import (
 from sengu.experiments.commands.overview.saving import list_warning_comments
 from sengu.experiments.commands.overview.violations import format_blocking_errors
 from sengu.experiments.config_files.base.findings import Finding as Violation
+from sengu.experiments.config_files.blocking_errors import find_design_errors
 from sengu.experiments.fixes.advice import add_details, plan_changes
 from sengu.experiments.fixes.assessment import DesignAssessment, assess_design
 from sengu.experiments.fixes.plan import SEARCH_STAGES, Plan
@@ -57,7 +58,6 @@ from sengu.experiments.fixes.text.proposals import choose_file, list_saved_setti
 from sengu.experiments.fixes.text.report import format_lines
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.phrases import pluralise
-from sengu.experiments.spec.blocking_errors import find_design_errors
 from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.models.base.local_shell import join

@@ -10,11 +10,11 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.api.fields import Field, format_fields, format_heading
-from sengu.experiments.spec.blocking_errors import (
+from sengu.experiments.config_files.blocking_errors import (
     BlockingError,
     format_condition,
 )
-from sengu.experiments.spec.configs.reports import format_finding_headline
+from sengu.experiments.config_files.inputs.reports import format_finding_headline
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.base.findings import Finding as Violation

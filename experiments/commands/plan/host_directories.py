@@ -10,7 +10,7 @@ from typing import Final
 
 from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.config_files.base.hosts import is_site_name
-from sengu.experiments.spec.configs.file_set import list_input_files
+from sengu.experiments.config_files.inputs.file_set import list_input_files
 from sengu.experiments.spec.shipped import shipped
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.encoding import decode_text

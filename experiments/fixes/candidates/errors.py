@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.config_files.programs.application.loose_ends import find_unread_part
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.candidates.changes import candidate_fixes, proposed_changes, undoes
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.variants import Scenario, Settings
 from sengu.experiments.fmea.differences.violations import list_violations, locate_violations
+from sengu.experiments.spec.loose_ends import find_unread_part
 from sengu.models.base.spec.cache import cache_per_design
 
 if TYPE_CHECKING:

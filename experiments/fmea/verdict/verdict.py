@@ -6,6 +6,11 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.config_files.base.findings import finding_sort_key
+from sengu.experiments.config_files.blocking_errors import (
+    BlockingError,
+    find_design_errors,
+    format_condition,
+)
 from sengu.experiments.fmea.differences.changes import FEW_WRITES
 from sengu.experiments.fmea.differences.violations import list_violations
 from sengu.experiments.fmea.findings.finding_builder import describe_harm
@@ -20,11 +25,6 @@ from sengu.experiments.fmea.verdict.survival import (
 )
 from sengu.experiments.fmea.verdict.survival_wording import describe_survival
 from sengu.experiments.phrases import join_first, join_words, lowercase_first
-from sengu.experiments.spec.blocking_errors import (
-    BlockingError,
-    find_design_errors,
-    format_condition,
-)
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment

@@ -13,8 +13,8 @@ import sengu
 from sengu.experiments.api.edited_file import save_design
 from sengu.experiments.cli import main
 from sengu.experiments.commands.overview.files import write_draft
+from sengu.experiments.config_files.inputs.file_set import read_files
 from sengu.experiments.results.atomic_write import atomic_write
-from sengu.experiments.spec.configs.file_set import read_files
 
 INJECT = ["inject", "deck-redis", "--fault", "kill redis@a01 at 60s", "--until", "61s"]
 RUN_MAIN = "import sys; from sengu.experiments.cli import main; sys.exit(main(sys.argv[1:]))"

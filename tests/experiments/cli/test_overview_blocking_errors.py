@@ -8,7 +8,7 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
-from sengu.experiments.spec.blocking_errors import find_design_errors
+from sengu.experiments.config_files.blocking_errors import find_design_errors
 from tests.support.deployments import write
 
 TITLE = "Sentinel cannot authenticate with Redis"

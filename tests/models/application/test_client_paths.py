@@ -8,7 +8,7 @@ import sengu
 from sengu.experiments.api.configs import check_configs, check_design
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import assign_clients, parse_configs
-from sengu.experiments.spec.configs.drafts.build import draft_yaml
+from sengu.experiments.config_files.inputs.drafts.build import draft_yaml
 from sengu.experiments.spec.errors import SpecError
 from tests.support.short_trials import downtime_s, parse_design, run_faults
 

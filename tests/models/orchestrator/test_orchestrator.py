@@ -12,7 +12,7 @@ from sengu.experiments.api.configs import check_design
 from sengu.experiments.commands.tune.timeouts import list_timeouts
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import parse_configs
-from sengu.experiments.spec.configs.drafts.build import draft_yaml
+from sengu.experiments.config_files.inputs.drafts.build import draft_yaml
 from sengu.sim.clock import from_seconds
 from tests.support.orchestrator_trials import (
     DEAD,

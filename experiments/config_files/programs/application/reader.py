@@ -574,7 +574,7 @@ def _locate_pgbouncer(inventory: Inventory) -> None:
 
 def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield a line for each loose end of a design, and each client that bypasses a failover."""
-    from sengu.experiments.config_files.programs.application.loose_ends import FINDERS
+    from sengu.experiments.spec.loose_ends import FINDERS
 
     if store:
         return

@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from math import isclose
 from typing import TYPE_CHECKING
 
-from sengu.experiments.config_files.programs.application.loose_ends import find_unread_part
 from sengu.experiments.results.metrics import (
     ESTIMATED,
     FAILOVERS_FALSE,
@@ -19,6 +18,7 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.spec.json_schema import describe_key
+from sengu.experiments.spec.loose_ends import find_unread_part
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.analysis.sweep.grid import group_into_lines
 from sengu.experiments.study.analysis.sweep.metrics import BUSIEST_SHARE

@@ -16,6 +16,7 @@ from sengu.experiments.commands.overview.brief_remarks import (
 from sengu.experiments.commands.overview.saving import list_warning_comments
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.base.instructions import caution, warn, warn_of_side_effect
+from sengu.experiments.config_files.blocking_errors import BlockingError
 from sengu.experiments.fixes.effects.credit import Credit
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.steps.step import PlanStep
@@ -28,7 +29,6 @@ from sengu.experiments.fmea.trials.survey import FaultOutcome
 from sengu.experiments.fmea.verdict.survival import Survival
 from sengu.experiments.fmea.verdict.verdict import DesignVerdict, design_verdict
 from sengu.experiments.results.metrics import SPLIT_BRAIN, WRITES_LOST
-from sengu.experiments.spec.blocking_errors import BlockingError
 from sengu.experiments.spec.fault_names import is_named_by_user
 from sengu.experiments.spec.shipped import shipped
 from sengu.models.assembly.design.provenance import DECISIVE

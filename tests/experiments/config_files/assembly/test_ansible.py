@@ -8,8 +8,8 @@ import pytest
 
 from sengu.experiments.config_files.assembly.ansible import plays
 from sengu.experiments.config_files.assembly.deployment import Deployment
-from sengu.experiments.spec.configs.drafts.build import draft_yaml, summarise
-from sengu.experiments.spec.configs.file_set import read_files
+from sengu.experiments.config_files.inputs.drafts.build import draft_yaml, summarise
+from sengu.experiments.config_files.inputs.file_set import read_files
 from sengu.experiments.spec.errors import SpecError
 
 HOSTS = "[db]\na ansible_host=192.0.2.1\nb ansible_host=192.0.2.2\nc ansible_host=192.0.2.3\n"

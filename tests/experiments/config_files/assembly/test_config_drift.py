@@ -11,8 +11,8 @@ import pytest
 
 import sengu
 from sengu.experiments.config_files.base.findings import Finding
+from sengu.experiments.config_files.inputs.file_set import list_input_files
 from sengu.experiments.fmea.verdict.verdict import design_verdict
-from sengu.experiments.spec.configs.file_set import list_input_files
 from tests.support.deployments import design_of, write
 from tests.support.paths import TESTS
 

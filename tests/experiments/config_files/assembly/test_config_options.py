@@ -11,6 +11,7 @@ from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import parse_configs
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.options import Options, file_options
+from sengu.experiments.config_files.inputs.drafts.build import draft_yaml
 from sengu.experiments.config_files.programs.consul import reader as consul
 from sengu.experiments.config_files.programs.consul import services as config_services
 from sengu.experiments.config_files.programs.etcd import reader as keys
@@ -28,7 +29,6 @@ from sengu.experiments.config_files.programs.redis import reader as redis
 from sengu.experiments.config_files.programs.redis_cluster import reader as redis_cluster
 from sengu.experiments.config_files.programs.sentinel import reader as sentinel
 from sengu.experiments.config_files.programs.vip_manager import reader as vip_manager
-from sengu.experiments.spec.configs.drafts.build import draft_yaml
 from sengu.experiments.spec.errors import Mark
 from sengu.models.assembly.design.design import DesignSpec
 from tests.support.config_rule_cases import GTIDS, nodes

@@ -8,9 +8,9 @@ from sengu.experiments.api.configs import read_deployment
 from sengu.experiments.cli import main
 from sengu.experiments.config_files.assembly.dockerfile import read_dockerfile
 from sengu.experiments.config_files.base.formats.mappings import read_yaml
+from sengu.experiments.config_files.inputs.drafts.build import summarise
 from sengu.experiments.config_files.programs.redis_cluster.creation import cluster_nodes
 from sengu.experiments.config_files.programs.redis_cluster.reader import node_host
-from sengu.experiments.spec.configs.drafts.build import summarise
 from sengu.experiments.spec.errors import Mark, SpecError
 from sengu.sim.clock import to_seconds
 from tests.support.deployments import design_of, programs, rules, write

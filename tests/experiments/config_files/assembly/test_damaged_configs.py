@@ -9,7 +9,7 @@ import pytest
 from sengu.experiments.api.configs import check_configs
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import parse_configs
-from sengu.experiments.spec.configs.drafts.build import draft_yaml
+from sengu.experiments.config_files.inputs.drafts.build import draft_yaml
 from sengu.experiments.spec.errors import SpecError
 from tests.support.config_rule_cases import CASES, SITES
 

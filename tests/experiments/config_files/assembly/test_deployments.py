@@ -15,9 +15,13 @@ import sengu
 from sengu.experiments.api.configs import read_deployment
 from sengu.experiments.cli import main
 from sengu.experiments.commands.tune.patch import build_patch, find_timeout_edits
+from sengu.experiments.config_files.inputs.drafts.build import (
+    draft_yaml,
+    list_not_simulated,
+    summarise,
+)
 from sengu.experiments.fmea.trials.clauses import hosts_of_masters
 from sengu.experiments.results.assumed_parts import assumed_targets
-from sengu.experiments.spec.configs.drafts.build import draft_yaml, list_not_simulated, summarise
 from sengu.models.application.system import APPLICATION
 from tests.support.deployments import design_of, programs, rules, without_lookup_guess, write
 

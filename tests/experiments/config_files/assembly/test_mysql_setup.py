@@ -9,7 +9,7 @@ import pytest
 import sengu
 from sengu.experiments.api.configs import read_deployment
 from sengu.experiments.config_files.assembly.programs import program_of
-from sengu.experiments.spec.configs.drafts.build import list_not_simulated, summarise
+from sengu.experiments.config_files.inputs.drafts.build import list_not_simulated, summarise
 from sengu.models.assembly.design.design import DesignSpec
 
 DATA = Path(__file__).parent / "data" / "deployments"

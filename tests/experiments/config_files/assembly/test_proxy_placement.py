@@ -8,7 +8,7 @@ import pytest
 
 import sengu
 from sengu.experiments.api.configs import read_deployment
-from sengu.experiments.spec.configs.drafts.build import summarise
+from sengu.experiments.config_files.inputs.drafts.build import summarise
 from sengu.models.assembly.design.design import DesignSpec
 from tests.support import deployments
 

@@ -7,8 +7,8 @@ import pytest
 import sengu
 from sengu.experiments.config_files.assembly.kubernetes.helm import render
 from sengu.experiments.config_files.base.shell.files import join_lines
-from sengu.experiments.spec.configs.drafts.build import draft_yaml, summarise
-from sengu.experiments.spec.configs.file_set import read_files
+from sengu.experiments.config_files.inputs.drafts.build import draft_yaml, summarise
+from sengu.experiments.config_files.inputs.file_set import read_files
 
 
 def resource(kind: str, name: str, body: str, version: str = "v1") -> str:

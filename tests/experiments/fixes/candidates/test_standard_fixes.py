@@ -9,10 +9,10 @@ from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.assembly.reading import parse_configs
 from sengu.experiments.config_files.base.instructions import format_steps
+from sengu.experiments.config_files.inputs.drafts.build import draft_yaml
 from sengu.experiments.fixes.candidates.changes import candidate_fixes, proposed_changes
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.variants import Scenario
-from sengu.experiments.spec.configs.drafts.build import draft_yaml
 from sengu.models.base.system import ProposedChange
 from tests.support.short_trials import downtime_s, parse_design, run_faults
 

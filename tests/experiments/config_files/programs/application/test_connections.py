@@ -9,8 +9,8 @@ import pytest
 import sengu
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import assign_clients, parse_configs
+from sengu.experiments.config_files.inputs.drafts.build import draft_yaml
 from sengu.experiments.config_files.programs.application.reader import Connection, connections
-from sengu.experiments.spec.configs.drafts.build import draft_yaml
 from sengu.models.application.spec import StoreUseSpec
 from tests.validation.real_programs.clients import Case, back_s
 

@@ -16,7 +16,7 @@ from typing import Any, Final
 from sengu.experiments.config_files.assembly.draft import Draft, strip_origins
 from sengu.experiments.config_files.assembly.summary import Summary
 from sengu.experiments.config_files.base.placeholders import is_placeholder
-from sengu.experiments.spec.configs.drafts.sites import assign_sites
+from sengu.experiments.config_files.inputs.drafts.sites import assign_sites
 from sengu.experiments.spec.rewriting.source_comments import SOURCES_HEADING
 from sengu.experiments.spec.scalars import parse_plain_scalar
 from sengu.models.base.spec.assumed import BOOT, NETWORK, RATE, RESTART_DELAY, TIMEOUTS

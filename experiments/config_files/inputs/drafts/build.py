@@ -12,12 +12,12 @@ from sengu.experiments.config_files.assembly.draft import Draft
 from sengu.experiments.config_files.assembly.programs import STORE_PROGRAMS
 from sengu.experiments.config_files.assembly.reading import NOISE
 from sengu.experiments.config_files.assembly.summary import Summary
+from sengu.experiments.config_files.inputs.drafts.sites import assign_sites
+from sengu.experiments.config_files.inputs.drafts.writing import format_draft
 from sengu.experiments.config_files.programs.application.reader import connections
 from sengu.experiments.config_files.programs.galera.reader import GALERA_FILES
 from sengu.experiments.config_files.programs.group_replication.reader import GROUP_FILES
 from sengu.experiments.config_files.programs.mysql.topology import TOPOLOGY_FILES
-from sengu.experiments.spec.configs.drafts.sites import assign_sites
-from sengu.experiments.spec.configs.drafts.writing import format_draft
 from sengu.experiments.spec.errors import SpecError
 from sengu.models.base.spec.sourced import PLACED
 

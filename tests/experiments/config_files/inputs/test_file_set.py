@@ -11,7 +11,7 @@ from sengu.experiments.cli import main
 from sengu.experiments.commands.overview.files import read_all
 from sengu.experiments.config_files.assembly.reading import parse_configs
 from sengu.experiments.config_files.assembly.text import MAX_BYTES
-from sengu.experiments.spec.configs.file_set import read_files
+from sengu.experiments.config_files.inputs.file_set import read_files
 
 GALERA = "[mysqld]\nwsrep_cluster_address = gcomm://ga,gb,gc\nwsrep_sst_method = mariabackup\n"
 OTHERS = {

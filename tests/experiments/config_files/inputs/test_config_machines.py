@@ -10,7 +10,7 @@ import pytest
 import sengu
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import parse_configs
-from sengu.experiments.spec.configs.drafts.build import draft_yaml
+from sengu.experiments.config_files.inputs.drafts.build import draft_yaml
 from sengu.experiments.spec.errors import SpecError
 
 PATRONI = """\

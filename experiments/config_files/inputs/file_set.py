@@ -50,8 +50,8 @@ from sengu.experiments.config_files.assembly.summary import describe_gaps
 from sengu.experiments.config_files.assembly.text import BinaryFileError, allow_streams, read_text
 from sengu.experiments.config_files.base.formats.mappings import is_yaml
 from sengu.experiments.config_files.base.gaps import collect_gaps, is_within, report_gap
-from sengu.experiments.spec.configs.compose_projects import find_compose_projects
-from sengu.experiments.spec.configs.walk import DirectoryWalk
+from sengu.experiments.config_files.inputs.compose_projects import find_compose_projects
+from sengu.experiments.config_files.inputs.walk import DirectoryWalk
 from sengu.experiments.spec.contents import is_stream
 from sengu.experiments.spec.draft_location import shorten_path
 from sengu.experiments.spec.errors import SpecError

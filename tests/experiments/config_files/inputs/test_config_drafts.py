@@ -13,7 +13,7 @@ from sengu.experiments.api.designs import Design
 from sengu.experiments.cli import main
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import parse_configs
-from sengu.experiments.spec.configs.drafts.build import draft_yaml, template, templates
+from sengu.experiments.config_files.inputs.drafts.build import draft_yaml, template, templates
 from sengu.experiments.spec.errors import SpecError
 from tests.support.config_rule_cases import GTIDS
 
