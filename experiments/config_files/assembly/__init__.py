@@ -20,6 +20,7 @@ restart_policies.py  whether Docker restarts the container of a Compose service
 scripts.py        set-up scripts: the files that they write and the containers that they run
 ansible/          Ansible: the files and commands that playbooks give each host
 kubernetes/       manifests, Helm charts and operators: the files that each pod would have
+pod_sets.py       the sets of pods, and the choice of one cluster of each kind
 units.py          the program that a systemd unit starts
 unit_sandbox.py   the command, hooks and read-only paths of a systemd service
 placement.py      matching of declared instances with unassigned files

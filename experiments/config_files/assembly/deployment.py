@@ -17,7 +17,6 @@ from sengu.experiments.config_files.assembly.config import (
     RestartPolicy,
 )
 from sengu.experiments.config_files.assembly.inventory import Inventory, build_inventory
-from sengu.experiments.config_files.assembly.kubernetes.workloads import resolve_pods
 from sengu.experiments.config_files.assembly.machines import Machines
 from sengu.experiments.config_files.assembly.overlooked import OverlookedTimer
 from sengu.experiments.config_files.assembly.placement import (
@@ -144,7 +143,12 @@ class Deployment:
 
     def __post_init__(self) -> None:
         """Assign files to containers and pods, and drop those of unrelated servers."""
-        configs: Sequence[Config] = resolve_pods(self.configs)
+        configs = self.configs
+        if not self.is_design:  # it has no manifests, so its rules need not load their readers
+            from sengu.experiments.config_files.assembly.kubernetes.workloads import resolve_pods
+
+            configs = resolve_pods(configs)
+
         configs = drop_redis_includes(configs)
         configs = place_files(configs)
         configs = _join_haproxy_parts(configs)

@@ -21,8 +21,8 @@ from sengu.experiments.config_files.assembly.host_assignment import (
     place_group,
     placed_hosts,
 )
-from sengu.experiments.config_files.assembly.kubernetes.workloads import select_first_clusters
 from sengu.experiments.config_files.assembly.machines import Machines, hosts_by_path
+from sengu.experiments.config_files.assembly.pod_sets import select_first_clusters
 from sengu.experiments.config_files.assembly.programs import (
     PROGRAMS,
     PROGRAMS_IN_DESIGN_ORDER,

@@ -14,8 +14,7 @@ from pathlib import PurePath
 from typing import Final
 
 from sengu.experiments.config_files.assembly.config import Config, attach_notes
-from sengu.experiments.config_files.assembly.processes import overlay_settings
-from sengu.experiments.config_files.base.directives import Directive
+from sengu.experiments.config_files.base.directives import Directive, overlay_settings
 from sengu.experiments.config_files.base.hosts import is_address, own_aliases
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.programs import ConfiguredProgram

@@ -18,7 +18,7 @@ from sengu.experiments.config_files.assembly.interpolation import interpolate_di
 from sengu.experiments.config_files.assembly.parsing import parse_as, parse_lines, parse_plain
 from sengu.experiments.config_files.assembly.programs import PROGRAMS
 from sengu.experiments.config_files.base.containers import Container
-from sengu.experiments.config_files.base.directives import Directive
+from sengu.experiments.config_files.base.directives import Directive, overlay_settings
 from sengu.experiments.config_files.base.gaps import report_gap
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
 from sengu.experiments.config_files.base.shell.files import Span, first_gap
@@ -473,19 +473,3 @@ def _list_config_paths(command: Command) -> Iterator[str]:
 def _may_add_flags(argument: Span) -> bool:
     has_empty_default = "" in argument.mark.defaults
     return has_empty_default or _FLAGS_VARIABLE.fullmatch(argument.text) is not None
-
-
-def overlay_settings(base: Directive, overlay: Directive) -> Directive:
-    """Append ``overlay`` to ``base``, merging any section that occurs once in both."""
-    inside = [*base.inside]
-    for line in overlay.inside:
-        indices = [
-            index for index, old in enumerate(inside) if old.words == line.words and old.inside
-        ]
-        matches_one_section = line.inside and len(indices) == 1
-        if matches_one_section and len(list(overlay.each(*line.words))) == 1:
-            index = indices[0]
-            inside[index] = overlay_settings(inside[index], line)
-        else:
-            inside.append(line)
-    return replace(base, inside=tuple(inside))

@@ -85,3 +85,19 @@ def with_mark(line: Directive, mark: Mark) -> Directive:
     """
     children = tuple(with_mark(child, mark) for child in line.inside)
     return replace(line, mark=mark, inside=children)
+
+
+def overlay_settings(base: Directive, overlay: Directive) -> Directive:
+    """Append ``overlay`` to ``base``, merging any section that occurs once in both."""
+    inside = [*base.inside]
+    for line in overlay.inside:
+        indices = [
+            index for index, old in enumerate(inside) if old.words == line.words and old.inside
+        ]
+        matches_one_section = line.inside and len(indices) == 1
+        if matches_one_section and len(list(overlay.each(*line.words))) == 1:
+            index = indices[0]
+            inside[index] = overlay_settings(inside[index], line)
+        else:
+            inside.append(line)
+    return replace(base, inside=tuple(inside))

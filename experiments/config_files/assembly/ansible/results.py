@@ -15,14 +15,13 @@ from sengu.experiments.config_files.assembly.processes import (
     CONFIG_NAME,
     ContainerPrograms,
     configs_from_commands,
-    overlay_settings,
 )
 from sengu.experiments.config_files.assembly.programs import SYSTEMD
 from sengu.experiments.config_files.assembly.repository import is_false_match
 from sengu.experiments.config_files.assembly.scripts import read_docker_runs
 from sengu.experiments.config_files.assembly.units import find_started_program
 from sengu.experiments.config_files.base.containers import Container
-from sengu.experiments.config_files.base.directives import Directive
+from sengu.experiments.config_files.base.directives import Directive, overlay_settings
 from sengu.experiments.config_files.base.hosts import is_generic_host
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
 from sengu.experiments.config_files.base.shell.files import Span, Text, join_lines

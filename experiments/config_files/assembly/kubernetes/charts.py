@@ -27,9 +27,8 @@ from sengu.experiments.config_files.assembly.kubernetes.pod_files import (
     parse_redis_lines,
     pod_count,
 )
-from sengu.experiments.config_files.assembly.processes import overlay_settings
 from sengu.experiments.config_files.assembly.text import read_text_or_empty
-from sengu.experiments.config_files.base.directives import Directive
+from sengu.experiments.config_files.base.directives import Directive, overlay_settings
 from sengu.experiments.config_files.base.formats.mappings import read_documents
 from sengu.experiments.config_files.base.values import is_enabled, read_int
 from sengu.experiments.config_files.programs.kubernetes.pods import (

@@ -41,11 +41,8 @@ from sengu.experiments.config_files.assembly.kubernetes.pod_names import (
     substitute_pod_names,
 )
 from sengu.experiments.config_files.assembly.paths import shared_path_depth, sort_production_first
-from sengu.experiments.config_files.assembly.processes import (
-    configs_from_commands,
-    overlay_settings,
-)
-from sengu.experiments.config_files.base.directives import Directive
+from sengu.experiments.config_files.assembly.processes import configs_from_commands
+from sengu.experiments.config_files.base.directives import Directive, overlay_settings
 from sengu.experiments.config_files.base.gaps import report_gap
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.programs.kubernetes.pods import NO_VOLUME, NODE, PodSet

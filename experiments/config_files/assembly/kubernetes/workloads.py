@@ -20,7 +20,7 @@ from sengu.experiments.config_files.assembly.kubernetes.release_names import (
     map_services_to_pods,
     match_by_ordinal,
 )
-from sengu.experiments.config_files.assembly.paths import sort_production_first
+from sengu.experiments.config_files.assembly.pod_sets import list_pod_sets
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.values import is_enabled
 from sengu.experiments.config_files.programs.kubernetes.pods import NODE, PodSet, Spread
@@ -39,41 +39,11 @@ def resolve_pods(configs: Sequence[Config]) -> list[Config]:
     return _apply_release_names(expanded)
 
 
-def select_first_clusters(configs: Sequence[Config]) -> tuple[list[Config], list[PodSet]]:
-    """Select one cluster of each kind; return their configurations and the omitted pod sets.
-
-    Clusters that can fail over are preferred, then production clusters. Ties are broken by file
-    name, so ``db.yaml`` precedes ``db-old.yaml``.
-    """
-    sets = _list_pod_sets(configs)
-    stems = {pods: pods.mark.source.rpartition(".")[0] for pods in sets}
-    order = {stem: index for index, stem in enumerate(sort_production_first(stems.values()))}
-    sets.sort(key=lambda pods: (len(pods.pods) < 2, order[stems[pods]]))
-
-    first_groups: dict[str, str] = {}
-    chosen: set[tuple[str, str]] = set()
-    omitted = []
-    for pods in sets:
-        first_group = first_groups.setdefault(pods.store, pods.group)
-        key = (pods.store, pods.name_pattern)
-        if pods.group == first_group and key not in chosen:
-            chosen.add(key)
-        else:
-            omitted.append(pods)
-
-    excluded = set(omitted)
-    return [config for config in configs if config.pod_set not in excluded], omitted
-
-
-def _list_pod_sets(configs: Sequence[Config]) -> list[PodSet]:
-    return list(dict.fromkeys(config.pod_set for config in configs if config.pod_set))
-
-
 def _apply_zalando_settings(configs: list[Config]) -> list[Config]:
     """Apply the anti-affinity and ``failsafe_mode`` of Zalando's operator to all its clusters."""
     roots = (config.root for config in configs if config.program is MANIFESTS)
     keys = {line.words[0]: line for root in roots for line in root.everywhere() if line.value}
-    sets = {pods for pods in _list_pod_sets(configs) if pods.remedy == ZALANDO_ANTI_AFFINITY}
+    sets = {pods for pods in list_pod_sets(configs) if pods.remedy == ZALANDO_ANTI_AFFINITY}
 
     changed: dict[PodSet | None, PodSet] = {}
     if is_enabled(keys.get("enable_pod_antiaffinity")):
@@ -120,7 +90,7 @@ def _apply_pod_names(configs: list[Config]) -> list[Config]:
         return configs
 
     changed: dict[PodSet, PodSet] = {}
-    for pod_set in _list_pod_sets(configs):
+    for pod_set in list_pod_sets(configs):
         pods = _match_listed_pods(pod_set, is_primary)
         if len(pods) == len(pod_set.pods):
             changed[pod_set] = replace(pod_set, pods=tuple(pods))
@@ -129,13 +99,13 @@ def _apply_pod_names(configs: list[Config]) -> list[Config]:
 
 def _apply_release_names(configs: list[Config]) -> list[Config]:
     """Give a chart's pods their names in the other files, and resolve the pods' own Services."""
-    if not _list_pod_sets(configs):
+    if not list_pod_sets(configs):
         return configs
 
     labels = list_numbered_labels(config for config in configs if not config.pod_set)
     changed: dict[PodSet, PodSet] = {}
     services: dict[str, list[str]] = {}
-    for pod_set in _list_pod_sets(configs):
+    for pod_set in list_pod_sets(configs):
         if releases := match_by_ordinal(pod_set, labels):
             pods, *others = releases
             guesses = [f"that {pod_set.pods[0]} is {pods[0]}, not {other[0]}" for other in others]
