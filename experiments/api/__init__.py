@@ -17,7 +17,7 @@ markdown.py        escaping and tables for Markdown
 progress.py        progress bars, time estimates and early output
 interim_means.py   the means of finished points, below the progress bar
 provisional.py     provisional results below a progress bar
-stages.py          the stage of a long command, in place of a progress bar
+stages.py          the `Reporter` of commands: a stage in place of a progress bar
 terminal.py        transient displays, and lines that wrap between words
 
 designs.py         `Design` and `Profile`: loading, and copies with overrides

@@ -122,9 +122,12 @@ def _ignore_part(part: Part) -> None:
 
 
 _LISTENER: Final = ContextVar[Listener | None]("listener", default=_ignore_part)
-_COLLECTORS: Final = ContextVar[tuple[list[Part], ...]]("overheard", default=())
+"""Receives early output. A command and its public function share one signature, which has no
+parameter for it.
+"""
+
 _STATUS: Final = ContextVar["_Update | None"]("status", default=None)
-"""Receives the progress while a status line is shown in place of it."""
+"""Receives the progress while a status line is shown. A terminal has one such line."""
 
 
 @contextmanager
@@ -140,22 +143,9 @@ def send_output_to(listener: Listener | None) -> Iterator[None]:
         _LISTENER.reset(token)
 
 
-@contextmanager
-def collect_output() -> Iterator[list[Part]]:
-    """Yield a list that collects the parts that are emitted inside the ``with`` block."""
-    early: list[Part] = []
-    token = _COLLECTORS.set((*_COLLECTORS.get(), early))
-    try:
-        yield early
-    finally:
-        _COLLECTORS.reset(token)
-
-
 def emit(*parts: Part) -> None:
     """Emit parts of the result as early output, so that the command can print them immediately."""
     if listener := _LISTENER.get():
-        for early in _COLLECTORS.get():
-            early.extend(parts)
         with hide_display():
             for part in parts:
                 listener(part)

@@ -6,47 +6,41 @@ A stage has no progress bar and no remaining time: those would restart with each
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
-from contextvars import ContextVar
-from typing import Final, NamedTuple
+from collections.abc import Callable
+from contextlib import AbstractContextManager, nullcontext
+from typing import Final
 
-from sengu.experiments.api.progress import show_status
+from sengu.experiments.api.progress import show_phase, show_status
+from sengu.experiments.reporter import Reporter
 
 _QUIET_S: Final = 10.0
 """A pipe gets no line for a stage that begins this soon after the first."""
 
 
-class _Stages(NamedTuple):
-    names: tuple[str, ...]
-    started_s: float
-    begun: set[str]
+class ProgressDisplay(Reporter):
+    """Shows the stages and the phases of a computation in a terminal, a pipe or a notebook."""
 
+    def __init__(self) -> None:
+        self._names: tuple[str, ...] = ()
+        self._started_s = 0.0
+        self._begun: set[str] = set()
 
-_STAGES: Final = ContextVar[_Stages | None]("stages", default=None)
+    def expect_stages(self, *names: str) -> None:
+        """Number the stages, unless the caller already counts them among its own."""
+        if not self._names:
+            self._names = names
+            self._started_s = time.monotonic()
 
+    def stage(self, name: str) -> AbstractContextManager[None]:
+        """Show a stage in place of the progress of its parts. An unexpected one has no effect."""
+        if name not in self._names:
+            return nullcontext()
 
-@contextmanager
-def expect_stages(*names: str) -> Iterator[None]:
-    """Number the stages of the block, unless an outer block counts them among its own."""
-    token = _STAGES.set(_STAGES.get() or _Stages(names, time.monotonic(), begun=set()))
-    try:
-        yield
-    finally:
-        _STAGES.reset(token)
+        status = f"stage {self._names.index(name) + 1} of {len(self._names)}: {name}"
+        is_late = time.monotonic() - self._started_s >= _QUIET_S
+        is_new = name not in self._begun
+        self._begun.add(name)
+        return show_status(status, in_pipe=is_late and is_new)
 
-
-@contextmanager
-def show_stage(name: str) -> Iterator[None]:
-    """Show a stage in place of the progress of its parts. An unexpected one has no effect."""
-    stages = _STAGES.get()
-    if stages is None or name not in stages.names:
-        yield
-        return
-
-    status = f"stage {stages.names.index(name) + 1} of {len(stages.names)}: {name}"
-    is_late = time.monotonic() - stages.started_s >= _QUIET_S
-    is_new = name not in stages.begun
-    stages.begun.add(name)
-    with show_status(status, in_pipe=is_late and is_new):
-        yield
+    def phase(self, label: str) -> AbstractContextManager[Callable[[float], None]]:
+        return show_phase(label)

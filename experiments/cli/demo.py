@@ -231,6 +231,7 @@ def _print_original_year(year: YearlyTotal) -> None:
 
 def _print_findings(design: Design, year: YearlyTotal | None, workers: int) -> None:
     """Print the worst findings of a design. Without a year, single faults alone rank them."""
+    from sengu.experiments.api.stages import ProgressDisplay
     from sengu.experiments.commands.faults.answer import analyse_design
     from sengu.experiments.fixes.assessment import assess_design
     from sengu.experiments.fixes.text.brief_findings import format_brief_findings
@@ -241,7 +242,9 @@ def _print_findings(design: Design, year: YearlyTotal | None, workers: int) -> N
     _, profile = load_profile(PROFILE)
     outcomes = analyse_design(design, workers=workers, profile=profile).outcomes
     with worker_map(workers) as map_over:
-        evaluator = FixEvaluator(design, map_over, outcomes, profile=profile)
+        evaluator = FixEvaluator(
+            design, map_over, outcomes, profile=profile, reporter=ProgressDisplay()
+        )
         findings = assess_design(evaluator, lambda _: year, verified=0).findings
 
     emit("", *format_brief_findings(findings[:_FINDINGS_SHOWN], design.spec))

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from sengu.experiments.api.progress import Part, collect_output, send_output_to
+from sengu.experiments.api.progress import Part, send_output_to
 from sengu.experiments.api.terminal import print_to_stderr
 from sengu.experiments.cli.errors import StoppedError
 from sengu.experiments.cli.output import show
@@ -28,8 +28,10 @@ def stream_output(*, silent: bool = False) -> Iterator[list[Part]]:
     An interruption or a failed study is reported in one line. Yields a list of the parts printed so
     far. With ``silent``, nothing is printed early.
     """
+    early: list[Part] = []
 
     def print_immediately(part: Part) -> None:
+        early.append(part)
         show([part])
         sys.stdout.flush()  # stdout may be a pipe
 
@@ -37,7 +39,6 @@ def stream_output(*, silent: bool = False) -> Iterator[list[Part]]:
         report_early_end(),
         share_workers(),
         send_output_to(None if silent else print_immediately),
-        collect_output() as early,
     ):
         yield early
 

@@ -8,7 +8,6 @@ from typing import Final, cast
 
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.annual.harm import MEASURED
-from sengu.experiments.api.stages import expect_stages, show_stage
 from sengu.experiments.cache.memoize import cached
 from sengu.experiments.config_files.base.instructions import Step
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
@@ -81,8 +80,8 @@ def recall_plan(
     on_plan: Callable[[Plan], object],
 ) -> Plan:
     """Return the plan without its findings. It is searched for only if the cache lacks it."""
-    with expect_stages(*SEARCH_STAGES):
-        plan = _make_plan(evaluator.fork(), findings, year, on_plan)
+    evaluator.reporter.expect_stages(*SEARCH_STAGES)
+    plan = _make_plan(evaluator.fork(), findings, year, on_plan)
     if plan.residual is None:
         return plan
 
@@ -153,7 +152,7 @@ def _make_plan(
     """
     sample = None
     if year:
-        with show_stage(TRYING):
+        with evaluator.reporter.stage(TRYING):
             sample = draw_sample(evaluator, year)
         plan = search_plan(evaluator, findings, sample, on_plan)
     else:
@@ -162,7 +161,7 @@ def _make_plan(
     if not plan.steps:
         return replace(plan, errors=list_remaining_errors(evaluator, ()))
 
-    with show_stage(CLOSING):
+    with evaluator.reporter.stage(CLOSING):
         steps = assign_final_costs(evaluator, plan.steps, list_placements(findings))
         residual = find_residual(evaluator, steps, plan.effect, findings)
         return replace(

@@ -12,7 +12,6 @@ from dataclasses import dataclass, field, replace
 from functools import reduce
 from typing import Final
 
-from sengu.experiments.api.stages import show_stage
 from sengu.experiments.fixes.candidates.errors import RemainingError
 from sengu.experiments.fixes.effects.before_purchase import BeforePurchase
 from sengu.experiments.fixes.effects.credit import Credit, sets_blamed_option
@@ -166,22 +165,22 @@ def search_plan(
     history = SearchHistory(original_s=weigh_year(sample.year), samples=[sample])
     first = StepSearch(evaluator, sample, findings, history, on_step=show_draft)
 
-    with show_stage(TRYING):
+    with evaluator.reporter.stage(TRYING):
         recipe = build_recipe(evaluator)
         sampled_recipe = sample_recipe(first, recipe)
 
-    with show_stage(PRUNING):
+    with evaluator.reporter.stage(PRUNING):
         spread_recipe = prune_options(first, sampled_recipe)
         pruned_recipe = prune_recipe(first, spread_recipe)
 
-    with show_stage(CHECKING):
+    with evaluator.reporter.stage(CHECKING):
         recipe_steps = choose_site(first, pruned_recipe)
         steps = confirm_first(first, start=(), attempts=[recipe_steps], is_site_judged=True)
         if not steps:
             history.forget_later_samples()
 
     # Run forward passes until one changes nothing.
-    with show_stage(IMPROVING):
+    with evaluator.reporter.stage(IMPROVING):
         revised: PlanSteps | None = steps
         while revised is not None:
             plan = _make_plan(evaluator, revised)
@@ -205,7 +204,7 @@ def search_unconfirmed(
     history = SearchHistory(original_s=float(sample.measure(()).sum()), samples=[sample])
     search = StepSearch(evaluator, sample, findings, history, lambda steps: on_plan(Plan(steps)))
 
-    with show_stage(IMPROVING):
+    with evaluator.reporter.stage(IMPROVING):
         steps = add_required_steps(search, search.add_steps(end_constant_split(search)))
         while joint_step := next(list_joint_steps(search, steps), None):
             steps = add_required_steps(search, (*steps, joint_step))

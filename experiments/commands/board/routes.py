@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Final
 from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.api.designs import Design, Profile, apply_change
 from sengu.experiments.api.prices import read_prices
+from sengu.experiments.api.stages import ProgressDisplay
 from sengu.experiments.commands.board.edits import apply_edit
 from sengu.experiments.commands.board.playback import record_playback
 from sengu.experiments.commands.board.steps import serialise_plan
@@ -150,7 +151,9 @@ def _assess(board: BoardState, body: Body) -> tuple[FixEvaluator, DesignAssessme
 
     faults = list_faults_in_order(design.spec, profile)
     outcomes = survey_with(map_over, design.spec, faults, board.simulator.seeds)
-    evaluator = FixEvaluator(design, map_over, outcomes, profile=profile)
+    evaluator = FixEvaluator(
+        design, map_over, outcomes, profile=profile, reporter=ProgressDisplay()
+    )
     return evaluator, assess_design(evaluator, estimate)
 
 

@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator, Sequence
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
+from sengu.experiments.api.stages import ProgressDisplay
 from sengu.experiments.fixes.assessment import assess_faults
 from sengu.experiments.fmea.differences.changes import Change
 from sengu.experiments.fmea.differences.counterparts import match_faults
@@ -111,7 +112,9 @@ class FaultTable:
 
         for design, by_name in zip(self._subjects, self._outcomes, strict=True):
             outcomes = sort_worst_first(by_name.values())
-            evaluator = FixEvaluator(design, map_over, outcomes, profile=profile)
+            evaluator = FixEvaluator(
+                design, map_over, outcomes, profile=profile, reporter=ProgressDisplay()
+            )
             verdict = assess_faults(evaluator).verdict
             self._judged.append(_JudgedDesign(evaluator, verdict))
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.progress import emit, show_phase
+from sengu.experiments.api.stages import ProgressDisplay
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.fixes.assessment import assess_faults
@@ -45,7 +46,9 @@ class FaultContrast:
         with worker_map(execution.workers, execution.dask) as map_over, show_phase("table"):
             columns = {}
             for name, design in zip(specs, loaded, strict=True):
-                evaluator = FixEvaluator(design, map_over, outcomes[name], profile=profile)
+                evaluator = FixEvaluator(
+                    design, map_over, outcomes[name], profile=profile, reporter=ProgressDisplay()
+                )
                 survival = assess_faults(evaluator).verdict.survival
                 columns[name] = DesignTrials(evaluator, survival)
                 self.losses[name] = read_losses(survival)

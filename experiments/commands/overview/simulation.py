@@ -25,7 +25,7 @@ from sengu.experiments.api.progress import (
     show_annual_progress,
 )
 from sengu.experiments.api.provisional import is_watched, show_provisional
-from sengu.experiments.api.stages import expect_stages, show_stage
+from sengu.experiments.api.stages import ProgressDisplay
 from sengu.experiments.cache.codec import Decoder, Uncacheable
 from sengu.experiments.cache.memoize import Shelf
 from sengu.experiments.cache.session import find_session
@@ -67,7 +67,7 @@ if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import ProfileLike
     from sengu.experiments.api.designs import Design
 
-_IGNORED: Final = ("_workers", "_faults")
+_IGNORED: Final = ("_workers", "_faults", "_reporter")
 """The attributes that cannot change the records."""
 
 _TRYING_FAULTS: Final = "trying each fault"
@@ -102,6 +102,7 @@ class FirstLook:
         self._workers = read_workers(workers)
         self._profile = choose_profile(design, profile)
         self._is_profile_guessed = profile is None
+        self._reporter = ProgressDisplay()
         # The arguments that select this design in the suggested commands.
         self._arguments = [path or design.name, *format_script_args(available_files())]
         if not path:
@@ -201,8 +202,8 @@ class FirstLook:
         else:
             return self._repeat(stored, report, show)
 
-        with expect_stages(*_list_stages(no_fixes=no_fixes)):
-            records = self._simulate(report, show, no_fixes=no_fixes)
+        self._reporter.expect_stages(*_list_stages(no_fixes=no_fixes))
+        records = self._simulate(report, show, no_fixes=no_fixes)
         shelf.write(strip_records(records))
         return records
 
@@ -214,7 +215,9 @@ class FirstLook:
 
     def _repeat(self, stored: ScreenRecords, report: Report, show: Show) -> ScreenRecords:
         """Complete the records of the cache, and show them."""
-        evaluator = FixEvaluator(self._design, map, profile=self._profile.spec)
+        evaluator = FixEvaluator(
+            self._design, map, profile=self._profile.spec, reporter=self._reporter
+        )
         with evaluator.workers.start(self._workers):
             records = restore_records(stored, evaluator)
 
@@ -227,7 +230,7 @@ class FirstLook:
     @cached_property
     def _faults(self) -> Faults:
         """The first trials of each single fault."""
-        with show_stage(_TRYING_FAULTS):
+        with self._reporter.stage(_TRYING_FAULTS):
             return analyse_design(
                 self._design,
                 workers=self._workers,
@@ -239,6 +242,7 @@ class FirstLook:
     def _simulate(self, report: Report, show: Show, *, no_fixes: bool) -> ScreenRecords:
         """Assess the design and search for steps; show each part as soon as it is known."""
         evaluator = self._faults._evaluator
+        evaluator.reporter = self._reporter
         with evaluator.workers.start(self._workers):
             assessment = self._assess(evaluator, report)
             show(*report.format_answer(assessment))
@@ -262,7 +266,7 @@ class FirstLook:
         def estimate(evaluator: FixEvaluator) -> YearlyTotal:
             stage.close()
             show = stage.enter_context(show_provisional())
-            stage.enter_context(show_stage(_ESTIMATING))
+            stage.enter_context(self._reporter.stage(_ESTIMATING))
             show([unrated[0].verdict.simulated])
 
             with show_annual_progress() as progress:
@@ -275,7 +279,7 @@ class FirstLook:
 
         try:
             with ExitStack() as stage:
-                stage.enter_context(show_stage(_TRYING_FAULTS))
+                stage.enter_context(self._reporter.stage(_TRYING_FAULTS))
                 verdict, findings, year = assess_design(
                     evaluator, estimate, on_faults=unrated.append
                 )

@@ -14,6 +14,7 @@ from sengu.experiments.api.added_targets import extend_profile
 from sengu.experiments.api.designs import Design, apply_change, get_display_title
 from sengu.experiments.api.profile_targets import fit_profile
 from sengu.experiments.api.progress import print_status, show_phase, show_status
+from sengu.experiments.api.stages import ProgressDisplay
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.compare.single_faults import read_losses
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
@@ -281,7 +282,7 @@ def _survey_faults(plan: PagePlan, name: str, execution: Execution) -> _FaultSur
     profile = next(point.profile for point in plan.study.points if point.design_name == name)
     outcomes = single_faults(design.spec, TRIALS, plan.study.seed, execution, profile)
 
-    evaluator = FixEvaluator(design, map, outcomes, profile=profile)
+    evaluator = FixEvaluator(design, map, outcomes, profile=profile, reporter=ProgressDisplay())
     with evaluator.workers.start(execution.workers):
         verdict = assess_faults(evaluator).verdict
 

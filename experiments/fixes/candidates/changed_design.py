@@ -75,6 +75,7 @@ class ChangedEvaluator(FixEvaluator):
         self.settings = settings
         self.table = ()
         self.has_fixed_trials = False
+        self.reporter = original.reporter
         self.workers = original.workers
         self.variants = variants
         self.trials = _ChangedTrials(original.trials, variants, table_seeds)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.progress import show_phase
 from sengu.experiments.fixes.causes.verification import verify_causes
 from sengu.experiments.fmea.analysis import Analysis, analyse
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
@@ -25,7 +24,7 @@ def find_causes(
 ) -> Analysis:
     """Run `analyse`, and find the settings that cause the first ``verified`` findings."""
     # Each of the two parts fills half of the progress bar.
-    with show_phase("findings") as set_share:
+    with evaluator.reporter.phase("findings") as set_share:
         analysis = analyse(evaluator, outcomes, weaknesses, year, lambda done: set_share(done / 2))
 
         first_findings = analysis.findings[:verified]

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from sengu.experiments.annual.estimate import YearlyTotal
-from sengu.experiments.api.progress import show_phase
 from sengu.experiments.fixes.search.dropping import measure_marginal_gain_s
 from sengu.experiments.fixes.search.forward_pass import StepSearch
 from sengu.experiments.fixes.search.race import MIN_GAIN_S
@@ -17,7 +16,7 @@ from sengu.experiments.fmea.differences.variants import Settings
 
 def estimate_effect(evaluator: FixEvaluator, settings: Settings) -> AnnualEffect:
     """Return the annual estimates without and with some overrides, and show the progress."""
-    with show_phase("annual estimate of the changes") as set_share:
+    with evaluator.reporter.phase("annual estimate of the changes") as set_share:
         return evaluator.years.confirm(settings, set_share)
 
 

@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from sengu.experiments.annual.estimate import YearlyTotal
-from sengu.experiments.api.progress import show_phase
 from sengu.experiments.fixes.candidates.changed_design import merge_changes
 from sengu.experiments.fixes.candidates.changes import undoes
 from sengu.experiments.fixes.steps.costs import list_final_costs
@@ -64,7 +63,7 @@ def find_alternative(
     if len(evaluator.design.spec.sites) < 2:
         return None
 
-    with show_phase("survival of a site") as set_share:
+    with evaluator.reporter.phase("survival of a site") as set_share:
         advised = replay_losses(evaluator, get_settings(steps)).fatal_targets
         if not advised.sites:
             return None

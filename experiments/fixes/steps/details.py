@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from sengu.experiments.api.progress import show_phase
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.steps.costs import find_completion
 from sengu.experiments.fixes.steps.dependencies import find_dependency
@@ -18,7 +17,7 @@ def examine_steps(
 ) -> PlanSteps:
     """Check each step against all single faults, on top of those before it."""
     examined = []
-    with show_phase("costs of each step") as set_share:
+    with evaluator.reporter.phase("costs of each step") as set_share:
         for index in range(len(steps)):
             examined.append(_examine_step(evaluator, steps, index, findings))
             set_share(len(examined) / len(steps))

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.api.progress import show_phase
 from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.tables.outcome_rows import (
     DesignTrials,
@@ -105,7 +104,7 @@ class BeforeAfter:
 
     def tabulate(self, plan: Plan | None = None) -> OutcomeTable:
         """Return the table; it has a second column if the steps of a ``plan`` are examined."""
-        with show_phase("table"):
+        with self._evaluator.reporter.phase("table"):
             return tabulate_outcomes(self._list_columns(plan), self._examples)
 
     def summarise(self, plan: Plan | None = None) -> Outlook:
@@ -114,7 +113,7 @@ class BeforeAfter:
         designs = list(columns.values())
         final = designs[-1]
 
-        with show_phase("table"):
+        with self._evaluator.reporter.phase("table"):
             rows = list_rows(designs, self._examples)
             complete_rows([row for row in rows if row.gets_worse], designs)
             fatal_losses = _find_fatal_losses(final)

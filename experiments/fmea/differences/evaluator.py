@@ -18,6 +18,7 @@ from sengu.experiments.fmea.trials.failure_modes import (
 )
 from sengu.experiments.fmea.trials.rates import FaultRates
 from sengu.experiments.fmea.trials.survey import FaultOutcome
+from sengu.experiments.reporter import SILENT, Reporter
 
 if TYPE_CHECKING:
     from sengu.experiments.simulation.maps import MapInOrder
@@ -33,7 +34,8 @@ class FixEvaluator:
     ``outcomes`` is the design's table of single faults, if the caller has it; its seeds then
     replace those from ``seed`` on. ``lasts_ns`` is the time to repair each fault. Annual
     effects are estimated under ``profile``, by default the design's default profile. With
-    ``has_fixed_trials``, a fault whose trials differ gets no more of them.
+    ``has_fixed_trials``, a fault whose trials differ gets no more of them. ``reporter`` gets the
+    progress of all work with this evaluator.
     """
 
     def __init__(
@@ -46,10 +48,12 @@ class FixEvaluator:
         lasts_ns: int = REPAIRED_NS,
         profile: ProfileSpec | None = None,
         has_fixed_trials: bool = False,
+        reporter: Reporter = SILENT,
     ) -> None:
         seeds = outcomes[0].seeds if outcomes else range(seed, seed + TRIALS)
         self.table = tuple(outcomes)
         self.has_fixed_trials = has_fixed_trials
+        self.reporter = reporter
         self.workers = Workers(map_over)
         self.variants = Variants(design, self.workers, lasts_ns, profile)
         self.trials = TrialCache(self.variants, seeds, outcomes)

@@ -18,6 +18,7 @@ from sengu.experiments.api.arguments import (
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.progress import emit, print_status, show_progress
+from sengu.experiments.api.stages import ProgressDisplay
 from sengu.experiments.commands.faults.search.answer import (
     ChainFinding,
     FaultChains,
@@ -96,7 +97,7 @@ def find_chains(
         # The analysis may shorten chains, so sort again: fewest faults, then most harm.
         findings.sort(key=lambda finding: (len(finding.run.chain.steps), -finding.run.harm))
 
-        evaluator = FixEvaluator(design, map_over, seed=seed)
+        evaluator = FixEvaluator(design, map_over, seed=seed, reporter=ProgressDisplay())
         findings = [_verify_cause(finding, experiment, evaluator) for finding in findings]
     release_worlds()
 
