@@ -27,6 +27,7 @@ annual downtime is 0.2 * 0.5 * 10 s + 0.8 * 0.5 * 7,300 s, or 49 minutes.
 estimator.py     simulates a table of incidents, and summarises it
 estimate.py      its result; bounds.py: the confidence intervals
 summary.py       the result in the form that tables and figures of studies take
+amounts.py       its means, each in its unit
 harm.py          the harms that are measured
 sources.py       the recurring faults of a design under a profile
 

@@ -24,6 +24,8 @@ designs.py         `Design` and `Profile`: loading, and copies with overrides
 distributions.py   SciPy distributions and series of Timedeltas, as values of a file
 configs.py         static checks of configuration files, and designs drafted from them
 design_input.py    the input of a command: a design or configuration files, and a profile
+profile_choice.py  the profile of a command that was given none
+saving.py          saves a design with all steps
 profile_targets.py  fits one profile to designs with different sites and hosts
 added_targets.py   gives what the advice adds the faults of the parts that it copies
 prices.py          the cost of a host and of a minute of downtime

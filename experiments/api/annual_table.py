@@ -5,15 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.annual.amounts import write_mean
 from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.phrases import join_words
-from sengu.experiments.results.estimate_text import EstimateText, write_estimate
 from sengu.experiments.results.formatting import (
     Formatter,
     format_rate,
     format_seconds,
-    short_number,
 )
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -24,7 +23,7 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.schema import AFTERMATH
-from sengu.experiments.results.wording import is_informative
+from sengu.experiments.results.wording import formatter_for, is_informative
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.study.analysis.fault_costs import FaultCost, list_fault_costs
 from sengu.experiments.study.analysis.first_year import (
@@ -40,35 +39,13 @@ if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
 
 
-MAX_STORES: Final = 3
-"""Heuristic: of more data stores, only the worst are named."""
-
 _MAX_ROWS: Final = 8
 """Heuristic: the table lists this many faults, and the others in one row."""
-
-
-def formatter_for(metric: Metric) -> Formatter:
-    """Return the formatter for seconds or counts of a metric. It prints negligible values as 0."""
-    number = format_seconds if metric.unit_s else short_number
-    return lambda value: number(value if value >= 0.005 else 0.0)
-
-
-def format_mean(year: YearlyTotal, metric: Metric) -> str:
-    """Format the mean of a harm: ``2.6 min``."""
-    return formatter_for(metric)(year.mean_of(metric))
 
 
 def format_estimate(year: YearlyTotal, metric: Metric, separator: str = " ") -> str:
     """Format the mean of a harm with its confidence interval: ``2.6 min (2.4 to 2.8 min)``."""
     return write_mean(year, metric).join(separator)
-
-
-def write_mean(year: YearlyTotal, metric: Metric) -> EstimateText:
-    """Write the mean of a harm, and its confidence interval."""
-    is_undersampled = year.is_undersampled(metric)
-    return write_estimate(
-        year.interval_of(metric), formatter_for(metric), is_undersampled=is_undersampled
-    )
 
 
 def format_rate_range(year: YearlyTotal, metric: Metric) -> str:

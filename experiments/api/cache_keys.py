@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
-from sengu.experiments.api.designs import Design, Loaded
-from sengu.experiments.cache.keys import hash_design, hash_spec
+from sengu.experiments.api.designs import Loaded
 
 
 def describe_arguments(arguments: Mapping[str, object], *, ignored: Collection[str]) -> object:
@@ -17,9 +16,4 @@ def describe_arguments(arguments: Mapping[str, object], *, ignored: Collection[s
 
 
 def _describe(value: object) -> object:
-    if not isinstance(value, Loaded):
-        return value
-
-    # The text counts too: answers cite its lines, and a change derives other values from it.
-    spec = hash_design(value.spec) if isinstance(value, Design) else hash_spec(value.spec, omit=())
-    return spec, value.name, value.word, value.text, value._overrides
+    return value.cache_key if isinstance(value, Loaded) else value

@@ -6,19 +6,16 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from sengu.experiments.api.argument_types import DesignLike, ProfileLike
-from sengu.experiments.api.arguments import ArgumentError, as_list
+from sengu.experiments.api.argument_types import DesignLike
+from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.api.configs import read_deployment, reject_unused_options
-from sengu.experiments.api.designs import Design, Profile, draft_document
-from sengu.experiments.api.progress import print_status_once
+from sengu.experiments.api.designs import Design, draft_document
 from sengu.experiments.api.provenance import report_provenance
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import read_configs
 from sengu.experiments.config_files.inputs.file_set import list_input_files
-from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.contents import is_stream
 from sengu.experiments.spec.shipped import shipped
-from sengu.experiments.study.analysis.assumed_rates import describe_profile_guess, infer_site_kind
 
 
 class DesignInput:
@@ -77,26 +74,3 @@ def is_design(files: Sequence[DesignLike]) -> bool:
         return True
     is_file = "\n" not in str(source) and (Path(source).is_file() or is_stream(source))
     return not is_file or not read_configs(str(source))
-
-
-def choose_profile_name(designs: DesignLike | Sequence[DesignLike], settings: Sequence[str]) -> str:
-    """Return the name of the profile for the design with the most sites."""
-    for_design, _ = split_overrides(settings)
-    loaded = [Design.of(design, for_design).spec for design in as_list(designs)]
-    return infer_site_kind(max(loaded, key=lambda spec: len(spec.sites))).profile
-
-
-def choose_profile(
-    design: Design, profile: ProfileLike | None, settings: Sequence[str] = ()
-) -> Profile:
-    """Load the profile; by default the one that matches the design's sites."""
-    return Profile.of(
-        infer_site_kind(design.spec).profile if profile is None else profile, settings
-    )
-
-
-def report_guessed_profile(design: Design, profile: ProfileLike | None) -> None:
-    """Say on the command line that `choose_profile` guesses, if it does."""
-    if profile is None:
-        for text in describe_profile_guess([design.spec]):
-            print_status_once(text)

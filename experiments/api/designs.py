@@ -27,6 +27,7 @@ from sengu.experiments.api.client_paths import report_loose_ends
 from sengu.experiments.api.display import render_html_table
 from sengu.experiments.api.distributions import convert_distributions
 from sengu.experiments.api.provenance import report_provenance
+from sengu.experiments.cache.keys import hash_design, hash_spec
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.spec.catalogue import Document, find, is_path
 from sengu.experiments.spec.completion import Assumption, assumption_comments, format_assumptions
@@ -75,7 +76,7 @@ _PROFILE_HINTS: Final = {
 }
 
 
-@unlisted("error_at", "kind", "model", "of", "whole", "word", "written")
+@unlisted("cache_key", "error_at", "kind", "model", "of", "whole", "word", "written")
 class Loaded(Exclusive, Generic[M]):
     """A loaded design or profile: its document, and the overrides applied to it.
 
@@ -212,6 +213,14 @@ class Loaded(Exclusive, Generic[M]):
 
         return resolved_yaml(self.spec, assumption_comments(self.assumptions), ranges=True)
 
+    @property
+    def cache_key(self) -> object:
+        """All that can change a result; answers cite the text, and changes build on it."""
+        return self._hash_spec(), self.name, self.word, self.text, self._overrides
+
+    def _hash_spec(self) -> object:
+        return hash_spec(self.spec, omit=())
+
     def __eq__(self, other: object) -> bool:
         if not isinstance(other, Loaded):
             return NotImplemented
@@ -224,7 +233,14 @@ class Loaded(Exclusive, Generic[M]):
         return f"<{self.kind} {self.name}: {self.title}>"
 
 
-@unlisted("command_arguments", "deployment", "draft_arguments", "remarks", "require_service")
+@unlisted(
+    "apply_change",
+    "command_arguments",
+    "deployment",
+    "draft_arguments",
+    "remarks",
+    "require_service",
+)
 @hint_attributes("designs", _VALUE_HINTS | _DESIGN_HINTS)
 class Design(Loaded[DesignSpec]):
     """A design: hosts, the programs on them, and their settings.
@@ -285,6 +301,20 @@ class Design(Loaded[DesignSpec]):
         for change in self._changes:
             arguments += ["--set", change]
         return [*arguments, *format_script_args(files)]
+
+    def apply_change(self, settings: Sequence[str]) -> Self:
+        """Return the design with a proposed change, which may replace overrides of the user's.
+
+        The design's warnings are not repeated. Raises SpecError.
+        """
+        if not settings:
+            return self
+        kept = [text for text in self._overrides if not is_replaced(text, settings, DesignSpec)]
+        with warnings.catch_warnings(action="ignore"):
+            return type(self)(self._document, [*kept, *settings], self.name)
+
+    def _hash_spec(self) -> object:
+        return hash_design(self.spec)
 
     @property
     def short_yaml(self) -> str:
@@ -382,18 +412,6 @@ def _suggest_profile_prefix(error: SpecError) -> None:
     if path != error.file and path.partition(".")[0] in profile_keys:
         message = f"this is a setting of the profile; write profile.{path}"
         raise SpecError(error.file, error.line, error.column, message) from None
-
-
-def apply_change(design: Design, settings: Sequence[str]) -> Design:
-    """Return a design with a proposed change, which may replace overrides of the user's.
-
-    The design's warnings are not repeated. Raises SpecError.
-    """
-    if not settings:
-        return design
-    kept = [text for text in design._overrides if not is_replaced(text, settings, DesignSpec)]
-    with warnings.catch_warnings(action="ignore"):
-        return Design(design._document, [*kept, *settings], design.name)
 
 
 def draft_document(deployment: Deployment, name: str, label: str) -> Document:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from rich.text import Text
 
-from sengu.experiments.api.annual_table import write_mean
+from sengu.experiments.annual.amounts import write_mean
 from sengu.experiments.results.metrics import HARM
 
 if TYPE_CHECKING:

@@ -10,7 +10,7 @@ from sengu.experiments.results.formatting import short_number
 from sengu.models.base.spec.quantities import printable
 
 if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
+    pass
 
 _MAX_PRICE: Final = 1e15
 """An arbitrary finite upper limit, far above any real price."""
@@ -40,11 +40,6 @@ class Prices(NamedTuple):
 
 
 NO_PRICES: Final = Prices()
-
-
-def list_paid_hosts(design: DesignSpec) -> set[str]:
-    """Return the hosts that run a program; idle hosts cost nothing."""
-    return {program.host for program in design.programs() if program.text}
 
 
 def read_prices(host: object, minute: object) -> Prices:

@@ -5,11 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.api.annual_table import (
-    MAX_STORES,
-    format_wide_range,
-    formatter_for,
-)
+from sengu.experiments.api.annual_table import format_wide_range
 from sengu.experiments.results.estimate_text import write_amount, write_estimate
 from sengu.experiments.results.formatting import (
     Formatter,
@@ -34,7 +30,7 @@ from sengu.experiments.results.number_table import (
     compact_table,
     number_cell,
 )
-from sengu.experiments.results.wording import format_probability
+from sengu.experiments.results.wording import MAX_STORES, format_probability, formatter_for
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:

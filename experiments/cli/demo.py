@@ -222,7 +222,7 @@ def _estimate_in_order(study: Study, execution: Execution, out: Path) -> StudyRe
 
 
 def _print_original_year(year: YearlyTotal) -> None:
-    from sengu.experiments.api.annual_table import write_mean
+    from sengu.experiments.annual.amounts import write_mean
     from sengu.experiments.results.metrics import HARM
 
     means = [f"{metric.name} {write_mean(year, metric).estimate}" for metric in HARM]

@@ -189,3 +189,13 @@ def required_sample_size(value: Interval) -> int | None:
     # Round up to one significant digit.
     magnitude = int(10 ** math.floor(math.log10(needed)))
     return math.ceil(needed / magnitude) * magnitude
+
+
+MAX_STORES: Final = 3
+"""Heuristic: of more data stores, only the worst are named."""
+
+
+def formatter_for(metric: Metric) -> Formatter:
+    """Return the formatter for seconds or counts of a metric. It prints negligible values as 0."""
+    number = format_seconds if metric.unit_s else short_number
+    return lambda value: number(value if value >= 0.005 else 0.0)

@@ -10,7 +10,7 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.annual.sources import list_sources
-from sengu.experiments.api.designs import Design, Profile, apply_change
+from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.prices import read_prices
 from sengu.experiments.api.stages import ProgressDisplay
 from sengu.experiments.commands.board.edits import apply_edit
@@ -42,7 +42,7 @@ from sengu.experiments.fmea.tables.source_table import list_share_rows
 from sengu.experiments.fmea.trials.survey import survey_with
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
-from sengu.experiments.study.analysis.assumed_rates import KINDS
+from sengu.experiments.spec.site_kinds import KINDS
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal
@@ -208,7 +208,7 @@ def _handle_year(board: BoardState, body: Body, send: Send) -> None:
 
 def _handle_play(board: BoardState, body: Body, send: Send) -> None:
     """Send a playback. Its ``settings`` move the masters, for a row after a failover."""
-    design = apply_change(board.design(body["text"]), tuple(body.get("settings", ()))).spec
+    design = board.design(body["text"]).apply_change(tuple(body.get("settings", ()))).spec
     work = partial(
         record_playback,
         design,

@@ -16,7 +16,7 @@ from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.api.prices import NO_PRICES, Prices
 from sengu.experiments.commands.board.simulator import Simulator
 from sengu.experiments.results.atomic_write import atomic_write
-from sengu.experiments.study.analysis.assumed_rates import KINDS, infer_site_kind
+from sengu.experiments.spec.site_kinds import KINDS, infer_site_kind
 from sengu.sim.encoding import decode_text
 
 if TYPE_CHECKING:

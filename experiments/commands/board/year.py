@@ -9,13 +9,11 @@ from collections import defaultdict
 from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.experiments.api.annual_table import (
-    format_rate_range,
-    write_mean,
-)
-from sengu.experiments.api.prices import list_paid_hosts
+from sengu.experiments.annual.amounts import write_mean
+from sengu.experiments.api.annual_table import format_rate_range
 from sengu.experiments.conclusion.facts import describe_difference
 from sengu.experiments.decisions.recommendation import recommend
+from sengu.experiments.fixes.steps.step import list_paid_hosts
 from sengu.experiments.results.estimate_text import write_probability
 from sengu.experiments.results.formatting import (
     format_seconds,

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from sengu.experiments.fmea.tables.annual_rows import format_rate_range, write_downtime
+from sengu.experiments.annual.amounts import write_downtime
+from sengu.experiments.fmea.tables.annual_rows import format_rate_range
 from sengu.experiments.fmea.verdict.verdict import is_partly_invented
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import write_probability

@@ -13,6 +13,7 @@ from sengu.experiments.api.evidence import describe_unmeasured
 from sengu.experiments.api.fields import Field, format_fields
 from sengu.experiments.api.latent_faults import describe_latent_faults
 from sengu.experiments.api.planning import StudyRequest, build_study, describe_unmodelled
+from sengu.experiments.api.saving import format_command
 from sengu.experiments.api.year_table import read_year, year_table
 from sengu.experiments.commands.overview import brief_remarks
 from sengu.experiments.commands.overview.brief_chain import format_chain
@@ -22,7 +23,6 @@ from sengu.experiments.fixes.text.before_after import Outlook
 from sengu.experiments.fixes.text.brief_changes import format_advice
 from sengu.experiments.fixes.text.brief_findings import format_brief_findings
 from sengu.experiments.fixes.text.brief_outlook import format_outlook
-from sengu.experiments.fixes.text.proposals import format_command
 from sengu.experiments.fixes.text.report import format_changes
 from sengu.experiments.fmea.findings.finding import SHOWN
 from sengu.experiments.fmea.findings.harm_coverage import measure_coverage

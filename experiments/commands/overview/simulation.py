@@ -13,10 +13,10 @@ from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.answer import ExitStatus
 from sengu.experiments.api.arguments import read_workers, report_write_errors
 from sengu.experiments.api.cache_keys import describe_arguments
-from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.display import Verbatim, format_notes, width
 from sengu.experiments.api.edited_file import save_design
 from sengu.experiments.api.fields import Field, format_fields
+from sengu.experiments.api.profile_choice import choose_profile
 from sengu.experiments.api.progress import (
     Part,
     emit,
@@ -25,6 +25,7 @@ from sengu.experiments.api.progress import (
     show_annual_progress,
 )
 from sengu.experiments.api.provisional import is_watched, show_provisional
+from sengu.experiments.api.saving import choose_file, list_saved_settings
 from sengu.experiments.api.stages import ProgressDisplay
 from sengu.experiments.cache.codec import Decoder, Uncacheable
 from sengu.experiments.cache.memoize import Shelf
@@ -54,7 +55,6 @@ from sengu.experiments.fixes.assessment import DesignAssessment, assess_design
 from sengu.experiments.fixes.plan import SEARCH_STAGES, Plan
 from sengu.experiments.fixes.text.before_after import BeforeAfter, Outlook
 from sengu.experiments.fixes.text.brief_changes import list_steps_so_far
-from sengu.experiments.fixes.text.proposals import choose_file, list_saved_settings
 from sengu.experiments.fixes.text.report import format_lines
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.phrases import pluralise

@@ -4,9 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.api.annual_table import (
-    formatter_for,
-)
 from sengu.experiments.api.year_table import read_year
 from sengu.experiments.fmea.differences.annual_effect import measure_year
 from sengu.experiments.fmea.differences.changes import FEW_WRITES
@@ -19,6 +16,7 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
+from sengu.experiments.results.wording import formatter_for
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal

@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.api.annual_table import formatter_for
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.figures.palette import DESIGNS
 from sengu.experiments.figures.ticks import log_tick_values
@@ -32,7 +31,7 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
-from sengu.experiments.results.wording import cause_label
+from sengu.experiments.results.wording import cause_label, formatter_for
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal

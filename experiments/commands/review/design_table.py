@@ -6,7 +6,6 @@ import math
 from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.commands.review.annual_figures import (
     HeadlineNumber,
     build_bad_year,
@@ -16,6 +15,7 @@ from sengu.experiments.commands.review.annual_figures import (
     measure,
 )
 from sengu.experiments.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.fixes.steps.step import list_paid_hosts
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     SPLIT_BRAIN_RISK,

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.designs import describe_assumptions
 from sengu.experiments.api.evidence import list_systems_used
+from sengu.experiments.api.saving import format_command
 from sengu.experiments.commands.review import (
     appendix,
     assumptions,
@@ -36,10 +37,7 @@ from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.fixes.text.brief_changes import give_reason
 from sengu.experiments.fixes.text.brief_findings import describe_causes, summarise_finding
-from sengu.experiments.fixes.text.proposals import (
-    describe_steps,
-    format_command,
-)
+from sengu.experiments.fixes.text.proposals import describe_steps
 from sengu.experiments.fmea.tables.comparison import warn_of_threshold
 from sengu.experiments.fmea.tables.replay_commands import finding_command
 from sengu.experiments.phrases import join_words

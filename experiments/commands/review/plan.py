@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
 from sengu.experiments.api.arguments import ArgumentError, as_list, read_integer
-from sengu.experiments.api.design_input import choose_profile_name
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.planning import (
     MAX_YEARS_TO_DECIDE,
@@ -19,6 +18,7 @@ from sengu.experiments.api.planning import (
     read_variations,
 )
 from sengu.experiments.api.prices import NO_PRICES, Prices
+from sengu.experiments.api.profile_choice import choose_profile_name
 from sengu.experiments.api.progress import Notes
 from sengu.experiments.commands.run.promises import SloRequest
 from sengu.experiments.fmea.tables.replay_commands import design_arguments

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from sengu.experiments.api.added_targets import extend_profile
-from sengu.experiments.api.designs import Design, apply_change, get_display_title
+from sengu.experiments.api.designs import Design, get_display_title
 from sengu.experiments.api.profile_targets import fit_profile
 from sengu.experiments.api.progress import print_status, show_phase, show_status
 from sengu.experiments.api.stages import ProgressDisplay
@@ -371,7 +371,7 @@ def _estimate_changed(
 
     # The search has estimated it under the first profile.
     first_profile, *other_profiles = _collect_profiles(plan)
-    spec = apply_change(evaluator.design, changes.settings).spec
+    spec = evaluator.design.apply_change(changes.settings).spec
     others = _estimate_years(
         {"changed": spec}, other_profiles, plan, evaluator.workers.map_over, evaluator.design.spec
     )
@@ -427,7 +427,7 @@ def _record_scene(finding: Finding, subject: Design) -> Scene | None:
         return None
 
     outcome = finding.outcome
-    design = apply_change(subject, finding.settings).spec
+    design = subject.apply_change(finding.settings).spec
     until_ns = parse_duration(outcome.until)
     people = load_operators(outcome.mode.operators)
     config = TrialConfig(design, outcome.mode.script, until_ns, finding.seed, people=people)

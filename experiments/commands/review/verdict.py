@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.annual_table import format_mean
+from sengu.experiments.annual.amounts import format_mean, write_downtime
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.decisions.materiality import MANY_WRITES
-from sengu.experiments.fmea.tables.annual_rows import write_downtime
 from sengu.experiments.fmea.verdict.survival_wording import MAX_NAMED
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import (

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.annual.harm import NEGLIGIBLE
-from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.api.year_table import read_year
 from sengu.experiments.commands.review.annual_figures import build_bad_year, describe_yearly_cost
 from sengu.experiments.fixes.effects.before_purchase import SHOWN_HARMS, judge_change
+from sengu.experiments.fixes.steps.step import list_paid_hosts
 from sengu.experiments.fixes.text.brief_findings import name_findings
 from sengu.experiments.fmea.differences.annual_effect import AnnualEffect, measure_year
 from sengu.experiments.fmea.tables.annual_rows import (

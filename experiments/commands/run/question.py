@@ -140,9 +140,9 @@ def compare(
         profile: one or more profiles; by default the one that matches the designs' sites.
     """
     from sengu.experiments.api.arguments import ArgumentError, as_list
-    from sengu.experiments.api.design_input import choose_profile_name
     from sengu.experiments.api.designs import Design
     from sengu.experiments.api.planning import StudyRequest
+    from sengu.experiments.api.profile_choice import choose_profile_name
     from sengu.experiments.api.studies import build_execution, simulate_designs
     from sengu.experiments.commands.compare.single_faults import FaultContrast
     from sengu.experiments.commands.run.answer import Comparison

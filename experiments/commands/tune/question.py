@@ -77,11 +77,8 @@ def tune(
     Raises SpecError for an unreadable file or an invalid design, and ValueError for any other
     invalid argument.
     """
-    from sengu.experiments.api.design_input import (
-        DesignInput,
-        choose_profile,
-        report_guessed_profile,
-    )
+    from sengu.experiments.api.design_input import DesignInput
+    from sengu.experiments.api.profile_choice import choose_profile, report_guessed_profile
     from sengu.experiments.commands.tune.answer import tune_timeouts
     from sengu.experiments.spec.catalogue import split_overrides
 

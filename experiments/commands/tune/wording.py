@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.annual_table import format_estimate, format_mean, format_rate_range
+from sengu.experiments.annual.amounts import format_mean
+from sengu.experiments.api.annual_table import format_estimate, format_rate_range
 from sengu.experiments.commands.tune.choices import BEST, CURRENT, UnreachableRate
 from sengu.experiments.commands.tune.measuring import Measured
 from sengu.experiments.commands.tune.timeouts import TunableOption

@@ -5,11 +5,10 @@ from __future__ import annotations
 from itertools import takewhile
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.api.annual_table import format_mean
+from sengu.experiments.annual.amounts import format_mean, write_downtime
 from sengu.experiments.decisions.materiality import judge_harm
 from sengu.experiments.fixes.search.confirmation import estimate_effect
 from sengu.experiments.fixes.steps.step import PlanSteps, get_settings
-from sengu.experiments.fmea.tables.annual_rows import write_downtime
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import is_unseen, write_probability
 from sengu.experiments.results.metrics import (

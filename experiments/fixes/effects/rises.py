@@ -6,10 +6,10 @@ from collections.abc import Container
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.annual.harm import WEIGHTS_S
-from sengu.experiments.api.annual_table import formatter_for
 from sengu.experiments.decisions.materiality import judge_harm
 from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
 from sengu.experiments.results.metrics import Metric
+from sengu.experiments.results.wording import formatter_for
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal

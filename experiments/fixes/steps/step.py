@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.annual.harm import WEIGHTS_S
-from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.candidates.changes import omit_applied
 from sengu.experiments.fixes.causes.finding_trials import list_moves, list_regressions, replay_worst
@@ -24,6 +23,9 @@ from sengu.experiments.fmea.trials.survey import FaultOutcome
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.models.base.system import ProposedChange
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.design.design import DesignSpec
 
 _CLEAR_SHARE: Final = 0.2
 """Heuristic: a trial can be the example of a step that changes one of its harms by this share."""
@@ -282,3 +284,8 @@ def _format_harm(outcome: FaultOutcome, harm: HarmKind) -> str:
     if row.affects_all_users:
         return duration
     return f"{duration} for {row.affected_users}"
+
+
+def list_paid_hosts(design: DesignSpec) -> set[str]:
+    """Return the hosts that run a program; idle hosts cost nothing."""
+    return {program.host for program in design.programs() if program.text}

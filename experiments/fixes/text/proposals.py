@@ -5,20 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.api.designs import apply_change
+from sengu.experiments.annual.amounts import write_downtime
 from sengu.experiments.fixes.effects.error_line import describe_errors
 from sengu.experiments.fmea.differences.annual_effect import OBJECTIONS
 from sengu.experiments.fmea.differences.regressions import list_costs
 from sengu.experiments.fmea.differences.variants import Settings
-from sengu.experiments.fmea.tables.annual_rows import write_downtime
 from sengu.experiments.phrases import join_words, pluralise
-from sengu.experiments.spec.draft_location import DRAFT_NAME, suggest_directory
-from sengu.experiments.spec.overrides import is_replaced
-from sengu.experiments.study.analysis.assumed_rates import infer_site_kind
-from sengu.models.base import local_shell
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.designs import Design
     from sengu.experiments.fixes.plan import Plan
     from sengu.experiments.fixes.steps.alternative import Alternative
     from sengu.experiments.fixes.steps.step import PlanStep
@@ -252,45 +246,3 @@ def describe_unchanged_errors(plan: Plan) -> Iterator[str]:
     """Yield a sentence on what the errors of a design need, if it has some and gets no step."""
     if plan.errors:
         yield describe_errors(plan.errors)
-
-
-def list_saved_settings(plan: Plan, design: Design) -> Settings:
-    """Return the overrides of all steps, and any that keeps the same profile the default."""
-    kind = infer_site_kind(design.spec).kind
-    if infer_site_kind(apply_change(design, plan.settings).spec).kind == kind:
-        return plan.settings
-    return *plan.settings, f"network.sites={kind}"
-
-
-def format_command(plan: Plan, design: Design, arguments: Sequence[str]) -> str:
-    """Return the shell command that saves the design with all steps, under an unused name.
-
-    ``arguments`` are the result of `design_arguments`. If they name configuration files, the
-    command saves their draft first.
-    """
-    source, *options = arguments
-    drafting = ""
-    if design.draft_arguments:
-        draft = choose_file(DRAFT_NAME, design.draft_arguments)
-        inputs = local_shell.join(design.draft_arguments)
-        drafting = f"sengu design {inputs} > {local_shell.quote(draft)} && "
-        source = draft
-
-    words = ["sengu", "show", source, "--short"]
-    for flag, value in zip(options[::2], options[1::2], strict=True):
-        if flag == "--set" and not is_replaced(value, plan.settings, design.model):
-            words += [flag, value]
-    for setting in list_saved_settings(plan, design):
-        words += ["--set", setting]
-    improved = choose_file("improved", design.draft_arguments)
-    return f"{drafting}{local_shell.join(words)} > {local_shell.quote(improved)}"
-
-
-def choose_file(stem: str, inputs: Sequence[str] = ()) -> str:
-    """Return an unused name for a design, since a suggested command would replace that file."""
-    path = suggest_directory(inputs) / f"{stem}.yaml"
-    number = 1
-    while path.exists():
-        number += 1
-        path = path.with_stem(f"{stem}-{number}")
-    return str(path)

@@ -7,8 +7,7 @@ from copy import copy
 from functools import cached_property
 from typing import TYPE_CHECKING, Self
 
-from sengu.experiments.api.cache_keys import describe_arguments
-from sengu.experiments.api.designs import Design
+from sengu.experiments.fmea.differences.design_source import DesignSource
 from sengu.experiments.fmea.differences.trial_cache import TrialCache
 from sengu.experiments.fmea.differences.variants import Variants
 from sengu.experiments.fmea.differences.workers import Workers
@@ -40,7 +39,7 @@ class FixEvaluator:
 
     def __init__(
         self,
-        design: Design,
+        design: DesignSource,
         map_over: MapInOrder,
         outcomes: Sequence[FaultOutcome] = (),
         *,
@@ -60,7 +59,7 @@ class FixEvaluator:
         self.years = YearCache(self.variants, seeds.start)
 
     @property
-    def design(self) -> Design:
+    def design(self) -> DesignSource:
         """The unchanged design."""
         return self.variants.design
 
@@ -81,14 +80,8 @@ class FixEvaluator:
 
     def describe(self) -> object:
         """Return a cache key of all arguments that can change a result."""
-        arguments = {
-            "design": self.design,
-            "profile": self.profile,
-            "seeds": self.seeds,
-            "lasts_ns": self.variants.lasts_ns,
-            "has_fixed_trials": self.has_fixed_trials,
-        }
-        return describe_arguments(arguments, ignored=())
+        lasts_ns = self.variants.lasts_ns
+        return self.design.cache_key, self.profile, self.seeds, lasts_ns, self.has_fixed_trials
 
     def fork(self) -> Self:
         """Return a copy whose further trials this evaluator does not see."""

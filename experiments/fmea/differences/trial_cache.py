@@ -14,7 +14,7 @@ from functools import partial
 from itertools import chain
 from typing import TYPE_CHECKING, Self
 
-from sengu.experiments.api.designs import Design
+from sengu.experiments.fmea.differences.design_source import DesignSource
 from sengu.experiments.fmea.differences.variants import BASELINE, Scenario, Variants
 from sengu.experiments.fmea.differences.workers import Workers
 from sengu.experiments.fmea.trials.failure_modes import (
@@ -187,7 +187,7 @@ class TrialCache:
 
 
 def _try_scenario(
-    design: Design, mode: FailureMode, seeds: range, scenario: Scenario
+    design: DesignSource, mode: FailureMode, seeds: range, scenario: Scenario
 ) -> tuple[DesignSpec, FaultOutcome] | None:
     """Load a scenario in a worker, and simulate a fault in it; None if either is invalid."""
     variants = Variants(design, Workers(map))

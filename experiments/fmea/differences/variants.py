@@ -7,9 +7,8 @@ from functools import cached_property, partial
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.added_targets import extend_profile
-from sengu.experiments.api.design_input import choose_profile
-from sengu.experiments.api.designs import Design, apply_change
 from sengu.experiments.config_files.assembly.instructions import list_steps
+from sengu.experiments.fmea.differences.design_source import DesignSource
 from sengu.experiments.fmea.differences.workers import Workers
 from sengu.experiments.fmea.trials.failure_modes import (
     OPERATIONS,
@@ -21,7 +20,9 @@ from sengu.experiments.fmea.trials.failure_modes import (
 from sengu.experiments.fmea.trials.fault import Fault
 from sengu.experiments.fmea.trials.placements import INITIAL, Placement
 from sengu.experiments.simulation.trials.trial import parse_script
+from sengu.experiments.spec.catalogue import load_profile
 from sengu.experiments.spec.errors import SpecError
+from sengu.experiments.spec.site_kinds import infer_site_kind
 from sengu.models.base.spec.remarks import warn_once
 
 if TYPE_CHECKING:
@@ -56,7 +57,7 @@ class Variants:
 
     def __init__(
         self,
-        design: Design,
+        design: DesignSource,
         workers: Workers,
         lasts_ns: int = REPAIRED_NS,
         profile: ProfileSpec | None = None,
@@ -66,13 +67,16 @@ class Variants:
         self.lasts_ns = lasts_ns
         self._profile = profile
         self._designs: dict[Scenario, DesignSpec | None] = {BASELINE: design.spec}
-        self._applied: dict[Settings, Design] = {}
+        self._applied: dict[Settings, DesignSource] = {}
         self._modes: dict[Scenario, dict[Fault, FailureMode]] = {}
 
     @cached_property
     def profile(self) -> ProfileSpec:
         """The failure rates of the annual estimates."""
-        return self._profile or choose_profile(self.design, None).spec
+        if self._profile:
+            return self._profile
+        _, default = load_profile(infer_site_kind(self.design.spec).profile)
+        return default
 
     def profile_for(self, design: DesignSpec) -> ProfileSpec:
         """Return the profile for a changed design: a moved or new part fails like its peers."""
@@ -95,12 +99,12 @@ class Variants:
                 )
         return self._designs[scenario]
 
-    def apply(self, settings: Settings) -> Design:
+    def apply(self, settings: Settings) -> DesignSource:
         """Return the design with some overrides; raises SpecError.
 
         The latest ones are kept, since a search often continues from one that it has just tried.
         """
-        design = self._applied.pop(settings, None) or apply_change(self.design, settings)
+        design = self._applied.pop(settings, None) or self.design.apply_change(settings)
         self._applied[settings] = design
         if len(self._applied) > _MAX_APPLIED:
             del self._applied[next(iter(self._applied))]
@@ -203,6 +207,6 @@ class Variants:
         return list_steps(before, after, self.design.deployment)
 
 
-def _load_all(design: Design, changes: Sequence[Settings | None]) -> list[DesignSpec | None]:
+def _load_all(design: DesignSource, changes: Sequence[Settings | None]) -> list[DesignSpec | None]:
     variants = Variants(design, Workers(map))
     return [variants._load(settings) for settings in changes]

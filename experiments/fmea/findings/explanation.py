@@ -6,7 +6,6 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.api.annual_table import formatter_for
 from sengu.experiments.fmea.findings.finding_builder import describe_harm
 from sengu.experiments.fmea.findings.harm_rules import is_lost_by_split_brain
 from sengu.experiments.fmea.findings.weaknesses import explain_inherent
@@ -16,7 +15,7 @@ from sengu.experiments.fmea.trials.clauses import describe_any, label_faults
 from sengu.experiments.fmea.trials.fault import Fault
 from sengu.experiments.fmea.trials.rates import RARE_PER_YEAR
 from sengu.experiments.phrases import join_first
-from sengu.experiments.results.wording import cause_label
+from sengu.experiments.results.wording import cause_label, formatter_for
 from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.models.base.stores.cause import NO_CAUSE
 

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.annual_table import format_wide_range, write_mean
+from sengu.experiments.annual.amounts import choose_unit, write_downtime, write_mean
+from sengu.experiments.api.annual_table import format_wide_range
 from sengu.experiments.decisions.materiality import NOTEWORTHY
 from sengu.experiments.fmea.incidents.harm_groups import count_total_losses
 from sengu.experiments.phrases import join_first
-from sengu.experiments.results.estimate_text import EstimateText, write_estimate, write_probability
+from sengu.experiments.results.estimate_text import write_probability
 from sengu.experiments.results.formatting import format_rate, short_number
 from sengu.experiments.results.metrics import (
     DATA_LOST,
@@ -26,14 +27,6 @@ if TYPE_CHECKING:
 
 ANNUAL_HEADING: Final = "An average year (95 % CI)"
 
-_UNITS: Final = (
-    ("days", 86400.0, 1.5),
-    ("h", 3600.0, 1.5),
-    ("min", 60.0, 1.49),
-    ("s", 1.0, 0.095),
-)
-"""Heuristic: each unit, its seconds, and the least number that is written in it."""
-
 
 def list_annual_rows(
     years: Sequence[YearlyTotal], long_s: float = LONG_SPLIT_BRAIN_S
@@ -46,35 +39,16 @@ def list_annual_rows(
     ]
 
 
-def write_downtime(year: YearlyTotal) -> EstimateText:
-    """Write the mean downtime; its interval has the same unit, and does not repeat it."""
-    mean = year.interval_of(DOWNTIME)
-    if not mean.estimate or mean.needed or year.is_undersampled(DOWNTIME):
-        return write_mean(year, DOWNTIME)
-
-    unit, size_s = _choose_unit(mean.estimate)
-    text = write_estimate(mean, lambda seconds: short_number(seconds / size_s))
-    return text._replace(estimate=f"{text.estimate} {unit}")
-
-
 def format_rate_range(year: YearlyTotal) -> str:
     """Format the range of the downtime under uncertain rates; empty if there is none."""
     mean_s = year.mean_of(DOWNTIME)
     if not mean_s:
         return ""
 
-    unit, size_s = _choose_unit(mean_s)
+    unit, size_s = choose_unit(mean_s)
     return format_wide_range(
         year.rate_range_of(DOWNTIME), lambda seconds: f"{short_number(seconds / size_s)} {unit}"
     )
-
-
-def _choose_unit(amount_s: float) -> tuple[str, float]:
-    """Return the unit for a duration, and its seconds."""
-    for unit, size_s, least in _UNITS:
-        if amount_s >= least * size_s:
-            return unit, size_s
-    return "ms", 0.001
 
 
 def _write_risk(risk: Interval) -> str:

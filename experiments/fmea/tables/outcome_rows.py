@@ -7,7 +7,6 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import permutations
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.api.annual_table import MAX_STORES
 from sengu.experiments.fmea.differences.counterparts import match_faults
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.variants import Scenario, Settings
@@ -19,6 +18,7 @@ from sengu.experiments.fmea.trials.placements import INITIAL, Placement
 from sengu.experiments.fmea.trials.rates import FaultRates
 from sengu.experiments.fmea.trials.trial_summary import FATAL, Harm, TrialSummary
 from sengu.experiments.fmea.verdict.evidence import extend_trials, extend_varying
+from sengu.experiments.results.wording import MAX_STORES
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.trials.survey import FaultOutcome

@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Collection, Container, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.api.annual_table import MAX_STORES
 from sengu.experiments.fmea.tables.outcome_table import Line, OutcomeTable, describe_duration
 from sengu.experiments.fmea.trials.clauses import (
     build_label,
@@ -26,6 +25,7 @@ from sengu.experiments.fmea.verdict.outcome_wording import (
     name_harm,
 )
 from sengu.experiments.phrases import join_first, join_words
+from sengu.experiments.results.wording import MAX_STORES
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 from sengu.models.base.system import format_possessive
 

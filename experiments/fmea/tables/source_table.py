@@ -6,12 +6,11 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.annual_table import formatter_for
 from sengu.experiments.decisions.materiality import NOTEWORTHY
 from sengu.experiments.results.metrics import DOWNTIME, HARM, Metric
 from sengu.experiments.results.number_table import compact_table
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.results.wording import cause_label
+from sengu.experiments.results.wording import cause_label, formatter_for
 from sengu.experiments.study.analysis.assumed_rates import describe_frequency
 
 if TYPE_CHECKING:

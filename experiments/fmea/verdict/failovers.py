@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.api.annual_table import MAX_STORES
 from sengu.experiments.fmea.trials.clauses import explain_slow_failover, hosts_of_masters
 from sengu.experiments.fmea.trials.fault import lose_host
 from sengu.experiments.fmea.trials.fault_row import (
@@ -17,6 +16,7 @@ from sengu.experiments.fmea.trials.fault_row import (
 )
 from sengu.experiments.fmea.trials.placements import INITIAL, Placement
 from sengu.experiments.fmea.trials.trial_summary import Harm, TrialSummary
+from sengu.experiments.results.wording import MAX_STORES
 from sengu.experiments.simulation.trials.slow_failovers import (
     FAILOVER_TRIALS,
     SlowCase,

@@ -20,7 +20,7 @@ from typing import Any, Final, NamedTuple
 
 import sengu
 from sengu.experiments.api.designs import Design
-from sengu.experiments.api.prices import list_paid_hosts
+from sengu.experiments.fixes.steps.step import list_paid_hosts
 from sengu.experiments.fmea.differences.annual_effect import weigh_year
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.variants import Scenario

@@ -7,8 +7,8 @@ import pytest
 import sengu
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.spec.catalogue import load_profile, split_overrides
+from sengu.experiments.spec.site_kinds import KINDS, infer_site_kind
 from sengu.experiments.study.analysis.assumed_rates import (
-    KINDS,
     TARGET_LABELS,
     describe_frequency,
     describe_mistakes,
@@ -16,7 +16,6 @@ from sengu.experiments.study.analysis.assumed_rates import (
     describe_profile_mismatch,
     describe_rates,
     describe_study_rates,
-    infer_site_kind,
     profile_site_kind,
 )
 from sengu.models.assembly.design.design import DesignSpec

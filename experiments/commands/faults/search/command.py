@@ -15,8 +15,8 @@ from sengu.experiments.api.arguments import (
     read_integer,
     read_workers,
 )
-from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design
+from sengu.experiments.api.profile_choice import choose_profile
 from sengu.experiments.api.progress import emit, print_status, show_progress
 from sengu.experiments.api.stages import ProgressDisplay
 from sengu.experiments.commands.faults.search.answer import (

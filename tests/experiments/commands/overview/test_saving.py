@@ -8,14 +8,14 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.edited_file import save_design
+from sengu.experiments.api.profile_choice import choose_profile
+from sengu.experiments.api.saving import choose_file, list_saved_settings
 from sengu.experiments.cli import main
 from sengu.experiments.commands.overview import simulation
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.steps.step import PlanStep
-from sengu.experiments.fixes.text.proposals import choose_file, list_saved_settings
 from sengu.experiments.fmea.differences.variants import Scenario
 from tests.support.few_trials import one_trial_each
 

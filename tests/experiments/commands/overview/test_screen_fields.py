@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 
 import sengu
+from sengu.experiments.annual.amounts import write_downtime
 from sengu.experiments.api.display import Verbatim, render_text
 from sengu.experiments.api.fields import Field, format_fields
 from sengu.experiments.cli.output import show
@@ -22,7 +23,6 @@ from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.steps.step import PlanStep
 from sengu.experiments.fixes.text.brief_changes import format_advice
 from sengu.experiments.fmea.differences.remedy import Remedy
-from sengu.experiments.fmea.tables.annual_rows import write_downtime
 from sengu.experiments.fmea.trials.clauses import describe_any
 from sengu.experiments.fmea.trials.fault import Fault
 from sengu.experiments.fmea.trials.survey import FaultOutcome

@@ -6,13 +6,14 @@ import pytest
 
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.api.display import render_text
+from sengu.experiments.api.saving import format_command
 from sengu.experiments.cli import main
 from sengu.experiments.config_files.base.instructions import Step, warn
 from sengu.experiments.fixes.effects.credit import Credit
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.search.recipe import build_recipe
 from sengu.experiments.fixes.steps.step import PlanStep
-from sengu.experiments.fixes.text.proposals import Proposal, describe_steps, format_command
+from sengu.experiments.fixes.text.proposals import Proposal, describe_steps
 from sengu.experiments.fixes.text.report import format_changes
 from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator

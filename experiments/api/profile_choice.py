@@ -1,0 +1,36 @@
+"""The profile of a command that was given none: the one that matches the sites of its designs."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from sengu.experiments.api.argument_types import DesignLike, ProfileLike
+from sengu.experiments.api.arguments import as_list
+from sengu.experiments.api.designs import Design, Profile
+from sengu.experiments.api.progress import print_status_once
+from sengu.experiments.spec.catalogue import split_overrides
+from sengu.experiments.spec.site_kinds import infer_site_kind
+from sengu.experiments.study.analysis.assumed_rates import describe_profile_guess
+
+
+def choose_profile_name(designs: DesignLike | Sequence[DesignLike], settings: Sequence[str]) -> str:
+    """Return the name of the profile for the design with the most sites."""
+    for_design, _ = split_overrides(settings)
+    loaded = [Design.of(design, for_design).spec for design in as_list(designs)]
+    return infer_site_kind(max(loaded, key=lambda spec: len(spec.sites))).profile
+
+
+def choose_profile(
+    design: Design, profile: ProfileLike | None, settings: Sequence[str] = ()
+) -> Profile:
+    """Load the profile; by default the one that matches the design's sites."""
+    return Profile.of(
+        infer_site_kind(design.spec).profile if profile is None else profile, settings
+    )
+
+
+def report_guessed_profile(design: Design, profile: ProfileLike | None) -> None:
+    """Say on the command line that `choose_profile` guesses, if it does."""
+    if profile is None:
+        for text in describe_profile_guess([design.spec]):
+            print_status_once(text)
