@@ -58,7 +58,7 @@ __all__ = sorted([*_MODULES, "__version__"])  # noqa: PLE0605
 
 def __getattr__(name: str) -> Any:
     if name == "__version__":
-        return import_module("sengu.experiments.study.version").program_version()
+        return import_module("sengu.experiments.version").program_version()
     if name not in _MODULES:
         hint = next((f"; {text}" for names, text in _HINTS.items() if name in names.split()), "")
         raise AttributeError(f"module 'sengu' has no attribute '{name}'{hint}")

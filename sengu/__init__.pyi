@@ -47,11 +47,11 @@ from sengu.experiments.commands.sweep.answer import Sweep as Sweep
 from sengu.experiments.commands.sweep.question import sweep as sweep
 from sengu.experiments.commands.tune.answer import Tuning as Tuning
 from sengu.experiments.commands.tune.question import tune as tune
+from sengu.experiments.errors import StudyError as StudyError
+from sengu.experiments.errors import StudyRefused as StudyRefused
 from sengu.experiments.figures.picture import Picture as Picture
 from sengu.experiments.results.statistics.interval import Interval as Interval
 from sengu.experiments.spec.errors import SpecError as SpecError
-from sengu.experiments.study.errors import StudyError as StudyError
-from sengu.experiments.study.errors import StudyRefused as StudyRefused
 from sengu.models.base.errors import SenguError as SenguError
 
 __version__: str

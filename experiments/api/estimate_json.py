@@ -12,7 +12,7 @@ from sengu.experiments.results.metrics import DOWNTIME, HARM, LONG_SPLIT_BRAIN_S
 from sengu.experiments.results.statistics.interval import INCIDENT
 from sengu.experiments.study.analysis.fault_costs import FaultCost, list_fault_costs
 from sengu.experiments.study.analysis.year_totals import SimulatedYears
-from sengu.experiments.study.version import program_version
+from sengu.experiments.version import program_version
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.estimate import YearlyTotal

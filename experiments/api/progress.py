@@ -19,7 +19,7 @@ from sengu.experiments.api.terminal import (
     show_display,
 )
 from sengu.experiments.results.formatting import format_seconds
-from sengu.experiments.study.pace import Pace, TaskProgress
+from sengu.experiments.workers.pace import Pace, TaskProgress
 
 if TYPE_CHECKING:
     from rich.console import RenderableType

@@ -79,7 +79,7 @@ def application(only: str = "") -> typer.Typer:
 
 def _print_version(requested: bool) -> None:
     if requested:
-        from sengu.experiments.study.version import program_version
+        from sengu.experiments.version import program_version
 
         typer.echo(f"sengu {program_version()}")
         raise typer.Exit

@@ -173,7 +173,7 @@ def _has_text(text: str, content: bytes) -> bool:
 
 
 def _is_demo_study(out: Path) -> bool:
-    from sengu.experiments.study.errors import StudyRefused
+    from sengu.experiments.errors import StudyRefused
     from sengu.experiments.study.storage import read_document
 
     try:
@@ -200,7 +200,7 @@ def _estimate_in_order(study: Study, execution: Execution, out: Path) -> StudyRe
     from sengu.experiments.study.annual_study import read_levels
     from sengu.experiments.study.annual_tables import TableMaps, TableTask, estimate_study
     from sengu.experiments.study.context import StudyContext
-    from sengu.experiments.study.worker_map import worker_map
+    from sengu.experiments.workers.worker_map import worker_map
 
     levels: list[float] = []
 
@@ -237,7 +237,7 @@ def _print_findings(design: Design, year: YearlyTotal | None, workers: int) -> N
     from sengu.experiments.fixes.text.brief_findings import format_brief_findings
     from sengu.experiments.fmea.differences.evaluator import FixEvaluator
     from sengu.experiments.spec.catalogue import load_profile
-    from sengu.experiments.study.worker_map import worker_map
+    from sengu.experiments.workers.worker_map import worker_map
 
     _, profile = load_profile(PROFILE)
     outcomes = analyse_design(design, workers=workers, profile=profile).outcomes

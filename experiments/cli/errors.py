@@ -136,7 +136,7 @@ def report_os_error(error: OSError) -> int:
 def report_bug(error: Exception, argv: Sequence[str]) -> int:
     """Report an internal error in one line, save its traceback, and return the exit code."""
     from sengu.experiments.spec.credentials import redact_secrets
-    from sengu.experiments.study.version import program_version
+    from sengu.experiments.version import program_version
 
     if _may_quote_config(error):
         summary = type(error).__name__

@@ -11,8 +11,8 @@ from sengu.experiments.api.progress import Part, send_output_to
 from sengu.experiments.api.terminal import print_to_stderr
 from sengu.experiments.cli.errors import StoppedError
 from sengu.experiments.cli.output import show
-from sengu.experiments.study.command_scope import share_workers
-from sengu.experiments.study.interruption import Terminated
+from sengu.experiments.workers.command_scope import share_workers
+from sengu.experiments.workers.interruption import Terminated
 from sengu.models.base.local_shell import join
 
 
@@ -46,7 +46,7 @@ def stream_output(*, silent: bool = False) -> Iterator[list[Part]]:
 @contextmanager
 def report_early_end() -> Iterator[None]:
     """Report an interrupted or failed study in one line, with the command that resumes it."""
-    from sengu.experiments.study.errors import StudyError, StudyRefused
+    from sengu.experiments.errors import StudyError, StudyRefused
 
     try:
         yield

@@ -19,10 +19,10 @@ from sengu.experiments.study.analysis.year_totals import read_total
 from sengu.experiments.study.annual_tables import TableMaps, estimate_study
 from sengu.experiments.study.context import StudyContext
 from sengu.experiments.study.frequent_faults import refuse_frequent_faults
-from sengu.experiments.study.pace import TaskProgress
 from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.result import PlannedYears
 from sengu.experiments.study.stored_years import StoredYears
+from sengu.experiments.workers.pace import TaskProgress
 from sengu.models.assembly.design.design import DesignSpec
 
 

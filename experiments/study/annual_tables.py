@@ -45,7 +45,6 @@ from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.study.analysis.model_estimates import ModelEstimates
 from sengu.experiments.study.annual_goal import reach_goal
 from sengu.experiments.study.context import StudyContext
-from sengu.experiments.study.pace import TaskProgress
 from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.result import PlannedYears, StudyResult
 from sengu.experiments.study.size_limit import refuse_large_design
@@ -59,7 +58,8 @@ from sengu.experiments.study.storage import (
     skip_if_read_only,
 )
 from sengu.experiments.study.stored_years import StoredYears
-from sengu.experiments.study.version import program_version
+from sengu.experiments.version import program_version
+from sengu.experiments.workers.pace import TaskProgress
 
 _SOURCE_FIELDS: Final = (
     "cause",

@@ -10,9 +10,9 @@ from sengu.experiments.results.tables import Tables, table_from_rows
 from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.simulation import RunRecord, simulate_all
 from sengu.experiments.study.chunk_files import PackedChunk, pack_tables
-from sengu.experiments.study.interruption import call_interruptibly, defer_interruptions
 from sengu.experiments.study.stored_years import failed_run
-from sengu.experiments.study.workers import WorkStopped
+from sengu.experiments.workers.interruption import call_interruptibly, defer_interruptions
+from sengu.experiments.workers.pool import WorkStopped
 
 
 def chunk_tables(records: Sequence[RunRecord]) -> Tables:

@@ -6,12 +6,12 @@ from contextlib import suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from sengu.experiments.errors import StudyRefused, describe_choices
 from sengu.experiments.results.checksums import COMPLETE
 from sengu.experiments.results.parquet import read_column_names
 from sengu.experiments.results.paths import path_exists
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.study.chunk_files import count_saved_runs
-from sengu.experiments.study.errors import StudyRefused, describe_choices
 from sengu.experiments.study.plan import Study
 from sengu.experiments.study.spec_json import SPEC, describe_changes, is_utf_8
 from sengu.experiments.study.storage import (

@@ -14,12 +14,12 @@ from typing import Any
 import numpy as np
 
 from sengu.experiments.annual.harm import Floats
+from sengu.experiments.errors import StudyRefused
 from sengu.experiments.results.atomic_write import atomic_replace
 from sengu.experiments.results.checksums import digest
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.analysis.loads import Balance
-from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.failover_outages import FailoverOutages
 from sengu.experiments.study.losses import Losses
 from sengu.experiments.study.spec_json import SPEC

@@ -30,7 +30,7 @@ from sengu.experiments.simulation.trials.waits import (
     measure_waits_s,
 )
 from sengu.experiments.study.swept_parts import find_first_hosts, find_swept_stores
-from sengu.experiments.study.worker_map import worker_map
+from sengu.experiments.workers.worker_map import worker_map
 
 if TYPE_CHECKING:
     from sengu.experiments.annual.harm import Floats

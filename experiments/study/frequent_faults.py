@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from typing import Final
 
 from sengu.experiments.annual.sources import list_sources
+from sengu.experiments.errors import StudyRefused
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
-from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.plan import Study, StudyPoint
 
 MAX_FAULTS_PER_YEAR: Final = 100_000

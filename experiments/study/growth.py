@@ -10,12 +10,12 @@ from typing import Final
 
 import numpy as np
 
+from sengu.experiments.errors import StudyError, StudyRefused
 from sengu.experiments.results.atomic_write import atomic_replace
 from sengu.experiments.results.checksums import COMPLETE, digest
 from sengu.experiments.results.parquet import Rows, count_rows, read_row_ranges, read_rows
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.study.chunk_files import CHUNKS, ChunkFiles, PackedChunk, to_arrow_stream
-from sengu.experiments.study.errors import StudyError, StudyRefused
 from sengu.experiments.study.plan import Chunk, Study
 from sengu.experiments.study.spec_json import (
     SPEC,

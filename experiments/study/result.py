@@ -18,7 +18,7 @@ from sengu.experiments.study.plan import DEFAULT_YEARS
 from sengu.experiments.study.spec_json import Document, read_swept_values, study_to_document
 from sengu.experiments.study.storage import read_continuing_version, read_document
 from sengu.experiments.study.stored_years import StoredYears
-from sengu.experiments.study.version import program_version
+from sengu.experiments.version import program_version
 
 if TYPE_CHECKING:
     import pandas as pd

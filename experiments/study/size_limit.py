@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from sengu.experiments.study.errors import StudyRefused
+from sengu.experiments.errors import StudyRefused
 from sengu.models.assembly.design.design import DesignSpec
 
 MAX_HOSTS: Final = 500

@@ -15,15 +15,15 @@ from itertools import islice
 from pathlib import Path
 from typing import Any, Final
 
+from sengu.experiments.errors import StudyRefused
 from sengu.experiments.results.metrics import FAILED_REQUESTS
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.migrations import migrate_keys
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.decision import goal_from_json
-from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.serialization import from_json, iter_differences, to_json
-from sengu.experiments.study.version import program_version, source_digest
+from sengu.experiments.version import program_version, source_digest
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.base import StrictModel
 from sengu.sim.clock import to_seconds

@@ -6,9 +6,9 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, TypeVar
 
+from sengu.experiments.errors import StudyRefused
 from sengu.experiments.spec.catalogue import load_design, load_profile
 from sengu.experiments.spec.shipped import shipped
-from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.serialization import DISTRIBUTION_KEY, from_json, to_json
 from sengu.experiments.study.spec_json import Document, describe_changes, has_same_source

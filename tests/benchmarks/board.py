@@ -17,7 +17,7 @@ import sengu
 from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.simulator import OutdatedError, Simulator
 from sengu.experiments.commands.board.state import BoardState
-from sengu.experiments.study.workers import InlineExecutor
+from sengu.experiments.workers.pool import InlineExecutor
 from sengu.sim.process_lock import PROCESS_LOCK
 
 DESIGNS: Final = ("redis-cluster-3-hosts", "patroni-3-sites", "galera-haproxy", "deck-full")

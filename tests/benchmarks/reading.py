@@ -13,7 +13,7 @@ from tempfile import TemporaryDirectory
 from typing import Final
 
 from sengu.experiments.study.execution import Execution, resume_study
-from sengu.experiments.study.workers import process_pool
+from sengu.experiments.workers.pool import process_pool
 from tests.benchmarks.memory import DESIGN, PROFILE, build_study
 
 YEARS: Final = 10_000

@@ -25,11 +25,11 @@ from statistics import median
 from tempfile import TemporaryDirectory
 from typing import Any, Final, NamedTuple
 
-from sengu.experiments.study.dask_cluster import dask_executor
 from sengu.experiments.study.execution import Execution, execute
 from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.storage import begin_study
-from sengu.experiments.study.workers import process_pool
+from sengu.experiments.workers.dask_cluster import dask_executor
+from sengu.experiments.workers.pool import process_pool
 from tests.support.shipped_specs import design_of, profile_of
 
 DESIGN: Final = "deck-redis"

@@ -179,7 +179,7 @@ def _call_after(owner: type, name: str, callback: Callable[[Any], None]) -> None
 def install(clock: VirtualClock) -> None:
     """Make the parallel map and the cache of this process run on a virtual clock."""
     from sengu.experiments.cache import session
-    from sengu.experiments.study import process_map
+    from sengu.experiments.workers import process_map
 
     stop = process_map.ProcessMap.stop
 

@@ -35,7 +35,7 @@ from sengu.experiments.spec.catalogue import is_path, split_overrides
 from sengu.experiments.spec.contents import MAX_BYTES
 from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.rewriting.editing import apply_settings
-from sengu.experiments.study.interruption import raise_on_termination
+from sengu.experiments.workers.interruption import raise_on_termination
 from sengu.sim.process_lock import PROCESS_LOCK, suspend_lock
 
 if TYPE_CHECKING:

@@ -18,7 +18,7 @@ from sengu.experiments.commands.faults.answer import TRIALS
 from sengu.experiments.fmea.trials.survey import TrialBatch
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.study.annual_study import estimate_year
-from sengu.experiments.study.workers import (
+from sengu.experiments.workers.pool import (
     InlineExecutor,
     WorkerPool,
     WorkStopped,

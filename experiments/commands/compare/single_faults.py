@@ -16,7 +16,7 @@ from sengu.experiments.fmea.tables.comparison import list_differing_lines, warn_
 from sengu.experiments.fmea.tables.outcome_rows import DesignTrials
 from sengu.experiments.fmea.tables.outcome_table import tabulate_outcomes
 from sengu.experiments.study.losses import Losses
-from sengu.experiments.study.worker_map import worker_map
+from sengu.experiments.workers.worker_map import worker_map
 
 if TYPE_CHECKING:
     from rich.table import Table

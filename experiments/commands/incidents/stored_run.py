@@ -12,10 +12,10 @@ from pathlib import Path
 from typing import Any, Final
 
 from sengu.experiments.commands.incidents.listing import IncidentError
+from sengu.experiments.errors import StudyRefused
 from sengu.experiments.simulation.recording.driven_world import DrivenWorld, RunConfig, build_run
 from sengu.experiments.simulation.recording.rows import Point, incident_rows
 from sengu.experiments.simulation.timeline.collector import Collector
-from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.spec_json import study_from_document
 from sengu.experiments.study.storage import read_document
 from sengu.models.base.errors import SenguError

@@ -18,7 +18,7 @@ from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.study.worker_map import worker_map
+from sengu.experiments.workers.worker_map import worker_map
 
 YEARS: Final = 200
 """The years to simulate; at four outages a year, this gives a standard error of 4 %."""

@@ -47,7 +47,7 @@ from sengu.experiments.study.analysis.assumed_rates import (
     describe_frequency,
     describe_profile_guess,
 )
-from sengu.experiments.study.version import program_version, source_digest
+from sengu.experiments.version import program_version, source_digest
 from sengu.models.base import local_shell
 
 if TYPE_CHECKING:

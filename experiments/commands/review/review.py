@@ -47,7 +47,7 @@ from sengu.experiments.study.claiming import claim_directory
 from sengu.experiments.study.context import StudyContext
 from sengu.experiments.study.failover_outages import FailoverOutages
 from sengu.experiments.study.plan import DEFAULT_YEARS
-from sengu.experiments.study.worker_map import worker_map
+from sengu.experiments.workers.worker_map import worker_map
 from sengu.sim.clock import parse_duration, to_seconds
 
 if TYPE_CHECKING:

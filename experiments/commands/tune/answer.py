@@ -73,7 +73,7 @@ from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.study.analysis.assumed_rates import describe_mistakes, describe_rates
 from sengu.experiments.study.analysis.sweep.grid import read_variation
 from sengu.experiments.study.size_limit import refuse_large_design
-from sengu.experiments.study.worker_map import worker_map
+from sengu.experiments.workers.worker_map import worker_map
 from sengu.models.base.local_shell import quote
 from sengu.models.base.spec.quantities import format_value
 

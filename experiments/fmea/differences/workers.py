@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
 from sengu.experiments.simulation.maps import count_local_workers
-from sengu.experiments.study.worker_map import worker_map
+from sengu.experiments.workers.worker_map import worker_map
 
 if TYPE_CHECKING:
     from sengu.experiments.simulation.maps import MapInOrder

@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.errors import StudyRefused
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -25,7 +26,6 @@ from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.analysis.ranges import Range
-from sengu.experiments.study.errors import StudyRefused
 
 if TYPE_CHECKING:
     import pandas as pd

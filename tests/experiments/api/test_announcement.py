@@ -12,7 +12,7 @@ import pytest
 import sengu
 from sengu.experiments.api import progress
 from sengu.experiments.cli import main
-from sengu.experiments.study.pace import TaskProgress
+from sengu.experiments.workers.pace import TaskProgress
 from tests.support.lone_design import LONE
 
 START_S, EACH_S = 5.0, 0.1

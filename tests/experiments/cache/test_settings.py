@@ -19,8 +19,8 @@ from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_fa
 from sengu.experiments.fmea.trials.survey import TrialBatch, run_batch
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.simulation.trials.runner import TrialRunner
-from sengu.experiments.study.worker_map import worker_map
-from sengu.experiments.study.workers import map_in_order, process_pool
+from sengu.experiments.workers.pool import map_in_order, process_pool
+from sengu.experiments.workers.worker_map import worker_map
 from tests.support.paths import ROOT
 from tests.support.shipped_specs import design_of
 

@@ -9,7 +9,7 @@ from sengu.experiments.annual import estimator
 from sengu.experiments.annual.batches import forget_outcomes
 from sengu.experiments.annual.integration import Effort, Integration
 from sengu.experiments.cli import main
-from sengu.experiments.study import process_map
+from sengu.experiments.workers import process_map
 
 DESIGN = {
     "hosts": {"a": "east", "b": "west"},

@@ -17,8 +17,9 @@ from sengu.experiments.cli import main
 from sengu.experiments.commands.review import answer
 from sengu.experiments.commands.sensitivity.question import sensitivity
 from sengu.experiments.results.schema import TABLES
-from sengu.experiments.study import execution, worker_map
-from sengu.experiments.study.workers import InlineExecutor
+from sengu.experiments.study import execution
+from sengu.experiments.workers import worker_map
+from sengu.experiments.workers.pool import InlineExecutor
 from tests.support.estimates import drop_estimates
 from tests.support.notes import DECK_REDIS_NOTE
 
@@ -69,7 +70,7 @@ def test_every_long_command_can_use_dask(
 
 def test_python_functions_can_use_dask(monkeypatch: pytest.MonkeyPatch) -> None:
     """If this fails, a Python function would ignore its ``dask`` argument."""
-    monkeypatch.setattr("sengu.experiments.study.dask_cluster._TIMEOUT_S", 0.05)
+    monkeypatch.setattr("sengu.experiments.workers.dask_cluster._TIMEOUT_S", 0.05)
     design, profile, unreachable = "deck-redis", "no-faults", "tcp://127.0.0.1:1"
     vary = {"sentinel.foo.quorum": [1, 2]}
     for simulate in (

@@ -14,7 +14,7 @@ from sengu.experiments.cli import main
 from sengu.experiments.commands.inject.answer import plan_trials
 from sengu.experiments.commands.inject.question import inject
 from sengu.experiments.simulation.timeline.timeline import record_timeline
-from sengu.experiments.study import process_map
+from sengu.experiments.workers import process_map
 
 KILL = ("inject", "sentinel-3-hosts", "--fault", "kill redis@a at 60s", "--until", "80s")
 

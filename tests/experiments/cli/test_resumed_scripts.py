@@ -13,7 +13,7 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
-from sengu.experiments.study.errors import StudyRefused
+from sengu.experiments.errors import StudyRefused
 from sengu.models.script import code
 
 DESIGN = """\

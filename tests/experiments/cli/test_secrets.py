@@ -22,7 +22,7 @@ from sengu.experiments.config_files.assembly.programs import PROGRAMS
 from sengu.experiments.config_files.base.edits import Edit
 from sengu.experiments.config_files.programs.sentinel import passwords
 from sengu.experiments.spec.errors import Mark
-from sengu.experiments.study.workers import InlineExecutor
+from sengu.experiments.workers.pool import InlineExecutor
 from sengu.sim.process_lock import PROCESS_LOCK
 from tests.support.deployments import write
 

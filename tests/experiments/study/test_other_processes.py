@@ -8,9 +8,9 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from sengu.experiments.study import process_map
-from sengu.experiments.study.worker_map import worker_map
-from sengu.experiments.study.workers import process_pool
+from sengu.experiments.workers import process_map
+from sengu.experiments.workers.pool import process_pool
+from sengu.experiments.workers.worker_map import worker_map
 
 pytestmark = [
     pytest.mark.skipif(sys.platform != "linux", reason="forks"),

@@ -16,10 +16,11 @@ import pytest
 
 from sengu.experiments.simulation.recording import simulation
 from sengu.experiments.simulation.recording.driven_world import RunConfig
-from sengu.experiments.study import chunk_work, execution, workers
+from sengu.experiments.study import chunk_work, execution
 from sengu.experiments.study.chunk_files import CHUNKS, PackedChunk, count_saved_runs, list_chunks
 from sengu.experiments.study.execution import Execution, end_study, resume_study, run_study
 from sengu.experiments.study.plan import Chunk
+from sengu.experiments.workers import pool as workers
 from tests.support.small_study import study, tables_of
 
 STUDY = replace(study(years=13), points=study().points[:1], life_runs=10)

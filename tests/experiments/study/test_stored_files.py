@@ -18,11 +18,11 @@ import pytest
 
 from sengu.experiments.api.studies import finish_study
 from sengu.experiments.cli import main
+from sengu.experiments.errors import StudyRefused
 from sengu.experiments.results.parquet import read_tables
 from sengu.experiments.results.schema import TABLES, ResultsError
 from sengu.experiments.study import claiming
 from sengu.experiments.study.decision import Decision
-from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.execution import Execution, end_study, resume_study, run_study
 from sengu.experiments.study.storage import require_complete
 from tests.support.small_study import interrupted, study, tables_of

@@ -8,19 +8,19 @@ from pathlib import Path
 
 import pytest
 
+from sengu.experiments.errors import StudyRefused
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.spec.catalogue import load_design, load_profile
-from sengu.experiments.study.dask_cluster import (
+from sengu.experiments.study.execution import Execution, run_study
+from sengu.experiments.study.plan import Study, StudyPoint
+from sengu.experiments.version import source_digest
+from sengu.experiments.workers.dask_cluster import (
     LOCAL,
     ClusterLost,
     dask_executor,
     run_if_same_source,
 )
-from sengu.experiments.study.errors import StudyRefused
-from sengu.experiments.study.execution import Execution, run_study
-from sengu.experiments.study.plan import Study, StudyPoint
-from sengu.experiments.study.version import source_digest
-from sengu.experiments.study.workers import pack_call
+from sengu.experiments.workers.pool import pack_call
 from sengu.sim.clock import NS_PER_S
 
 DAY_NS = 86_400 * NS_PER_S
@@ -55,7 +55,7 @@ def test_an_unreachable_scheduler_is_reported(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """If this fails, a wrong address would end in Dask's tracebacks, or leave a partial study."""
-    monkeypatch.setattr("sengu.experiments.study.dask_cluster._TIMEOUT_S", 0.2)
+    monkeypatch.setattr("sengu.experiments.workers.dask_cluster._TIMEOUT_S", 0.2)
     out = tmp_path / "results"
     with pytest.raises(StudyRefused, match="cannot reach the scheduler"):
         run_study(study(), Execution(dask="tcp://127.0.0.1:1"), directory=out)

@@ -10,9 +10,9 @@ import pytest
 
 from sengu.experiments.api.studies import finish_study
 from sengu.experiments.cli import main
+from sengu.experiments.errors import StudyRefused
 from sengu.experiments.study import execution
 from sengu.experiments.study.decision import Decision
-from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.execution import Execution, end_study, run_study
 from sengu.experiments.study.plan import Study
 from tests.support.small_study import interrupted, study, tables_of

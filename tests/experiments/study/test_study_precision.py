@@ -10,6 +10,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 
+from sengu.experiments.errors import StudyRefused
 from sengu.experiments.results.estimates import downtime_min
 from sengu.experiments.results.parquet import read_columns
 from sengu.experiments.results.sample import Sample
@@ -26,7 +27,6 @@ from sengu.experiments.results.statistics.stopping import (
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study import precision
-from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.execution import Execution, resume_study, run_study
 from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.precision import GoalDistance, Precision

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from sengu.experiments.errors import RunFailed, StudyError, StudyRefused
 from sengu.experiments.results.parquet import (
     ROWS_PER_GROUP,
     TableWriter,
@@ -24,7 +25,6 @@ from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study import execution
 from sengu.experiments.study.chunk_files import ChunkFiles, PackedChunk, count_saved_runs
 from sengu.experiments.study.claiming import claim_directory
-from sengu.experiments.study.errors import RunFailed, StudyError, StudyRefused
 from sengu.experiments.study.execution import Execution, resume_study, run_study
 from sengu.experiments.study.plan import Chunk, ChunkQueue, Study, StudyPoint
 from sengu.experiments.study.rare_causes import account_for_rare_causes

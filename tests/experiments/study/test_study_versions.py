@@ -14,17 +14,18 @@ import pandas as pd
 import pytest
 
 import sengu
+from sengu.experiments import version
 from sengu.experiments.api.studies import finish_study
 from sengu.experiments.cli import main
+from sengu.experiments.errors import StudyRefused
 from sengu.experiments.results import parquet
 from sengu.experiments.results.parquet import read_columns, read_tables
 from sengu.experiments.results.schema import TABLES, ResultsError
 from sengu.experiments.simulation.recording import simulation
 from sengu.experiments.spec.catalogue import load_design, load_profile
-from sengu.experiments.study import spec_json, version
+from sengu.experiments.study import spec_json
 from sengu.experiments.study.chunk_files import count_saved_runs
 from sengu.experiments.study.claiming import claim_directory
-from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.execution import Execution, end_study, resume_study, run_study
 from sengu.experiments.study.plan import Chunk, Study, StudyPoint
 from sengu.experiments.study.spec_json import (

@@ -18,7 +18,7 @@ from sengu.experiments.simulation.recording.rows import Row
 from sengu.experiments.simulation.recording.simulation import RunRecord, simulate
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.shipped import shipped
-from sengu.experiments.study.workers import map_in_order, process_pool
+from sengu.experiments.workers.pool import map_in_order, process_pool
 from sengu.sim.clock import from_seconds
 from sengu.sim.distributions import Distribution
 from sengu.sim.distributions.base import SamplingMixin

@@ -17,7 +17,7 @@ from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.experiments.spec.shipped import shipped
-from sengu.experiments.study.workers import map_in_order, process_pool
+from sengu.experiments.workers.pool import map_in_order, process_pool
 from tests.support.shipped_specs import design_of, profile_of
 from tests.validation.report import Fact, Report
 

@@ -23,7 +23,7 @@ from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.simulation import RunRecord, simulate
 from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.resolved import resolved_yaml
-from sengu.experiments.study.workers import map_in_order, process_pool
+from sengu.experiments.workers.pool import map_in_order, process_pool
 from sengu.sim.clock import NS_PER_S
 from tests.support.random_designs import Block, drawn
 from tests.support.shrinking import CpuLimitError, cpu_limit, shrink_document

@@ -19,7 +19,7 @@ import numpy as np
 from sengu.experiments.results.statistics.decision import CONFIDENCE, RISK, decision_distance
 from sengu.experiments.results.statistics.differences import difference_of_designs
 from sengu.experiments.study.decision import Decision
-from sengu.experiments.study.workers import count_processors, map_in_order, process_pool
+from sengu.experiments.workers.pool import count_processors, map_in_order, process_pool
 from tests.validation.coverage.differences import Pair, Scenario
 
 PAIRS: Final = (

@@ -24,7 +24,7 @@ from sengu.experiments.results.statistics.compound_poisson import rare_event_mea
 from sengu.experiments.results.statistics.differences import difference, difference_of_designs
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
-from sengu.experiments.study.workers import count_processors, map_in_order, process_pool
+from sengu.experiments.workers.pool import count_processors, map_in_order, process_pool
 from sengu.sim.streams import Streams
 from tests.validation.coverage.downtime import (
     CONFIDENCE,

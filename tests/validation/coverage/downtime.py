@@ -23,7 +23,7 @@ from scipy.stats import poisson, t
 from sengu.experiments.results.estimates import MINUTES_PER_YEAR
 from sengu.experiments.results.statistics.compound_poisson import compound_bounds, unseen_factor
 from sengu.experiments.results.statistics.means import inverse_cubic, zero_sample_interval
-from sengu.experiments.study.workers import count_processors, map_in_order, process_pool
+from sengu.experiments.workers.pool import count_processors, map_in_order, process_pool
 from sengu.sim.streams import Stream, Streams
 
 Floats = NDArray[np.float64]

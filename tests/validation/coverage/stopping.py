@@ -24,7 +24,7 @@ from sengu.experiments.results.statistics.stopping import (
     allowed_half_width,
     interim_sample_sizes,
 )
-from sengu.experiments.study.workers import count_processors, map_in_order, process_pool
+from sengu.experiments.workers.pool import count_processors, map_in_order, process_pool
 from sengu.sim.streams import Streams
 from tests.validation.coverage.downtime import (
     CONFIDENCE,

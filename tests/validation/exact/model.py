@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from sengu.experiments.study.workers import map_in_order
+from sengu.experiments.workers.pool import map_in_order
 from sengu.sim.engine import Kernel, compute_rank
 
 WITHIN_STANDARD_ERRORS: Final = 3.0

@@ -9,7 +9,7 @@ from typing import Final
 from rich.console import Group, RenderableType
 from rich.table import Table
 
-from sengu.experiments.study.workers import process_pool
+from sengu.experiments.workers.pool import process_pool
 from tests.validation.exact import (
     embedded_control,
     k_of_n,

@@ -15,7 +15,7 @@ from typing import Any, Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.study.workers import process_pool
+from sengu.experiments.workers.pool import process_pool
 from sengu.models.mysqlfailover.spec import MysqlFailoverSpec
 from sengu.sim.clock import NS_PER_S
 from tests.validation.comparison import Figure

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Final, Literal, NamedTuple, cast
 
-from sengu.experiments.study.workers import map_in_order
+from sengu.experiments.workers.pool import map_in_order
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
 from sengu.models.mysql.server import MySqlServer

@@ -10,7 +10,7 @@ import numpy as np
 
 from sengu.experiments.results.statistics.rates import proportion
 from sengu.experiments.simulation.trials.event_log import Milestones
-from sengu.experiments.study.workers import map_in_order, process_pool
+from sengu.experiments.workers.pool import map_in_order, process_pool
 from tests.validation.comparison import Comparison, Tolerance
 from tests.validation.real_programs.patroni_trials import (
     Row,

@@ -10,7 +10,7 @@ from typing import Final
 
 from sengu.experiments.results.statistics.rates import proportion
 from sengu.experiments.simulation.trials.event_log import Milestones
-from sengu.experiments.study.workers import map_in_order, process_pool
+from sengu.experiments.workers.pool import map_in_order, process_pool
 from tests.validation.comparison import Comparison
 from tests.validation.real_programs.redis_configurations import (
     CONFIGURATIONS,

@@ -39,7 +39,7 @@ from sengu.experiments.fmea.tables.replay_commands import design_arguments
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.study.worker_map import worker_map
+from sengu.experiments.workers.worker_map import worker_map
 from sengu.sim.clock import to_seconds
 
 DEPTH: Final = 3

@@ -21,7 +21,7 @@ from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.server import LOOPBACK, Server, open_board
 from sengu.experiments.commands.board.simulator import OutdatedError, Simulator
 from sengu.experiments.commands.board.state import BoardState
-from sengu.experiments.study.workers import InlineExecutor
+from sengu.experiments.workers.pool import InlineExecutor
 from sengu.sim.process_lock import PROCESS_LOCK
 from tests.support.chromium import CHROMIUM, Tab
 

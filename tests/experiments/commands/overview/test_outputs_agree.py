@@ -21,7 +21,7 @@ from sengu.experiments.fixes import cached_plan
 from sengu.experiments.fixes.text.brief_findings import name_findings
 from sengu.experiments.fmea.tables.fault_table import list_lines, select_harmful
 from sengu.experiments.fmea.trials.fault_row import fault_row
-from sengu.experiments.study.workers import InlineExecutor
+from sengu.experiments.workers.pool import InlineExecutor
 from sengu.sim.process_lock import PROCESS_LOCK
 from tests.support.claim_audit import small_design
 from tests.support.parameters import seeds_by_tier

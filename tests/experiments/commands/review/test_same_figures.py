@@ -23,7 +23,7 @@ from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.analysis.model_estimates import ModelEstimates
 from sengu.experiments.study.analysis.sweep.changes import SweptPoints
 from sengu.experiments.study.annual_study import estimate_year
-from sengu.experiments.study.workers import InlineExecutor
+from sengu.experiments.workers.pool import InlineExecutor
 from sengu.sim.process_lock import PROCESS_LOCK
 
 pytestmark = pytest.mark.usefixtures("few_trials")

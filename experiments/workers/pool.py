@@ -36,12 +36,12 @@ from typing import Any, Final, ParamSpec, TypeVar
 
 from sengu.experiments.cache.session import export_settings
 from sengu.experiments.cache.settings import inherit_settings
+from sengu.experiments.errors import StudyError
 from sengu.experiments.simulation.recording.garbage import collect_between_runs, freeze_modules
-from sengu.experiments.study.command_scope import stop_shared_workers
-from sengu.experiments.study.container import read_limits, read_machine_memory_bytes
-from sengu.experiments.study.errors import StudyError
-from sengu.experiments.study.interruption import call_interruptibly, defer_interruptions
-from sengu.experiments.study.safe_path import safe_path
+from sengu.experiments.workers.command_scope import stop_shared_workers
+from sengu.experiments.workers.container import read_limits, read_machine_memory_bytes
+from sengu.experiments.workers.interruption import call_interruptibly, defer_interruptions
+from sengu.experiments.workers.safe_path import safe_path
 
 P = ParamSpec("P")
 T = TypeVar("T")

@@ -6,12 +6,12 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
 
+from sengu.experiments.errors import StudyError
 from sengu.experiments.simulation.maps import MapInOrder
-from sengu.experiments.study.command_scope import share_workers
-from sengu.experiments.study.dask_cluster import ClusterLost, dask_executor
-from sengu.experiments.study.errors import StudyError
-from sengu.experiments.study.process_map import ProcessMap
-from sengu.experiments.study.workers import map_in_order
+from sengu.experiments.workers.command_scope import share_workers
+from sengu.experiments.workers.dask_cluster import ClusterLost, dask_executor
+from sengu.experiments.workers.pool import map_in_order
+from sengu.experiments.workers.process_map import ProcessMap
 
 
 @contextmanager

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.cache.session import flush_cache
 
 if TYPE_CHECKING:
-    from sengu.experiments.study.process_map import ProcessMap
+    from sengu.experiments.workers.process_map import ProcessMap
 
 _MAPS: Final = ContextVar["dict[int, ProcessMap] | None"]("maps", default=None)
 

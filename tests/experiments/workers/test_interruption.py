@@ -16,13 +16,13 @@ from typing import Any
 
 import pytest
 
-from sengu.experiments.study.interruption import (
+from sengu.experiments.workers.interruption import (
     Terminated,
     call_interruptibly,
     defer_interruptions,
     raise_on_termination,
 )
-from sengu.experiments.study.workers import map_in_order
+from sengu.experiments.workers.pool import map_in_order
 
 ITEMS = range(2)
 WITH_LOCKS = {

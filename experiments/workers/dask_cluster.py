@@ -18,11 +18,11 @@ from functools import partial
 from importlib import import_module
 from typing import Any, Final, ParamSpec, TypeVar
 
+from sengu.experiments.errors import StudyRefused
 from sengu.experiments.simulation.recording.garbage import collect_between_runs, freeze_modules
-from sengu.experiments.study.errors import StudyRefused
-from sengu.experiments.study.safe_path import safe_path
-from sengu.experiments.study.version import source_digest
-from sengu.experiments.study.workers import block_signals, pack_call, run_call
+from sengu.experiments.version import source_digest
+from sengu.experiments.workers.pool import block_signals, pack_call, run_call
+from sengu.experiments.workers.safe_path import safe_path
 
 P = ParamSpec("P")
 T = TypeVar("T")

@@ -7,14 +7,14 @@ from multiprocessing import spawn
 
 import pytest
 
-from sengu.experiments.study.safe_path import safe_path
+from sengu.experiments.workers.safe_path import safe_path
 
 SCRIPT = """
 import os
 from own_module import double
-from sengu.experiments.study.dask_cluster import dask_executor
-from sengu.experiments.study.process_map import ProcessMap
-from sengu.experiments.study.workers import process_pool
+from sengu.experiments.workers.dask_cluster import dask_executor
+from sengu.experiments.workers.process_map import ProcessMap
+from sengu.experiments.workers.pool import process_pool
 
 def in_pool():
     with process_pool(1) as pool:

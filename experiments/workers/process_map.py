@@ -18,11 +18,11 @@ from multiprocessing.connection import Connection, wait
 from typing import Any, Final, TypeVar
 
 from sengu.experiments.cache.memoize import CallCounter
+from sengu.experiments.errors import StudyError
 from sengu.experiments.simulation.recording.garbage import collect_worlds
-from sengu.experiments.study.errors import StudyError
-from sengu.experiments.study.interruption import defer_interruptions
-from sengu.experiments.study.worker_process import Reply, WorkerProcess, can_fork, preload
-from sengu.experiments.study.workers import name_module
+from sengu.experiments.workers.interruption import defer_interruptions
+from sengu.experiments.workers.pool import name_module
+from sengu.experiments.workers.worker_process import Reply, WorkerProcess, can_fork, preload
 
 T = TypeVar("T")
 R = TypeVar("R")

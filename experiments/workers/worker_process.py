@@ -23,15 +23,15 @@ from typing import Any, Final, NamedTuple
 
 from sengu.experiments.cache.fingerprint import read_fingerprint
 from sengu.experiments.cache.session import flush_cache
+from sengu.experiments.errors import StudyError
 from sengu.experiments.simulation.recording.garbage import (
     defer_world_collection,
     freeze_modules,
     is_world_collection_due,
 )
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.study.errors import StudyError
-from sengu.experiments.study.pace import REPORT_TO_PARENT
-from sengu.experiments.study.workers import (
+from sengu.experiments.workers.pace import REPORT_TO_PARENT
+from sengu.experiments.workers.pool import (
     WorkStopped,
     describe_exit,
     init_worker,

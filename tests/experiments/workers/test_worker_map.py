@@ -13,12 +13,12 @@ from typing import NamedTuple
 
 import pytest
 
+from sengu.experiments.errors import StudyError
 from sengu.experiments.simulation.recording import garbage
-from sengu.experiments.study import process_map, worker_process
-from sengu.experiments.study.command_scope import share_workers
-from sengu.experiments.study.errors import StudyError
-from sengu.experiments.study.pace import TaskProgress
-from sengu.experiments.study.worker_map import worker_map
+from sengu.experiments.workers import process_map, worker_process
+from sengu.experiments.workers.command_scope import share_workers
+from sengu.experiments.workers.pace import TaskProgress
+from sengu.experiments.workers.worker_map import worker_map
 
 
 @pytest.fixture
@@ -227,8 +227,8 @@ def test_only_sengu_s_own_modules_are_forked(platform, work, expected, monkeypat
 
 UNGUARDED_SCRIPT = """
 from sengu.experiments.study import process_map
-from sengu.experiments.study.worker_map import worker_map
-from sengu.experiments.study.workers import limit_workers
+from sengu.experiments.workers.worker_map import worker_map
+from sengu.experiments.workers.pool import limit_workers
 
 print("started", flush=True)
 process_map._FORK_AFTER_S = process_map._SPAWN_AFTER_S = 0

@@ -15,13 +15,13 @@ from pathlib import Path
 import pytest
 
 from sengu.experiments.api.arguments import read_workers
+from sengu.experiments.errors import StudyError
 from sengu.experiments.simulation.recording import garbage
 from sengu.experiments.simulation.recording.garbage import collect_after_run, collect_between_runs
 from sengu.experiments.simulation.recording.resettable import Resettable
-from sengu.experiments.study import workers
-from sengu.experiments.study.container import Limits, read_limits
-from sengu.experiments.study.errors import StudyError
-from sengu.experiments.study.workers import (
+from sengu.experiments.workers import pool as workers
+from sengu.experiments.workers.container import Limits, read_limits
+from sengu.experiments.workers.pool import (
     KILLED,
     WorkStopped,
     count_processors,
@@ -152,7 +152,7 @@ def test_a_script_needs_no_main_guard(tmp_path: Path) -> None:
     """If this fails, each worker would run the script again, and start workers itself."""
     script = tmp_path / "analysis.py"
     script.write_text(
-        "from sengu.experiments.study.workers import map_in_order, process_pool\n"
+        "from sengu.experiments.workers.pool import map_in_order, process_pool\n"
         "from sengu.sim.clock import format_duration\n"
         "print('begun')\n"
         "with process_pool(2) as pool:\n"
@@ -212,15 +212,15 @@ def test_a_small_container_gets_few_workers(monkeypatch: pytest.MonkeyPatch) -> 
     monkeypatch.setattr(workers, "read_machine_memory_bytes", lambda: inf)
     for allowed, number in (((inf, inf), 64), ((1.5, inf), 2), ((8, 1.2e9), 2), ((8, 1e8), 1)):
         monkeypatch.setattr(
-            "sengu.experiments.study.workers.read_limits", lambda a=allowed: Limits(*a)
+            "sengu.experiments.workers.pool.read_limits", lambda a=allowed: Limits(*a)
         )
         assert count_processors() == number
 
 
 KILL_WITH_CANCELLED_WORK = """
 import os, signal, time
-from sengu.experiments.study.errors import StudyError
-from sengu.experiments.study.workers import process_pool, submit
+from sengu.experiments.errors import StudyError
+from sengu.experiments.workers.pool import process_pool, submit
 
 try:
     with process_pool(3) as pool:
