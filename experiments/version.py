@@ -12,7 +12,7 @@ from typing import Final
 
 from sengu import experiments, models, sim
 
-_SIMULATION: Final = ("config_files", "spec", "simulation/world", "simulation/recording", "annual")
+_SIMULATION: Final = ("spec", "simulation/world", "simulation/recording", "estimate/annual")
 """The packages of ``experiments`` that a run executes; the rest plan and analyse studies."""
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Set
 from typing import NamedTuple
 
-from sengu.experiments.api.profile_targets import Cause, find_target, fit_profile, list_moves
+from sengu.experiments.estimate.profile_targets import Cause, find_target, fit_profile, list_moves
 from sengu.experiments.spec.profile import FaultSpec, PlannedSpec, ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 

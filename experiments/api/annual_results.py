@@ -9,6 +9,15 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.arguments import ArgumentTypeError
+from sengu.experiments.estimate.analysis.sweep.grid import (
+    parse_durations_s,
+    parse_numeric_values,
+)
+from sengu.experiments.estimate.analysis.sweep.metrics import (
+    FAILOVER_OUTAGE,
+    LOAD_METRICS,
+    SWEPT,
+)
 from sengu.experiments.results.metrics import (
     AVAILABILITY,
     DETECTION_TIME,
@@ -24,15 +33,6 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.named_values import NamedValues
 from sengu.experiments.results.statistics.interval import PROBABILITY, Interval
-from sengu.experiments.study.analysis.sweep.grid import (
-    parse_durations_s,
-    parse_numeric_values,
-)
-from sengu.experiments.study.analysis.sweep.metrics import (
-    FAILOVER_OUTAGE,
-    LOAD_METRICS,
-    SWEPT,
-)
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -5,9 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.annual.amounts import write_mean
-from sengu.experiments.annual.estimate import YearlyTotal
-from sengu.experiments.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.estimate.analysis.fault_costs import FaultCost, list_fault_costs
+from sengu.experiments.estimate.analysis.first_year import (
+    describe_data_loss,
+    describe_escalation,
+    describe_first_year,
+)
+from sengu.experiments.estimate.analysis.model_limits import describe_wide_risk
+from sengu.experiments.estimate.annual.amounts import write_mean
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import (
     Formatter,
@@ -25,13 +32,6 @@ from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.schema import AFTERMATH
 from sengu.experiments.results.wording import formatter_for, is_informative
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
-from sengu.experiments.study.analysis.fault_costs import FaultCost, list_fault_costs
-from sengu.experiments.study.analysis.first_year import (
-    describe_data_loss,
-    describe_escalation,
-    describe_first_year,
-)
-from sengu.experiments.study.analysis.model_limits import describe_wide_risk
 
 if TYPE_CHECKING:
     from rich.table import Table

@@ -149,7 +149,7 @@ class Loaded(Exclusive, Generic[M]):
 
         Raises SpecError if a path does not exist or a value is invalid.
         """
-        from sengu.experiments.study.analysis.sweep.grid import label
+        from sengu.experiments.estimate.analysis.sweep.grid import label
 
         if isinstance(path, Mapping) != (value is ...):
             raise ArgumentTypeError(
@@ -344,8 +344,8 @@ class Design(Loaded[DesignSpec]):
         return cls(draft_document(read_deployment([source]), name, str(source)))
 
     def _check_buildable(self) -> None:
+        from sengu.experiments.estimate.size_limit import MAX_HOSTS
         from sengu.experiments.simulation.trials.trial import list_targets
-        from sengu.experiments.study.size_limit import MAX_HOSTS
 
         if not all(script.has_code for script in self.spec.scripts.values()):
             return  # Without its code, the design can be inspected but not run.
@@ -465,7 +465,7 @@ def _is_untitled(design: Design) -> bool:
 
 def _append_changes(title: str, overrides: Sequence[str]) -> str:
     """Return a title with the overrides that came after it: ``Shop, with quorum=1``."""
-    from sengu.experiments.study.analysis.sweep.grid import label
+    from sengu.experiments.estimate.analysis.sweep.grid import label
 
     changes: dict[str, str] = {}
     for override in overrides:

@@ -6,16 +6,16 @@ import math
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.experiments.annual.summary import minutes_by_stage, summarise_year
 from sengu.experiments.api.annual_table import remark_on_year
+from sengu.experiments.estimate.analysis.fault_costs import FaultCost, list_fault_costs
+from sengu.experiments.estimate.analysis.year_totals import SimulatedYears
+from sengu.experiments.estimate.annual.summary import minutes_by_stage, summarise_year
 from sengu.experiments.results.metrics import DOWNTIME, HARM, LONG_SPLIT_BRAIN_S, SPLIT_BRAIN_RISK
 from sengu.experiments.results.statistics.interval import INCIDENT
-from sengu.experiments.study.analysis.fault_costs import FaultCost, list_fault_costs
-from sengu.experiments.study.analysis.year_totals import SimulatedYears
 from sengu.experiments.version import program_version
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
 

@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING
 
 from rich.text import Text
 
-from sengu.experiments.annual.amounts import write_mean
+from sengu.experiments.estimate.annual.amounts import write_mean
 from sengu.experiments.results.metrics import HARM
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.api.progress import Progress
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.study.plan import StudyPoint
 
 

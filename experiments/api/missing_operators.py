@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.simulation.trials.quiet_minute import is_protected_without_faults
 
 if TYPE_CHECKING:
+    from sengu.experiments.estimate.result import StudyResult
     from sengu.experiments.study.plan import Study
-    from sengu.experiments.study.result import StudyResult
 
 _UNATTENDED_SHARE: Final = 0.1
 """The fraction of unhealthy time above which a design is presumed to be waiting for an operator."""

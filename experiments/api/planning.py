@@ -26,7 +26,11 @@ from sengu.experiments.api.arguments import (
     read_long_split_brain,
 )
 from sengu.experiments.api.designs import Design, Profile, format_yaml_value, list_arguments
-from sengu.experiments.api.profile_targets import fit_profile
+from sengu.experiments.estimate.analysis.sweep.grid import Variation, name_values, read_variation
+from sengu.experiments.estimate.annual_goal import MODELLED_GOALS
+from sengu.experiments.estimate.frequent_faults import describe_frequent_faults
+from sengu.experiments.estimate.profile_targets import fit_profile
+from sengu.experiments.estimate.size_limit import refuse_large_design
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.metrics import to_word
 from sengu.experiments.results.statistics.stopping import FIRST_CHECK_SIZE
@@ -41,13 +45,9 @@ from sengu.experiments.simulation.world.unmodelled import describe_unmodelled_fa
 from sengu.experiments.spec.catalogue import restore_profile_prefix, split_overrides
 from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.study.analysis.sweep.grid import Variation, name_values, read_variation
-from sengu.experiments.study.annual_goal import MODELLED_GOALS
 from sengu.experiments.study.decision import DECIDABLE, DEFAULT_MARGIN, MIN_YEARS, Decision, Goal
-from sengu.experiments.study.frequent_faults import describe_frequent_faults
 from sengu.experiments.study.plan import DEFAULT_YEARS, Study, StudyPoint
 from sengu.experiments.study.precision import PRECISION_ESTIMATORS, Precision
-from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_NS
 from sengu.sim.engine import Engine, Kernel

@@ -36,7 +36,7 @@ from sengu.sim.clock import YEAR_S
 if TYPE_CHECKING:
     from rich.table import Table
 
-    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.results.summary import DesignSummary
 
 

@@ -24,12 +24,12 @@ from sengu.models.base.local_shell import quote
 if TYPE_CHECKING:
     from rich.table import Table
 
-    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.api.designs import Design
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.result import StudyResult
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.execution import Execution
     from sengu.experiments.study.plan import Study, StudyPoint
-    from sengu.experiments.study.result import StudyResult
 
 DESIGN: Final = """\
 hosts: {a: east, b: west, c: west}
@@ -197,9 +197,9 @@ def _estimate_in_order(study: Study, execution: Execution, out: Path) -> StudyRe
     As in ``sengu FILE``, the fixed one is estimated at the original's absolute precision.
     """
     from sengu.experiments.api.studies import finish_study
-    from sengu.experiments.study.annual_study import read_levels
-    from sengu.experiments.study.annual_tables import TableMaps, TableTask, estimate_study
-    from sengu.experiments.study.context import StudyContext
+    from sengu.experiments.estimate.annual_study import read_levels
+    from sengu.experiments.estimate.annual_tables import TableMaps, TableTask, estimate_study
+    from sengu.experiments.estimate.context import StudyContext
     from sengu.experiments.workers.worker_map import worker_map
 
     levels: list[float] = []
@@ -222,7 +222,7 @@ def _estimate_in_order(study: Study, execution: Execution, out: Path) -> StudyRe
 
 
 def _print_original_year(year: YearlyTotal) -> None:
-    from sengu.experiments.annual.amounts import write_mean
+    from sengu.experiments.estimate.annual.amounts import write_mean
     from sengu.experiments.results.metrics import HARM
 
     means = [f"{metric.name} {write_mean(year, metric).estimate}" for metric in HARM]

@@ -8,10 +8,13 @@ from functools import cached_property
 from itertools import combinations
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.conclusion.facts import describe_caution, describe_fatal_hosts
-from sengu.experiments.conclusion.headline import Panels
-from sengu.experiments.conclusion.judging import conclude
-from sengu.experiments.conclusion.text import describe_others
+from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
+from sengu.experiments.estimate.analysis.sweep.judging import judge_metric
+from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_OUTAGE
+from sengu.experiments.estimate.conclusion.facts import describe_caution, describe_fatal_hosts
+from sengu.experiments.estimate.conclusion.headline import Panels
+from sengu.experiments.estimate.conclusion.judging import conclude
+from sengu.experiments.estimate.conclusion.text import describe_others
 from sengu.experiments.figures.choice_title import FigureNames, Title, build_title
 from sengu.experiments.figures.nines import MAX_PANELS
 from sengu.experiments.figures.parameter_names import name_swept
@@ -24,17 +27,14 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
-from sengu.experiments.study.analysis.sweep.changes import SweptPoints
-from sengu.experiments.study.analysis.sweep.judging import judge_metric
-from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE
 
 if TYPE_CHECKING:
-    from sengu.experiments.conclusion.record import Conclusion
-    from sengu.experiments.decisions.recommendation import Recommendation
+    from sengu.experiments.estimate.analysis.sweep.record import SweepRecord
+    from sengu.experiments.estimate.conclusion.record import Conclusion
+    from sengu.experiments.estimate.decisions.recommendation import Recommendation
     from sengu.experiments.figures.sample_text import SampleText
     from sengu.experiments.figures.stored_study import StoredStudy
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.sweep.record import SweepRecord
 
 _IN_SUBTITLE: Final = ("hypothetical", "unattended", "unpunished", "stuck")
 """The cautions that can void a choice. The others qualify its figures, in the footnote."""

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.conclusion.facts import add_warning
+from sengu.experiments.estimate.conclusion.facts import add_warning
 from sengu.experiments.figures.labels import (
     SECONDARY_TEXT,
     add_legend_below,
@@ -36,10 +36,10 @@ from sengu.sim.clock import YEAR_S
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
-    from sengu.experiments.annual.harm import Floats
+    from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
+    from sengu.experiments.estimate.annual.harm import Floats
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
 
 P_BAD_YEAR = 0.95
 """The percentile that defines a bad year."""

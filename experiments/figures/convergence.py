@@ -36,7 +36,7 @@ if TYPE_CHECKING:
     import pandas as pd
     from matplotlib.axes import Axes
 
-    from sengu.experiments.annual.harm import Floats
+    from sengu.experiments.estimate.annual.harm import Floats
     from sengu.experiments.results.summary import DesignSummary
 
 _SUMMARY_KEYS: Final = {

@@ -5,6 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
+from sengu.experiments.estimate.analysis.sweep.labels import HYPOTHETICAL
+from sengu.experiments.estimate.analysis.sweep.metrics import (
+    FAILOVER_LIMIT,
+    STILL_DOWN,
+    name_briefly,
+    to_display,
+)
 from sengu.experiments.figures import palette
 from sengu.experiments.figures.curve_axis import Tick, plan_axis, set_x_axis
 from sengu.experiments.figures.labels import (
@@ -24,22 +31,15 @@ from sengu.experiments.figures.ticks import format_tick
 from sengu.experiments.phrases import capitalise_first, pluralise
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.statistics.interval import NONE_SEEN
-from sengu.experiments.study.analysis.sweep.labels import HYPOTHETICAL
-from sengu.experiments.study.analysis.sweep.metrics import (
-    FAILOVER_LIMIT,
-    STILL_DOWN,
-    name_briefly,
-    to_display,
-)
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.lines import Line2D
 
+    from sengu.experiments.estimate.analysis.sweep.record import SweepLine, SweepPoint, SweepRecord
     from sengu.experiments.results.amounts import AmountFormat
     from sengu.experiments.results.metrics import Metric
     from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.study.analysis.sweep.record import SweepLine, SweepPoint, SweepRecord
 
 MARKERS: Final = "osD^vPX*"
 """The marker of each line. More lines than this would be indistinguishable."""

@@ -10,9 +10,9 @@ from itertools import pairwise
 from math import log
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.estimate.analysis.sweep.grid import parse_numeric_values
 from sengu.experiments.figures.size import cell_bbox, em, is_narrow
 from sengu.experiments.figures.text_size import space_px, text_width_px, wrap_text
-from sengu.experiments.study.analysis.sweep.grid import parse_numeric_values
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

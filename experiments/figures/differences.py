@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import TYPE_CHECKING
 
-from sengu.experiments.conclusion.facts import add_warning
+from sengu.experiments.estimate.analysis.verdict import Verdict, verdicts
+from sengu.experiments.estimate.conclusion.facts import add_warning
 from sengu.experiments.figures.bars import Bar, draw_bars, set_up_bar_axes
 from sengu.experiments.figures.labels import choose_title, set_footnote, set_heading
 from sengu.experiments.figures.palette import BASELINE, INK
@@ -13,12 +14,11 @@ from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.sample_text import NO_SAMPLE, SampleText
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour
-from sengu.experiments.study.analysis.verdict import Verdict, verdicts
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
-    from sengu.experiments.study.analysis.paired_comparison import Ranking
+    from sengu.experiments.estimate.analysis.paired_comparison import Ranking
 
 
 def plot_differences(

@@ -7,20 +7,20 @@ from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 
+from sengu.experiments.estimate.analysis.sweep.labels import HYPOTHETICAL
 from sengu.experiments.figures.labels import set_footnote, set_heading
 from sengu.experiments.figures.palette import PALE, WHITE, text_colour
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour
-from sengu.experiments.study.analysis.sweep.labels import HYPOTHETICAL
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
+    from sengu.experiments.estimate.analysis.sweep.record import SweepPoint, SweepRecord
     from sengu.experiments.results.amounts import AmountFormat
     from sengu.experiments.results.metrics import Metric
-    from sengu.experiments.study.analysis.sweep.record import SweepPoint, SweepRecord
 
 _MAX_WITH_BOUNDS: Final = 6
 """The maximum number of rows or columns at which a cell has room for its interval."""

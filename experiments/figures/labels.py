@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from rich.cells import cell_len
 
+from sengu.experiments.estimate.analysis.sweep.labels import label_name, label_names
 from sengu.experiments.figures.captions import Captions, get_captions
 from sengu.experiments.figures.palette import INK
 from sengu.experiments.figures.panels import list_panels
@@ -31,7 +32,6 @@ from sengu.experiments.figures.text_size import (
 )
 from sengu.experiments.figures.y_label import move_y_label_above
 from sengu.experiments.results.wrapping import wrap
-from sengu.experiments.study.analysis.sweep.labels import label_name, label_names
 
 if TYPE_CHECKING:
     import pandas as pd

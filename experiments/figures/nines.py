@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_LIMIT, TRIAL_METRICS
 from sengu.experiments.figures.labels import (
     SECONDARY_TEXT,
     apply_layout,
@@ -25,7 +26,6 @@ from sengu.experiments.results.formatting import format_availability
 from sengu.experiments.results.metrics import AVAILABILITY, DOWNTIME, Metric
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
-from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_LIMIT, TRIAL_METRICS
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

@@ -8,7 +8,9 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from sengu.experiments.conclusion.facts import add_warning
+from sengu.experiments.estimate.analysis.paired_comparison import paired_years
+from sengu.experiments.estimate.analysis.verdict import Verdict
+from sengu.experiments.estimate.conclusion.facts import add_warning
 from sengu.experiments.figures.labels import (
     add_legend_below,
     choose_title,
@@ -25,8 +27,6 @@ from sengu.experiments.figures.ticks import log_tick_values
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.metrics import Metric
 from sengu.experiments.results.statistics.differences import subtract_paired
-from sengu.experiments.study.analysis.paired_comparison import paired_years
-from sengu.experiments.study.analysis.verdict import Verdict
 
 if TYPE_CHECKING:
     import pandas as pd

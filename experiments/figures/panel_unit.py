@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.estimate.analysis.sweep.metrics import name_briefly
 from sengu.experiments.figures.ticks import format_tick, log_tick_values
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.formatting import join_range, short_number
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
-from sengu.experiments.study.analysis.sweep.metrics import name_briefly
 
 if TYPE_CHECKING:
     from matplotlib.axis import Axis

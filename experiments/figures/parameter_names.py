@@ -6,9 +6,13 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
+from sengu.experiments.estimate.analysis.sweep.grid import find_swept_paths, parse_numeric_values
+from sengu.experiments.estimate.analysis.sweep.labels import (
+    collect_values,
+    quote_label,
+    varies_shape,
+)
 from sengu.experiments.results.wording import cause_label
-from sengu.experiments.study.analysis.sweep.grid import find_swept_paths, parse_numeric_values
-from sengu.experiments.study.analysis.sweep.labels import collect_values, quote_label, varies_shape
 from sengu.experiments.study.spec_json import read_swept_values
 from sengu.models.assembly.systems import SYSTEMS
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.estimate.analysis.sweep.metrics import name_briefly
 from sengu.experiments.figures.labels import (
     add_legend_below,
     apply_layout,
@@ -24,7 +25,6 @@ from sengu.experiments.figures.text_size import wrap_name
 from sengu.experiments.figures.ticks import format_tick, log_tick_values
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, Metric
-from sengu.experiments.study.analysis.sweep.metrics import name_briefly
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

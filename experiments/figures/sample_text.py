@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
+from sengu.experiments.estimate.analysis.sweep.labels import label_name
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_range
-from sengu.experiments.study.analysis.sweep.labels import label_name
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:

@@ -14,9 +14,9 @@ from sengu.experiments.figures.plot_options import PlotOptions
 if TYPE_CHECKING:
     import pandas as pd
 
+    from sengu.experiments.estimate.result import StudyResult
     from sengu.experiments.figures.sample_text import SampleText
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.result import StudyResult
     from sengu.experiments.study.stopping import Stopping
 
 

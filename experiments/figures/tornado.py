@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
+from sengu.experiments.estimate.analysis.sweep.metrics import name_briefly
 from sengu.experiments.figures.labels import (
     apply_layout,
     choose_title,
@@ -25,7 +26,6 @@ from sengu.experiments.figures.style import figure_style, harm_colour
 from sengu.experiments.figures.text_size import space_px, wrap_name
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.metrics import ESTIMATED, SPLIT_BRAIN_RISK
-from sengu.experiments.study.analysis.sweep.metrics import name_briefly
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -35,8 +35,8 @@ from sengu.experiments.results.wrapping import wrap
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
+    from sengu.experiments.estimate.analysis.breakdown import Breakdown
     from sengu.experiments.figures.point_names import NamedPoint
-    from sengu.experiments.study.analysis.breakdown import Breakdown
 
 By = Literal["stage", "cause"]
 

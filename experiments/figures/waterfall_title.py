@@ -9,15 +9,15 @@ from collections.abc import Collection, Mapping, Sequence
 from itertools import product
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.conclusion.facts import add_warning
+from sengu.experiments.estimate.conclusion.facts import add_warning
 from sengu.experiments.figures.cause_names import PartNames, list_part_names
 from sengu.experiments.figures.labels import choose_title
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.formatting import format_percent
 
 if TYPE_CHECKING:
+    from sengu.experiments.estimate.analysis.breakdown import Breakdown
     from sengu.experiments.results.metrics import Metric
-    from sengu.experiments.study.analysis.breakdown import Breakdown
 
 _CONTRAST_FACTOR: Final = 2.0
 """Heuristic: a title contrasts two designs in a part that differs by this factor."""

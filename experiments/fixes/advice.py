@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from sengu.experiments.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.fixes.cached_plan import recall_alternative, recall_examples, recall_plan
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator

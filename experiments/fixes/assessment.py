@@ -13,7 +13,7 @@ from sengu.experiments.fmea.analysis import analyse, estimate_baseline, find_wea
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.fmea.differences.evaluator import FixEvaluator
     from sengu.experiments.fmea.trials.outcomes import Outcomes
     from sengu.experiments.fmea.verdict.verdict import DesignVerdict

@@ -6,10 +6,10 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Final, cast
 
-from sengu.experiments.annual.estimate import YearlyTotal
-from sengu.experiments.annual.harm import MEASURED
 from sengu.experiments.cache.memoize import cached
 from sengu.experiments.config_files.base.instructions import Step
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.annual.harm import MEASURED
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.candidates.errors import (
     CheckError,

@@ -13,7 +13,8 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.estimate.annual_study import estimate_year
+from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.explanation import Explanation, build_explanation
 from sengu.experiments.fmea.findings.finding import Finding
@@ -38,11 +39,10 @@ from sengu.experiments.fmea.verdict.evidence import collect_evidence
 from sengu.experiments.fmea.verdict.verdict import DesignVerdict, design_verdict
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S, SPLIT_BRAIN_RISK
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
-from sengu.experiments.study.annual_study import estimate_year
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
-    from sengu.experiments.annual.estimator import OnProgress
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.annual.estimator import OnProgress
     from sengu.experiments.fmea.trials.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
 

@@ -18,10 +18,10 @@ from typing import Final, TypeVar
 import numpy as np
 
 import sengu
-from sengu.experiments.annual.batches import forget_outcomes
+from sengu.experiments.estimate.annual.batches import forget_outcomes
+from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
-from sengu.experiments.study.annual_study import estimate_year
 
 T = TypeVar("T")
 

@@ -10,10 +10,10 @@ from time import process_time
 from typing import Final
 
 import sengu
-from sengu.experiments.annual.incidents import History, Incident, simulate
-from sengu.experiments.annual.sampling import Injection
-from sengu.experiments.annual.setup import Setup
-from sengu.experiments.annual.sources import list_sources
+from sengu.experiments.estimate.annual.incidents import History, Incident, simulate
+from sengu.experiments.estimate.annual.sampling import Injection
+from sengu.experiments.estimate.annual.setup import Setup
+from sengu.experiments.estimate.annual.sources import list_sources
 from sengu.experiments.simulation.recording.garbage import collect_between_runs
 from tests.benchmarks.stores import build_service
 

@@ -16,7 +16,7 @@ from tempfile import TemporaryDirectory
 from typing import Any, Final
 
 COUNTED: Final = {
-    "sengu.experiments.annual.incidents:_run_incident": "simulations",
+    "sengu.experiments.estimate.annual.incidents:_run_incident": "simulations",
     "sengu.experiments.fmea.trials.survey:_run_trial": "simulations",
     "sengu.experiments.simulation.world.building:build_world": "worlds",
 }

@@ -7,12 +7,12 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from sengu.experiments.estimate.analysis.whole_years import WholeYears
 from sengu.experiments.figures.ccdf import collect_downtime, plot_exceedance
 from sengu.experiments.figures.sample_text import describe_study
 from sengu.experiments.results.metrics import WORST_YEAR
 from sengu.experiments.results.statistics.quantiles import quantile
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.study.analysis.whole_years import WholeYears
 from sengu.experiments.study.stored_years import StoredYears
 
 if TYPE_CHECKING:

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from sengu.experiments.estimate.analysis.whole_years import WholeYears
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.tables import Tables, table_from_rows
-from sengu.experiments.study.analysis.whole_years import WholeYears
 from tests.support.given_years import given_years
 
 YEAR_S = 31_557_600.0

@@ -3,10 +3,10 @@
 from dataclasses import replace
 
 import sengu
-from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
-from sengu.experiments.annual.harm import coefficients_of
-from sengu.experiments.annual.model import random_signs
-from sengu.experiments.annual.sources import IncidentSource
+from sengu.experiments.estimate.annual.estimate import YearlyFault, YearlyTotal
+from sengu.experiments.estimate.annual.harm import coefficients_of
+from sengu.experiments.estimate.annual.model import random_signs
+from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.fmea.analysis import (
     Analysis,
     analyse,

@@ -9,7 +9,6 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.prices import read_prices
 from sengu.experiments.api.stages import ProgressDisplay
@@ -30,6 +29,7 @@ from sengu.experiments.commands.board.year import (
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.review.differences import list_differences
 from sengu.experiments.commands.review.question import review
+from sengu.experiments.estimate.annual.sources import list_sources
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.fixes.advice import plan_changes
@@ -45,8 +45,8 @@ from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.spec.site_kinds import KINDS
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.commands.board.state import BoardState
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec
 

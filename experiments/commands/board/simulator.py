@@ -13,11 +13,11 @@ from concurrent.futures import CancelledError, Future
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
-from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.commands.faults.answer import TRIALS
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.fmea.trials.survey import TrialBatch
 from sengu.experiments.simulation.maps import MapInOrder
-from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.workers.pool import (
     InlineExecutor,
     WorkerPool,

@@ -9,10 +9,17 @@ from collections import defaultdict
 from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.experiments.annual.amounts import write_mean
 from sengu.experiments.api.annual_table import format_rate_range
-from sengu.experiments.conclusion.facts import describe_difference
-from sengu.experiments.decisions.recommendation import recommend
+from sengu.experiments.estimate.analysis.assumed_rates import (
+    describe_mistakes,
+    describe_targets,
+    format_frequency,
+    mtbf_path,
+)
+from sengu.experiments.estimate.analysis.model_estimates import ModelEstimates
+from sengu.experiments.estimate.annual.amounts import write_mean
+from sengu.experiments.estimate.conclusion.facts import describe_difference
+from sengu.experiments.estimate.decisions.recommendation import recommend
 from sengu.experiments.fixes.steps.step import list_paid_hosts
 from sengu.experiments.results.estimate_text import write_probability
 from sengu.experiments.results.formatting import (
@@ -26,18 +33,11 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
 )
-from sengu.experiments.study.analysis.assumed_rates import (
-    describe_mistakes,
-    describe_targets,
-    format_frequency,
-    mtbf_path,
-)
-from sengu.experiments.study.analysis.model_estimates import ModelEstimates
 from sengu.sim.clock import parse_duration, to_seconds
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.api.prices import Prices
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec
 

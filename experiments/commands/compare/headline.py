@@ -11,10 +11,10 @@ from sengu.experiments.api.year_table import describe_intervals, read_summary, y
 if TYPE_CHECKING:
     from rich.table import Table
 
-    from sengu.experiments.conclusion.record import Choice
-    from sengu.experiments.conclusion.text import Statement
+    from sengu.experiments.estimate.analysis.paired_comparison import Ranking
+    from sengu.experiments.estimate.conclusion.record import Choice
+    from sengu.experiments.estimate.conclusion.text import Statement
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.paired_comparison import Ranking
 
 
 def format_comparison(

@@ -10,12 +10,12 @@ from sengu.experiments.api.progress import emit, show_phase
 from sengu.experiments.api.stages import ProgressDisplay
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
+from sengu.experiments.estimate.losses import Losses
 from sengu.experiments.fixes.assessment import assess_faults
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.tables.comparison import list_differing_lines, warn_of_threshold
 from sengu.experiments.fmea.tables.outcome_rows import DesignTrials
 from sengu.experiments.fmea.tables.outcome_table import tabulate_outcomes
-from sengu.experiments.study.losses import Losses
 from sengu.experiments.workers.worker_map import worker_map
 
 if TYPE_CHECKING:

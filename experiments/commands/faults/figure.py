@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.decisions.materiality import MANY_WRITES
+from sengu.experiments.estimate.decisions.materiality import MANY_WRITES
 from sengu.experiments.figures.labels import choose_title, ensure_height, set_footnote, set_heading
 from sengu.experiments.figures.palette import (
     AT_RISK,

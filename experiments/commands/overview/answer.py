@@ -36,8 +36,8 @@ from sengu.experiments.config_files.inputs.reports import (
     format_finding_lines,
 )
 from sengu.experiments.config_files.programs.application.path_rules import LOOSE_END_RULES
+from sengu.experiments.estimate.size_limit import refuse_large_design
 from sengu.experiments.spec.errors import SpecError
-from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.models.base.local_shell import quote
 
 if TYPE_CHECKING:

@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from sengu.experiments.annual.amounts import write_downtime
+from sengu.experiments.estimate.analysis.guessed_rates import qualify_rates
+from sengu.experiments.estimate.annual.amounts import write_downtime
 from sengu.experiments.fmea.tables.annual_rows import format_rate_range
 from sengu.experiments.fmea.verdict.verdict import is_partly_invented
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import write_probability
 from sengu.experiments.results.metrics import DOWNTIME
-from sengu.experiments.study.analysis.guessed_rates import qualify_rates
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.api.designs import Profile
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.fixes.plan import Plan
     from sengu.experiments.fmea.verdict.verdict import DesignVerdict
 

@@ -5,12 +5,13 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
-from sengu.experiments.annual.estimate import YearlyTotal
-from sengu.experiments.annual.incident_rows import FaultPair, IncidentRow
-from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.commands.faults.search.preview import Preview
 from sengu.experiments.config_files.base.instructions import Step
 from sengu.experiments.config_files.blocking_errors import BlockingError
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.annual.incident_rows import FaultPair, IncidentRow
+from sengu.experiments.estimate.annual.sources import IncidentSource
+from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.fixes.cached_plan import PLAN_RECORDS, restore_effect
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.text.before_after import FaultEffect, Outlook
@@ -20,7 +21,6 @@ from sengu.experiments.fmea.incidents.harm_groups import Extent, HarmGroup
 from sengu.experiments.fmea.incidents.incident_causes import IncidentCause
 from sengu.experiments.fmea.tables.outcome_table import OutcomeTable
 from sengu.experiments.fmea.verdict.verdict import DesignVerdict
-from sengu.experiments.study.annual_study import estimate_year
 from sengu.sim.distributions import (
     Counted,
     Empirical,

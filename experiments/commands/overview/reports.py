@@ -18,7 +18,13 @@ from sengu.experiments.api.year_table import read_year, year_table
 from sengu.experiments.commands.overview import brief_remarks
 from sengu.experiments.commands.overview.brief_chain import format_chain
 from sengu.experiments.commands.overview.violations import format_headlines
-from sengu.experiments.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.estimate.analysis.assumed_rates import (
+    describe_mistakes,
+    describe_profile_guess,
+    describe_profile_mismatch,
+)
+from sengu.experiments.estimate.analysis.guessed_rates import describe_guessed_rates
+from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fixes.text.before_after import Outlook
 from sengu.experiments.fixes.text.brief_changes import format_advice
 from sengu.experiments.fixes.text.brief_findings import format_brief_findings
@@ -31,20 +37,14 @@ from sengu.experiments.fmea.tables.fault_table import format_all
 from sengu.experiments.fmea.tables.findings_text import format_findings
 from sengu.experiments.fmea.tables.source_table import format_sources
 from sengu.experiments.results.formatting import format_percent
-from sengu.experiments.study.analysis.assumed_rates import (
-    describe_mistakes,
-    describe_profile_guess,
-    describe_profile_mismatch,
-)
-from sengu.experiments.study.analysis.guessed_rates import describe_guessed_rates
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.api.designs import Design, Profile
     from sengu.experiments.api.progress import Part
     from sengu.experiments.commands.faults.search.preview import Preview
     from sengu.experiments.commands.overview.records import RatedAssessment
     from sengu.experiments.config_files.base.findings import Finding as Violation
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.fixes.plan import Plan
     from sengu.experiments.fixes.text.before_after import BeforeAfter
     from sengu.experiments.fmea.findings.finding import Finding

@@ -9,7 +9,6 @@ from functools import cached_property, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.answer import ExitStatus
 from sengu.experiments.api.arguments import read_workers, report_write_errors
 from sengu.experiments.api.cache_keys import describe_arguments
@@ -50,6 +49,9 @@ from sengu.experiments.commands.overview.saving import list_warning_comments
 from sengu.experiments.commands.overview.violations import format_blocking_errors
 from sengu.experiments.config_files.base.findings import Finding as Violation
 from sengu.experiments.config_files.blocking_errors import find_design_errors
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.annual_study import estimate_year
+from sengu.experiments.estimate.size_limit import refuse_large_design
 from sengu.experiments.fixes.advice import add_details, plan_changes
 from sengu.experiments.fixes.assessment import DesignAssessment, assess_design
 from sengu.experiments.fixes.plan import SEARCH_STAGES, Plan
@@ -58,8 +60,6 @@ from sengu.experiments.fixes.text.brief_changes import list_steps_so_far
 from sengu.experiments.fixes.text.report import format_lines
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.phrases import pluralise
-from sengu.experiments.study.annual_study import estimate_year
-from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.models.base.local_shell import join
 from sengu.models.script.code import available_files, format_script_args
 
@@ -123,7 +123,7 @@ class FirstLook:
         ``can_save`` says whether the same command would accept ``--save``.
         """
         from sengu.experiments.api.planning import StudyRequest, build_study
-        from sengu.experiments.study.frequent_faults import describe_frequent_faults
+        from sengu.experiments.estimate.frequent_faults import describe_frequent_faults
 
         refuse_large_design(self._design.name, self._design.spec)
         (point,) = build_study(self._design, self._profile, StudyRequest(years=1)).points

@@ -13,11 +13,11 @@ from sengu.experiments.api.studies import add_outages, open_years
 from sengu.experiments.commands.run.figure_options import check_options
 from sengu.experiments.commands.run.figures import KINDS, OF_CHOICES, OF_WHOLE_YEARS, draw_figure
 from sengu.experiments.errors import StudyRefused
+from sengu.experiments.estimate.annual_tables import estimate_study
+from sengu.experiments.estimate.context import read_context
+from sengu.experiments.estimate.result import StudyResult
 from sengu.experiments.figures.picture import NotDrawable, make_target, save
 from sengu.experiments.figures.plot_options import PlotOptions
-from sengu.experiments.study.annual_tables import estimate_study
-from sengu.experiments.study.context import read_context
-from sengu.experiments.study.result import StudyResult
 from sengu.experiments.study.storage import read_document
 from sengu.sim.suggestions import did_you_mean
 

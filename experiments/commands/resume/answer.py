@@ -28,9 +28,9 @@ from sengu.experiments.commands.run.promises import (
     derive_slo_exit_code,
 )
 from sengu.experiments.commands.sweep.answer import Sweep
-from sengu.experiments.study.context import read_context, save_context
+from sengu.experiments.estimate.context import read_context, save_context
+from sengu.experiments.estimate.result import PlannedYears, StudyResult
 from sengu.experiments.study.execution import Execution, end_study
-from sengu.experiments.study.result import PlannedYears, StudyResult
 from sengu.experiments.study.spec_json import read_swept_values, study_from_document
 from sengu.experiments.study.storage import (
     count_failed_runs,

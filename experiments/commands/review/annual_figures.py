@@ -19,9 +19,9 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.wording import formatter_for
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.api.prices import Prices
     from sengu.experiments.commands.review.review import Review
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.results.formatting import Formatter
     from sengu.experiments.results.statistics.interval import Interval
 

@@ -14,13 +14,13 @@ from sengu.experiments.api.studies import derive_exit_status
 from sengu.experiments.commands.review.appendix import render_images
 from sengu.experiments.commands.review.page import render_page
 from sengu.experiments.commands.review.review import Review, add_changes
-from sengu.experiments.phrases import pluralise
-from sengu.experiments.results.atomic_write import atomic_write, is_special_file
-from sengu.experiments.results.seal import add_seal
-from sengu.experiments.study.analysis.assumed_rates import (
+from sengu.experiments.estimate.analysis.assumed_rates import (
     describe_profile_guess,
     describe_profile_mismatch,
 )
+from sengu.experiments.phrases import pluralise
+from sengu.experiments.results.atomic_write import atomic_write, is_special_file
+from sengu.experiments.results.seal import add_seal
 
 if TYPE_CHECKING:
     from rich.table import Table

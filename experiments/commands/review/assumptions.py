@@ -8,7 +8,18 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.api.annual_table import describe_method, format_rate_range
 from sengu.experiments.api.latent_faults import describe_latent_faults
 from sengu.experiments.commands.review.avoided_findings import list_avoided_findings
-from sengu.experiments.decisions.materiality import MANY_WRITES
+from sengu.experiments.estimate.analysis.assumed_rates import (
+    TARGET_LABELS,
+    describe_assumed_sites,
+    describe_mistakes,
+)
+from sengu.experiments.estimate.analysis.first_year import (
+    describe_data_loss,
+    describe_escalation,
+    describe_first_year,
+)
+from sengu.experiments.estimate.analysis.model_limits import describe_wide_risk
+from sengu.experiments.estimate.decisions.materiality import MANY_WRITES
 from sengu.experiments.fmea.differences.changes import FEW_WRITES
 from sengu.experiments.fmea.trials.clauses import describe_effect, describe_fault
 from sengu.experiments.fmea.trials.rates import FaultRates
@@ -26,22 +37,11 @@ from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.simulation.world.unmodelled import describe_unmodelled_faults
 from sengu.experiments.spec.provenance import Provenance, find_provenance
-from sengu.experiments.study.analysis.assumed_rates import (
-    TARGET_LABELS,
-    describe_assumed_sites,
-    describe_mistakes,
-)
-from sengu.experiments.study.analysis.first_year import (
-    describe_data_loss,
-    describe_escalation,
-    describe_first_year,
-)
-from sengu.experiments.study.analysis.model_limits import describe_wide_risk
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.commands.review.review import Review
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.fmea.trials.survey import FaultOutcome
     from sengu.experiments.spec.profile import FaultSpec, PeopleSpec, ProfileSpec
     from sengu.sim.distributions import Distribution

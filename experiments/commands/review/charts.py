@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.figures.palette import DESIGNS
 from sengu.experiments.figures.ticks import log_tick_values
 from sengu.experiments.fmea.findings.finding import Finding
@@ -34,8 +34,8 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.wording import cause_label, formatter_for
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.commands.review.review import Review
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.results.statistics.interval import Interval
 
 WIDTH, HEIGHT = 480, 215

@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.commands.review.avoided_findings import list_avoided_findings
-from sengu.experiments.conclusion.difference_sources import explain_differences
-from sengu.experiments.conclusion.headline import state_conclusion
-from sengu.experiments.conclusion.names import Names
-from sengu.experiments.conclusion.text import word_choice
+from sengu.experiments.estimate.conclusion.difference_sources import explain_differences
+from sengu.experiments.estimate.conclusion.headline import state_conclusion
+from sengu.experiments.estimate.conclusion.names import Names
+from sengu.experiments.estimate.conclusion.text import word_choice
 from sengu.experiments.phrases import QUOTED, join_words
 
 if TYPE_CHECKING:

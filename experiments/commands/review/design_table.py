@@ -14,7 +14,8 @@ from sengu.experiments.commands.review.annual_figures import (
     loses_many_writes,
     measure,
 )
-from sengu.experiments.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.estimate.analysis.promise import format_exact_percent
+from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fixes.steps.step import list_paid_hosts
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -23,7 +24,6 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
-from sengu.experiments.study.analysis.promise import format_exact_percent
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review

@@ -32,6 +32,10 @@ from sengu.experiments.commands.review.year_table import build_year_table, list_
 from sengu.experiments.config_files.blocking_errors import (
     format_condition,
 )
+from sengu.experiments.estimate.analysis.assumed_rates import (
+    describe_frequency,
+    describe_profile_guess,
+)
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
@@ -43,10 +47,6 @@ from sengu.experiments.fmea.tables.replay_commands import finding_command
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_odds, format_seconds
 from sengu.experiments.results.wrapping import keep_units_attached
-from sengu.experiments.study.analysis.assumed_rates import (
-    describe_frequency,
-    describe_profile_guess,
-)
 from sengu.experiments.version import program_version, source_digest
 from sengu.models.base import local_shell
 

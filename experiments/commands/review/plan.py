@@ -21,13 +21,13 @@ from sengu.experiments.api.prices import NO_PRICES, Prices
 from sengu.experiments.api.profile_choice import choose_profile_name
 from sengu.experiments.api.progress import Notes
 from sengu.experiments.commands.run.promises import SloRequest
+from sengu.experiments.estimate.analysis.promise import AT_MOST
+from sengu.experiments.estimate.size_limit import refuse_large_design
 from sengu.experiments.fmea.tables.replay_commands import design_arguments
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.spec.catalogue import split_overrides
-from sengu.experiments.study.analysis.promise import AT_MOST
 from sengu.experiments.study.decision import DEFAULT_MARGIN
 from sengu.experiments.study.plan import DEFAULT_YEARS
-from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.models.base import local_shell
 from sengu.models.script.blocks import format_script_options
 

@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from sengu.experiments.api.added_targets import extend_profile
 from sengu.experiments.api.designs import Design, get_display_title
-from sengu.experiments.api.profile_targets import fit_profile
 from sengu.experiments.api.progress import print_status, show_phase, show_status
 from sengu.experiments.api.stages import ProgressDisplay
 from sengu.experiments.api.studies import simulate_study
@@ -21,9 +20,15 @@ from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.faults.search.preview import Preview, preview
 from sengu.experiments.commands.review.gains import select_milestones
 from sengu.experiments.commands.run.answer import Results
-from sengu.experiments.conclusion.judging import conclude
-from sengu.experiments.conclusion.record import Conclusion
-from sengu.experiments.decisions.recommendation import Recommendation
+from sengu.experiments.estimate.analysis.model_estimates import ModelEstimates
+from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
+from sengu.experiments.estimate.annual_study import estimate_year
+from sengu.experiments.estimate.conclusion.judging import conclude
+from sengu.experiments.estimate.conclusion.record import Conclusion
+from sengu.experiments.estimate.context import StudyContext
+from sengu.experiments.estimate.decisions.recommendation import Recommendation
+from sengu.experiments.estimate.failover_outages import FailoverOutages
+from sengu.experiments.estimate.profile_targets import fit_profile
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
 from sengu.experiments.fixes.advice import add_details, plan_changes
 from sengu.experiments.fixes.assessment import assess_design, assess_faults
@@ -40,26 +45,21 @@ from sengu.experiments.fmea.verdict.verdict import DesignVerdict
 from sengu.experiments.results.metrics import WEIGHTED_HARM
 from sengu.experiments.simulation.maps import map_nested
 from sengu.experiments.simulation.trials.trial import TrialConfig
-from sengu.experiments.study.analysis.model_estimates import ModelEstimates
-from sengu.experiments.study.analysis.sweep.changes import SweptPoints
-from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.study.claiming import claim_directory
-from sengu.experiments.study.context import StudyContext
-from sengu.experiments.study.failover_outages import FailoverOutages
 from sengu.experiments.study.plan import DEFAULT_YEARS
 from sengu.experiments.workers.worker_map import worker_map
 from sengu.sim.clock import parse_duration, to_seconds
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.commands.review.plan import PagePlan
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.result import StudyResult
     from sengu.experiments.fmea.trials.survey import FaultOutcome
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.simulation.maps import MapInOrder
     from sengu.experiments.simulation.world.service_state import AvailabilityClass
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.experiments.study.execution import Execution
-    from sengu.experiments.study.result import StudyResult
     from sengu.models.assembly.design.design import DesignSpec
 
 Key = TypeVar("Key")

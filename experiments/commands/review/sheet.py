@@ -8,10 +8,11 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from markupsafe import Markup
 
-from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.commands.review.gains import AnnualChange, list_annual_changes
 from sengu.experiments.commands.review.step_table import name_steps
 from sengu.experiments.commands.review.verdict import describe_slo, summarise_design
+from sengu.experiments.estimate.analysis.annual_slo import estimate_slo
+from sengu.experiments.estimate.annual.distribution import DrawnYears
 from sengu.experiments.figures.drawings.drawing import (
     Drawing,
     build_arrows,
@@ -25,7 +26,6 @@ from sengu.experiments.fixes.text.proposals import POWER_CONTROL, count_purchase
 from sengu.experiments.phrases import capitalise_first, join_first, join_words, pluralise
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
-from sengu.experiments.study.analysis.annual_slo import estimate_slo
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.annual.amounts import format_mean, write_downtime
 from sengu.experiments.commands.compare.commits import describe_commit_latency
-from sengu.experiments.decisions.materiality import MANY_WRITES
+from sengu.experiments.estimate.analysis.first_year import list_erased_stores
+from sengu.experiments.estimate.analysis.promise import error_budget_s, format_exact_percent
+from sengu.experiments.estimate.annual.amounts import format_mean, write_downtime
+from sengu.experiments.estimate.decisions.materiality import MANY_WRITES
 from sengu.experiments.fmea.verdict.survival_wording import MAX_NAMED
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import (
@@ -17,13 +19,11 @@ from sengu.experiments.results.formatting import (
 )
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.results.wording import cause_label
-from sengu.experiments.study.analysis.first_year import list_erased_stores
-from sengu.experiments.study.analysis.promise import error_budget_s, format_exact_percent
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.commands.review.review import Review
-    from sengu.experiments.study.analysis.promise import Promise
+    from sengu.experiments.estimate.analysis.promise import Promise
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
 
 _NOTABLE_RISK: Final = 0.01
 """Heuristic: the split-brain risk from which the summary names it."""

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.annual.harm import NEGLIGIBLE
 from sengu.experiments.api.year_table import read_year
 from sengu.experiments.commands.review.annual_figures import build_bad_year, describe_yearly_cost
+from sengu.experiments.estimate.analysis.guessed_rates import qualify_rates
+from sengu.experiments.estimate.annual.harm import NEGLIGIBLE
 from sengu.experiments.fixes.effects.before_purchase import SHOWN_HARMS, judge_change
 from sengu.experiments.fixes.steps.step import list_paid_hosts
 from sengu.experiments.fixes.text.brief_findings import name_findings
@@ -21,12 +22,11 @@ from sengu.experiments.fmea.tables.outcome_table import CHANGED, NOW
 from sengu.experiments.results.estimate_text import EstimateText
 from sengu.experiments.results.formatting import format_availability, format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WORST_YEAR
-from sengu.experiments.study.analysis.guessed_rates import qualify_rates
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
     from sengu.experiments.commands.review.review import Review
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.models.assembly.design.design import DesignSpec
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.estimate.analysis.breakdown import split_metric
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     HARM,
@@ -13,12 +14,11 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
 )
 from sengu.experiments.results.wording import STAGES, cause_label
-from sengu.experiments.study.analysis.breakdown import split_metric
 
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sengu.experiments.study.analysis.annual_estimates import AnnualEstimates
+    from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
 
 _DOWNTIME_COLUMN: Final = DOWNTIME.number
 

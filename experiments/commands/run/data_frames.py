@@ -6,21 +6,21 @@ from collections.abc import Mapping, Sequence
 from operator import itemgetter
 from typing import TYPE_CHECKING
 
-from sengu.experiments.annual.harm import DOWN, LOST, SPLIT
-from sengu.experiments.results.tables import Tables
-from sengu.experiments.study.analysis.periods import PERIODS
-from sengu.experiments.study.analysis.sweep.grid import (
+from sengu.experiments.estimate.analysis.periods import PERIODS
+from sengu.experiments.estimate.analysis.sweep.grid import (
     parse_durations_s,
     parse_numeric_values,
 )
-from sengu.experiments.study.analysis.sweep.metrics import WRITE_OUTAGE
+from sengu.experiments.estimate.analysis.sweep.metrics import WRITE_OUTAGE
+from sengu.experiments.estimate.annual.harm import DOWN, LOST, SPLIT
+from sengu.experiments.results.tables import Tables
 
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.failover_outages import FailoverOutages
     from sengu.experiments.results.summary import Point
-    from sengu.experiments.study.failover_outages import FailoverOutages
 
 SweptValues = Mapping[str, Mapping[str, str]]
 """The values of each point of a sweep, by its name; empty for any other study."""

@@ -10,10 +10,10 @@ from sengu.experiments.api.arguments import read_choice
 if TYPE_CHECKING:
     import pandas as pd
 
+    from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
     from sengu.experiments.results.metrics import Metric
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary, Point
-    from sengu.experiments.study.analysis.sweep.changes import SweptPoints
 
 _NUMBERS: Final = ("difference", "difference_low", "difference_high")
 

@@ -19,7 +19,22 @@ from sengu.experiments.commands.run.metric_names import (
     require_stores,
     split_metrics,
 )
-from sengu.experiments.conclusion.facts import describe_total_risk
+from sengu.experiments.estimate.analysis.comparison_table import confidence_levels
+from sengu.experiments.estimate.analysis.loads import measure_balances
+from sengu.experiments.estimate.analysis.paired_comparison import Ranking
+from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
+from sengu.experiments.estimate.analysis.sweep.grid import parse_numeric_values
+from sengu.experiments.estimate.analysis.sweep.judging import judge_sweep
+from sengu.experiments.estimate.analysis.sweep.labels import collect_values
+from sengu.experiments.estimate.analysis.sweep.metrics import (
+    FAILOVER_OUTAGE,
+    LOAD_METRICS,
+    SWEPT,
+    WRITE_OUTAGE,
+    define_metrics,
+)
+from sengu.experiments.estimate.conclusion.facts import describe_total_risk
+from sengu.experiments.estimate.failover_outages import measure_failover_outages
 from sengu.experiments.figures.alternatives import Alternatives, select_points
 from sengu.experiments.figures.captions import Captions
 from sengu.experiments.figures.cause_names import name_causes
@@ -48,22 +63,7 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.results.statistics.interval import NONE_SEEN
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.study.analysis.comparison_table import confidence_levels
-from sengu.experiments.study.analysis.loads import measure_balances
-from sengu.experiments.study.analysis.paired_comparison import Ranking
-from sengu.experiments.study.analysis.sweep.changes import SweptPoints
-from sengu.experiments.study.analysis.sweep.grid import parse_numeric_values
-from sengu.experiments.study.analysis.sweep.judging import judge_sweep
-from sengu.experiments.study.analysis.sweep.labels import collect_values
-from sengu.experiments.study.analysis.sweep.metrics import (
-    FAILOVER_OUTAGE,
-    LOAD_METRICS,
-    SWEPT,
-    WRITE_OUTAGE,
-    define_metrics,
-)
 from sengu.experiments.study.decision import Decision
-from sengu.experiments.study.failover_outages import measure_failover_outages
 from sengu.experiments.study.precision import PRECISION_ESTIMATORS, Precision
 from sengu.experiments.study.rare_causes import account_for_rare_causes
 
@@ -71,8 +71,8 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.figure import Figure
 
+    from sengu.experiments.estimate.result import StudyResult
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.result import StudyResult
 
 METRICS: Final[Mapping[str, Mapping[str, str]]] = {
     "curve": {metric.word: metric.number for metric in SWEPT},
@@ -287,8 +287,8 @@ def _draw_ccdf(study: StoredStudy, target: PlotTarget) -> Axes:
 
 
 def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
+    from sengu.experiments.estimate.analysis.breakdown import split_metric
     from sengu.experiments.figures.waterfall import By, plot_waterfall
-    from sengu.experiments.study.analysis.breakdown import split_metric
 
     by = cast("By", read_choice("by", study.choice.by or "cause", ("stage", "cause")))
     metric = _resolve_harm(study, "waterfall")
@@ -496,8 +496,8 @@ def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
 
 
 def _draw_paired(study: StoredStudy, target: PlotTarget) -> Axes:
+    from sengu.experiments.estimate.analysis.verdict import verdicts
     from sengu.experiments.figures.paired import plot_paired
-    from sengu.experiments.study.analysis.verdict import verdicts
 
     metric = _resolve_harm(study, "paired")
     study.require_single_profile()
@@ -584,8 +584,8 @@ def _draw_load(study: StoredStudy, target: PlotTarget) -> Axes:
 
 
 def _draw_tornado(study: StoredStudy, target: PlotTarget) -> Axes:
+    from sengu.experiments.estimate.analysis.one_at_a_time import effects_to_frame, load_effects
     from sengu.experiments.figures.tornado import plot_tornado
-    from sengu.experiments.study.analysis.one_at_a_time import effects_to_frame, load_effects
 
     table = study.result.effects
     try:

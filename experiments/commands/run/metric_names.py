@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Sequence
 
 from sengu.experiments.api.arguments import ArgumentError, read_choice
+from sengu.experiments.estimate.analysis.sweep.metrics import SWEPT
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.metrics import (
@@ -13,7 +14,6 @@ from sengu.experiments.results.metrics import (
     Metric,
 )
 from sengu.experiments.results.wording import METRICS
-from sengu.experiments.study.analysis.sweep.metrics import SWEPT
 from sengu.models.base.spec.quantities import printable
 
 

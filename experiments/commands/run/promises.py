@@ -9,12 +9,16 @@ from typing import TYPE_CHECKING, Final, NamedTuple, cast
 from sengu.experiments.api.arguments import ArgumentError, ArgumentTypeError
 from sengu.experiments.api.display import Renderable
 from sengu.experiments.commands.run.data_frames import SweptValues, add_swept_columns
+from sengu.experiments.estimate.analysis.promise import (
+    Promise,
+    error_budget_s,
+    format_exact_percent,
+)
 from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.trials.fault_row import fault_row
 from sengu.experiments.fmea.trials.survey import survey_faults
 from sengu.experiments.results.formatting import format_elapsed
-from sengu.experiments.study.analysis.promise import Promise, error_budget_s, format_exact_percent
 
 if TYPE_CHECKING:
     import pandas as pd

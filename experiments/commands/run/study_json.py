@@ -14,9 +14,9 @@ from sengu.experiments.study.storage import read_json_object
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.run.differences import Difference
+    from sengu.experiments.estimate.analysis.promise import Promise
+    from sengu.experiments.estimate.result import StudyResult
     from sengu.experiments.results.summary import DesignSummary, Point
-    from sengu.experiments.study.analysis.promise import Promise
-    from sengu.experiments.study.result import StudyResult
 
 
 def read_provenance(result: StudyResult) -> dict[str, Any]:

@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Final, cast
 
 import numpy as np
 
-from sengu.experiments.annual.harm import Floats
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
 from sengu.experiments.api.arguments import (
@@ -24,6 +23,23 @@ from sengu.experiments.api.planning import StudyRequest, build_varied_study, rea
 from sengu.experiments.api.progress import Notes
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.run.answer import Results, guess_profile
+from sengu.experiments.estimate.analysis.assumed_rates import describe_mistakes
+from sengu.experiments.estimate.analysis.global_sensitivity import (
+    MIN_BLOCKS,
+    Method,
+    NotInstalled,
+    analyse,
+    sample,
+)
+from sengu.experiments.estimate.analysis.one_at_a_time import (
+    MEASURES,
+    build_tornado_points,
+    effects,
+    effects_to_frame,
+    save_effects,
+)
+from sengu.experiments.estimate.analysis.ranges import Range, range_of
+from sengu.experiments.estimate.annual.harm import Floats
 from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.metrics import DOWNTIME, Metric, to_word
@@ -33,22 +49,6 @@ from sengu.experiments.results.number_table import (
     number_cell,
     number_table,
 )
-from sengu.experiments.study.analysis.assumed_rates import describe_mistakes
-from sengu.experiments.study.analysis.global_sensitivity import (
-    MIN_BLOCKS,
-    Method,
-    NotInstalled,
-    analyse,
-    sample,
-)
-from sengu.experiments.study.analysis.one_at_a_time import (
-    MEASURES,
-    build_tornado_points,
-    effects,
-    effects_to_frame,
-    save_effects,
-)
-from sengu.experiments.study.analysis.ranges import Range, range_of
 from sengu.experiments.study.execution import Execution
 
 if TYPE_CHECKING:
@@ -56,9 +56,9 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from rich.table import Table
 
+    from sengu.experiments.estimate.analysis.one_at_a_time import Effect
     from sengu.experiments.figures.picture import Picture
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.one_at_a_time import Effect
 
 ONE_AT_A_TIME: Final = "one-at-a-time"
 METHODS: Final = (ONE_AT_A_TIME, "morris", "sobol")

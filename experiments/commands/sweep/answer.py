@@ -29,33 +29,33 @@ from sengu.experiments.commands.sweep.tables import (
     render_differences,
     render_levels,
 )
-from sengu.experiments.conclusion.facts import describe_fatal_hosts
-from sengu.experiments.conclusion.names import Names
-from sengu.experiments.conclusion.text import word_conclusion
-from sengu.experiments.figures.plot_options import PlotOptions, join_metrics
-from sengu.experiments.phrases import pluralise
-from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
-from sengu.experiments.spec.catalogue import read_path
-from sengu.experiments.study.analysis.assumed_rates import describe_mistakes
-from sengu.experiments.study.analysis.loads import (
+from sengu.experiments.estimate.analysis.assumed_rates import describe_mistakes
+from sengu.experiments.estimate.analysis.loads import (
     has_uneven_loads,
     is_load_notable,
     read_balances,
     render_balances,
 )
-from sengu.experiments.study.analysis.stages import describe_stuck_clients
-from sengu.experiments.study.analysis.sweep.grid import (
+from sengu.experiments.estimate.analysis.stages import describe_stuck_clients
+from sengu.experiments.estimate.analysis.sweep.grid import (
     combinations,
     label,
     name_parameters,
 )
-from sengu.experiments.study.analysis.sweep.metrics import (
+from sengu.experiments.estimate.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     LOAD_METRICS,
 )
-from sengu.experiments.study.analysis.sweep.no_effect import describe_ineffective
-from sengu.experiments.study.analysis.sweep.record import SweepRecord
-from sengu.experiments.study.context import StudyContext
+from sengu.experiments.estimate.analysis.sweep.no_effect import describe_ineffective
+from sengu.experiments.estimate.analysis.sweep.record import SweepRecord
+from sengu.experiments.estimate.conclusion.facts import describe_fatal_hosts
+from sengu.experiments.estimate.conclusion.names import Names
+from sengu.experiments.estimate.conclusion.text import word_conclusion
+from sengu.experiments.estimate.context import StudyContext
+from sengu.experiments.figures.plot_options import PlotOptions, join_metrics
+from sengu.experiments.phrases import pluralise
+from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
+from sengu.experiments.spec.catalogue import read_path
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.plan import Study
 from sengu.models.base.override import parse_override

@@ -15,8 +15,8 @@ from sengu.sim.distributions import Exponential, Weibull
 from sengu.sim.distributions.text import describe_shape
 
 if TYPE_CHECKING:
+    from sengu.experiments.estimate.analysis.sweep.grid import Variation
     from sengu.experiments.spec.profile import ProfileSpec
-    from sengu.experiments.study.analysis.sweep.grid import Variation
     from sengu.models.assembly.design.design import DesignSpec
     from sengu.sim.distributions import Distribution
 

@@ -6,14 +6,8 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.commands.sweep.tables import format_missing
-from sengu.experiments.phrases import capitalise_first, join_words
-from sengu.experiments.results.block_table import BlockTable
-from sengu.experiments.results.estimate_text import is_unseen
-from sengu.experiments.results.formatting import format_seconds
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WORST_YEAR, Metric
-from sengu.experiments.results.number_table import MAX_ROWS_WITH_INTERVALS
-from sengu.experiments.study.analysis.sweep.labels import HYPOTHETICAL, format_values
-from sengu.experiments.study.analysis.sweep.metrics import (
+from sengu.experiments.estimate.analysis.sweep.labels import HYPOTHETICAL, format_values
+from sengu.experiments.estimate.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     OVERLOAD,
     TRIAL_METRICS,
@@ -22,14 +16,20 @@ from sengu.experiments.study.analysis.sweep.metrics import (
     describe_slow_trials,
     name_briefly,
 )
-from sengu.experiments.study.analysis.sweep.record import FOUR_HARMS
+from sengu.experiments.estimate.analysis.sweep.record import FOUR_HARMS
+from sengu.experiments.phrases import capitalise_first, join_words
+from sengu.experiments.results.block_table import BlockTable
+from sengu.experiments.results.estimate_text import is_unseen
+from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WORST_YEAR, Metric
+from sengu.experiments.results.number_table import MAX_ROWS_WITH_INTERVALS
 
 if TYPE_CHECKING:
     from rich.table import Table
 
+    from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
+    from sengu.experiments.estimate.analysis.sweep.record import SweepPoint, SweepRecord
     from sengu.experiments.results.amounts import AmountFormat
-    from sengu.experiments.study.analysis.sweep.changes import SweptPoints
-    from sengu.experiments.study.analysis.sweep.record import SweepPoint, SweepRecord
 
 _MAX_HEADING: Final = 12
 """Heuristic: a parameter with a longer name stands above the table, and not in its heading."""

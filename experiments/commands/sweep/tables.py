@@ -8,13 +8,12 @@ from functools import partial
 from math import isclose
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.phrases import join_words
-from sengu.experiments.results.estimate_text import is_unseen, write_probability
-from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK, WORST_YEAR, Metric
-from sengu.experiments.results.number_table import fit_number_table, stacked_cell
-from sengu.experiments.results.scale import Scale
-from sengu.experiments.study.analysis.sweep.labels import HYPOTHETICAL, format_values, quote_label
-from sengu.experiments.study.analysis.sweep.metrics import (
+from sengu.experiments.estimate.analysis.sweep.labels import (
+    HYPOTHETICAL,
+    format_values,
+    quote_label,
+)
+from sengu.experiments.estimate.analysis.sweep.metrics import (
     FAILOVER_LIMIT,
     FAILOVER_OUTAGE,
     LOAD_METRICS,
@@ -25,12 +24,17 @@ from sengu.experiments.study.analysis.sweep.metrics import (
     name_with_unit,
     to_display,
 )
+from sengu.experiments.phrases import join_words
+from sengu.experiments.results.estimate_text import is_unseen, write_probability
+from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK, WORST_YEAR, Metric
+from sengu.experiments.results.number_table import fit_number_table, stacked_cell
+from sengu.experiments.results.scale import Scale
 
 if TYPE_CHECKING:
     from rich.table import Table
 
+    from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
     from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.analysis.sweep.changes import SweptPoints
 
 MAIN_METRICS: Final = (*HARM, SPLIT_BRAIN_RISK)
 """The metrics that have a column whether or not they change."""

@@ -61,6 +61,9 @@ from sengu.experiments.commands.tune.wording import (
 )
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.base.instructions import Step
+from sengu.experiments.estimate.analysis.assumed_rates import describe_mistakes, describe_rates
+from sengu.experiments.estimate.analysis.sweep.grid import read_variation
+from sengu.experiments.estimate.size_limit import refuse_large_design
 from sengu.experiments.fixes.text.report import indent_steps
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -70,9 +73,6 @@ from sengu.experiments.results.metrics import (
     Metric,
 )
 from sengu.experiments.spec.errors import SpecError
-from sengu.experiments.study.analysis.assumed_rates import describe_mistakes, describe_rates
-from sengu.experiments.study.analysis.sweep.grid import read_variation
-from sengu.experiments.study.size_limit import refuse_large_design
 from sengu.experiments.workers.worker_map import worker_map
 from sengu.models.base.local_shell import quote
 from sengu.models.base.spec.quantities import format_value

@@ -9,14 +9,14 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.commands.tune.choices import BEST, CURRENT
 from sengu.experiments.commands.tune.measuring import Measured
 from sengu.experiments.commands.tune.wording import lasts_until_repair
-from sengu.experiments.decisions.materiality import judge_harm
+from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_OUTAGE, STILL_DOWN
+from sengu.experiments.estimate.decisions.materiality import judge_harm
 from sengu.experiments.figures.labels import SECONDARY_TEXT, apply_layout, set_footnote, set_heading
 from sengu.experiments.figures.palette import GREEN, INK, MUTED, WHITE
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style
 from sengu.experiments.results.metrics import FAILOVERS_NEEDLESS
-from sengu.experiments.study.analysis.sweep.metrics import FAILOVER_OUTAGE, STILL_DOWN
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.annual.amounts import format_mean
 from sengu.experiments.api.annual_table import format_estimate, format_rate_range
 from sengu.experiments.commands.tune.choices import BEST, CURRENT, UnreachableRate
 from sengu.experiments.commands.tune.measuring import Measured
 from sengu.experiments.commands.tune.timeouts import TunableOption
 from sengu.experiments.config_files.assembly.instructions import spell_option
+from sengu.experiments.estimate.annual.amounts import format_mean
 from sengu.experiments.fmea.trials.clauses import hosts_of_masters
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_rate, format_seconds

@@ -10,7 +10,7 @@ from sengu.experiments.fmea.analysis import Analysis, analyse
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.fmea.differences.evaluator import FixEvaluator
     from sengu.experiments.fmea.trials.survey import FaultOutcome
 

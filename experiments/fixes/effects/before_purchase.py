@@ -5,8 +5,8 @@ from __future__ import annotations
 from itertools import takewhile
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.annual.amounts import format_mean, write_downtime
-from sengu.experiments.decisions.materiality import judge_harm
+from sengu.experiments.estimate.annual.amounts import format_mean, write_downtime
+from sengu.experiments.estimate.decisions.materiality import judge_harm
 from sengu.experiments.fixes.search.confirmation import estimate_effect
 from sengu.experiments.fixes.steps.step import PlanSteps, get_settings
 from sengu.experiments.phrases import join_words
@@ -20,7 +20,7 @@ from sengu.experiments.results.metrics import (
 )
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
     from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 

@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from sengu.experiments.annual.harm import WEIGHTS_S
+from sengu.experiments.estimate.annual.harm import WEIGHTS_S
 from sengu.experiments.fixes.causes.attribution import MIN_EFFECT
 from sengu.experiments.fixes.causes.finding_trials import reduces, replay_worst
 from sengu.experiments.fixes.effects.rises import select_causes
@@ -25,7 +25,7 @@ from sengu.experiments.fmea.incidents.harm_groups import (
 )
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.fixes.search.sample import Sample
     from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
     from sengu.experiments.fmea.differences.evaluator import FixEvaluator

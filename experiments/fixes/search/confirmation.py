@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from sengu.experiments.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.fixes.search.dropping import measure_marginal_gain_s
 from sengu.experiments.fixes.search.forward_pass import StepSearch
 from sengu.experiments.fixes.search.race import MIN_GAIN_S

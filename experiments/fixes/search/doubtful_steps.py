@@ -6,7 +6,7 @@ changed design: faster detection can turn the brief faults of a new site into fa
 
 from __future__ import annotations
 
-from sengu.experiments.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fixes.search.confirmation import estimate_effect
 from sengu.experiments.fixes.search.forward_pass import StepSearch
 from sengu.experiments.fixes.search.race import MIN_GAIN_S

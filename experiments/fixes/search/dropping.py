@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from sengu.experiments.annual.harm import WEIGHTS_S, Floats
-from sengu.experiments.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.estimate.annual.harm import WEIGHTS_S, Floats
+from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fixes.search.forward_pass import StepSearch
 from sengu.experiments.fixes.search.race import MIN_GAIN_S, select_avoidable
 from sengu.experiments.fixes.search.required_steps import is_needed

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.annual.distribution import DrawnYears
-from sengu.experiments.annual.harm import WEIGHTS_S, Floats
+from sengu.experiments.estimate.annual.distribution import DrawnYears
+from sengu.experiments.estimate.annual.harm import WEIGHTS_S, Floats
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.search.incident_sample import IncidentSample
 from sengu.experiments.fixes.search.sample import Sample
@@ -25,7 +25,7 @@ from sengu.experiments.fmea.trials.placements import INITIAL, Placement
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.fmea.trials.consequences import Consequences
     from sengu.experiments.fmea.trials.failure_modes import FailureMode
 

@@ -13,21 +13,21 @@ from typing import Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.annual.distribution import DrawnYears
-from sengu.experiments.annual.estimate import YearlyTotal
-from sengu.experiments.annual.harm import MEASURED, WEIGHTS_S, Floats
-from sengu.experiments.annual.incident_rows import find_masters
-from sengu.experiments.annual.incidents import (
+from sengu.experiments.estimate.annual.distribution import DrawnYears
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.annual.harm import MEASURED, WEIGHTS_S, Floats
+from sengu.experiments.estimate.annual.incident_rows import find_masters
+from sengu.experiments.estimate.annual.incidents import (
     History,
     Incident,
     NotIntegrable,
     simulate,
     trim_worlds,
 )
-from sengu.experiments.annual.sampling import Injection, PointSequence
-from sengu.experiments.annual.setup import Setup
-from sengu.experiments.annual.sources import IncidentSource, list_sources
-from sengu.experiments.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.estimate.annual.sampling import Injection, PointSequence
+from sengu.experiments.estimate.annual.setup import Setup
+from sengu.experiments.estimate.annual.sources import IncidentSource, list_sources
+from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fixes.search.sample import Sample
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.variants import Scenario, Settings

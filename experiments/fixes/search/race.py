@@ -11,8 +11,8 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from sengu.experiments.annual.harm import NEGLIGIBLE, WEIGHTS_S, Floats
-from sengu.experiments.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.estimate.annual.harm import NEGLIGIBLE, WEIGHTS_S, Floats
+from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.candidates.errors import adds_error
 from sengu.experiments.fixes.candidates.redundancy import (

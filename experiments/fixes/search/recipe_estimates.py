@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.fixes.search.confirmation import estimate_effect
 from sengu.experiments.fixes.search.fault_sample import draw_sample
 from sengu.experiments.fixes.search.forward_pass import StepSearch
@@ -23,7 +24,6 @@ from sengu.experiments.fixes.steps.step import PlanSteps, get_settings
 from sengu.experiments.fmea.differences.annual_effect import weigh_year
 from sengu.experiments.fmea.differences.variants import Scenario, Settings
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
-from sengu.experiments.study.annual_study import estimate_year
 
 
 def sample_recipe(search: StepSearch, recipe: Recipe) -> Recipe:

@@ -11,8 +11,8 @@ from itertools import islice
 from statistics import median_high
 from typing import Final
 
-from sengu.experiments.annual.harm import NEGLIGIBLE, WEIGHTS_S
-from sengu.experiments.decisions.materiality import ANNUAL_SHARE, Margin
+from sengu.experiments.estimate.annual.harm import NEGLIGIBLE, WEIGHTS_S
+from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE, Margin
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.candidates.changes import (
     add_joint_changes,

@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING, ClassVar, Protocol
 
 import numpy as np
 
-from sengu.experiments.annual.harm import WEIGHTS_S, Floats
+from sengu.experiments.estimate.annual.harm import WEIGHTS_S, Floats
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.fmea.differences.variants import Settings
 
 

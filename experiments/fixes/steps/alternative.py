@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from sengu.experiments.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.fixes.candidates.changed_design import merge_changes
 from sengu.experiments.fixes.candidates.changes import undoes
 from sengu.experiments.fixes.steps.costs import list_final_costs

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.annual.harm import WEIGHTS_S
+from sengu.experiments.estimate.annual.harm import WEIGHTS_S
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.candidates.changes import omit_applied
 from sengu.experiments.fixes.causes.finding_trials import list_moves, list_regressions, replay_worst

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.fields import Field, format_fields
-from sengu.experiments.decisions.materiality import SERIOUS_WRITES, judge_trials
+from sengu.experiments.estimate.decisions.materiality import SERIOUS_WRITES, judge_trials
 from sengu.experiments.fixes.effects.error_line import count_error_needs
 from sengu.experiments.fixes.text.before_after import MAX_LOSSES
 from sengu.experiments.fmea.incidents.annual_share import format_share

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.annual.amounts import write_downtime
+from sengu.experiments.estimate.annual.amounts import write_downtime
 from sengu.experiments.fixes.effects.error_line import describe_errors
 from sengu.experiments.fmea.differences.annual_effect import OBJECTIONS
 from sengu.experiments.fmea.differences.regressions import list_costs

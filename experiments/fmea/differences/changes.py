@@ -10,7 +10,7 @@ from collections.abc import Iterable, Sequence
 from statistics import fmean
 from typing import Final, NamedTuple
 
-from sengu.experiments.decisions.materiality import (
+from sengu.experiments.estimate.decisions.materiality import (
     LARGE_S,
     LARGE_WRITES,
     MANY_WRITES,

@@ -6,14 +6,14 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
+from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
 from sengu.experiments.fmea.differences.variants import BASELINE, Scenario, Settings, Variants
 from sengu.experiments.simulation.maps import map_nested
-from sengu.experiments.study.annual_study import estimate_year
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
-    from sengu.experiments.annual.estimator import OnProgress
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.annual.estimator import OnProgress
     from sengu.experiments.simulation.maps import MapInOrder
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec

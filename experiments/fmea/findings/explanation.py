@@ -20,7 +20,7 @@ from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.models.base.stores.cause import NO_CAUSE
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.sources import IncidentSource
+    from sengu.experiments.estimate.annual.sources import IncidentSource
     from sengu.experiments.fmea.differences.evaluator import FixEvaluator
     from sengu.experiments.fmea.findings.finding import Finding
     from sengu.experiments.fmea.incidents.annual_share import AnnualShare

@@ -9,7 +9,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.decisions.materiality import NOTEWORTHY
+from sengu.experiments.estimate.decisions.materiality import NOTEWORTHY
 from sengu.experiments.fmea.findings.explanation import describe_source
 from sengu.experiments.fmea.incidents.examples import SIMILAR
 from sengu.experiments.fmea.incidents.harm_groups import is_notable_risk
@@ -17,8 +17,8 @@ from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES
 from sengu.experiments.results.schema import AFTERMATH
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
-    from sengu.experiments.annual.sources import IncidentSource
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.annual.sources import IncidentSource
     from sengu.experiments.fmea.findings.finding import Finding
     from sengu.experiments.fmea.incidents.harm_groups import HarmGroup
     from sengu.experiments.spec.profile import ProfileSpec

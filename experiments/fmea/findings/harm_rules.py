@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from sengu.experiments.decisions.materiality import MANY_WRITES
+from sengu.experiments.estimate.decisions.materiality import MANY_WRITES
 from sengu.experiments.fmea.differences.changes import FEW_WRITES
 from sengu.experiments.fmea.trials.failure_modes import STOP_ALL
 from sengu.experiments.fmea.trials.fault_row import LONG, fault_row

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.annual.harm import WEIGHTS_S
-from sengu.experiments.decisions.materiality import ANNUAL_SHARE, MANY_WRITES, NOTEWORTHY
+from sengu.experiments.estimate.annual.harm import WEIGHTS_S
+from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE, MANY_WRITES, NOTEWORTHY
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
 from sengu.experiments.fmea.incidents.harm_groups import METRIC_OF_HARM, is_negligible
 from sengu.experiments.results.metrics import WRITES_LOST

@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.decisions.materiality import MANY_WRITES
+from sengu.experiments.estimate.decisions.materiality import MANY_WRITES
 from sengu.experiments.fmea.differences.changes import worsened_harm
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.variants import BASELINE, Scenario

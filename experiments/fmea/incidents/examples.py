@@ -27,8 +27,8 @@ from sengu.models.base.people.operator import DEFAULT_OPERATOR
 from sengu.sim.clock import NS_PER_S, from_seconds
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
-    from sengu.experiments.annual.incident_rows import IncidentRow
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.annual.incident_rows import IncidentRow
     from sengu.experiments.fmea.incidents.incident_causes import IncidentCause
     from sengu.experiments.fmea.trials.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind

@@ -15,15 +15,16 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.annual.distribution import DrawnYears
-from sengu.experiments.annual.harm import LONG, MEASURED, NEGLIGIBLE, index_of
-from sengu.experiments.annual.incident_rows import (
+from sengu.experiments.estimate.analysis.year_totals import SimulatedYears
+from sengu.experiments.estimate.annual.distribution import DrawnYears
+from sengu.experiments.estimate.annual.harm import LONG, MEASURED, NEGLIGIBLE, index_of
+from sengu.experiments.estimate.annual.incident_rows import (
     FaultPair,
     IncidentRow,
     list_incident_rows,
     list_pairs,
 )
-from sengu.experiments.decisions.materiality import MANY_WRITES, NOTEWORTHY, is_material
+from sengu.experiments.estimate.decisions.materiality import MANY_WRITES, NOTEWORTHY, is_material
 from sengu.experiments.fmea.trials.consequences import LONG_S
 from sengu.experiments.results.metrics import (
     BOTH_WRITTEN,
@@ -34,11 +35,10 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
-from sengu.experiments.study.analysis.year_totals import SimulatedYears
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyFault, YearlyTotal
-    from sengu.experiments.annual.sources import IncidentSource
+    from sengu.experiments.estimate.annual.estimate import YearlyFault, YearlyTotal
+    from sengu.experiments.estimate.annual.sources import IncidentSource
     from sengu.experiments.simulation.trials.causes import HarmKind
 
 METRIC_OF_HARM: Final[Mapping[HarmKind, Metric]] = {

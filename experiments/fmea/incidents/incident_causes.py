@@ -11,9 +11,9 @@ from dataclasses import replace
 from functools import cached_property
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.annual.distribution import DrawnYears
-from sengu.experiments.annual.estimator import recall_incidents
-from sengu.experiments.annual.incidents import Incident, NotIntegrable, observe
+from sengu.experiments.estimate.annual.distribution import DrawnYears
+from sengu.experiments.estimate.annual.estimator import recall_incidents
+from sengu.experiments.estimate.annual.incidents import Incident, NotIntegrable, observe
 from sengu.experiments.fmea.incidents.harm_groups import HarmGroup, group_incidents
 from sengu.experiments.simulation.trials.causes import CauseRecorder, HarmKind
 from sengu.experiments.simulation.trials.fault_script import FaultCommand
@@ -22,7 +22,7 @@ from sengu.models.assembly.faults.options import FaultOptions
 from sengu.models.base.stores.cause import Cause
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.fmea.differences.evaluator import FixEvaluator
     from sengu.experiments.simulation.recording.driven_world import DrivenWorld
     from sengu.sim.faults import FaultOccurrence

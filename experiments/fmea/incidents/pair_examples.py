@@ -29,8 +29,8 @@ from sengu.experiments.fmea.trials.placements import Placement
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
-    from sengu.experiments.annual.incident_rows import FaultPair, IncidentRow
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.annual.incident_rows import FaultPair, IncidentRow
     from sengu.experiments.fmea.incidents.harm_groups import HarmGroup
     from sengu.experiments.fmea.trials.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.annual.amounts import choose_unit, write_downtime, write_mean
 from sengu.experiments.api.annual_table import format_wide_range
-from sengu.experiments.decisions.materiality import NOTEWORTHY
+from sengu.experiments.estimate.analysis.first_year import list_erased_stores
+from sengu.experiments.estimate.annual.amounts import choose_unit, write_downtime, write_mean
+from sengu.experiments.estimate.decisions.materiality import NOTEWORTHY
 from sengu.experiments.fmea.incidents.harm_groups import count_total_losses
 from sengu.experiments.phrases import join_first
 from sengu.experiments.results.estimate_text import write_probability
@@ -19,10 +20,9 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
 )
-from sengu.experiments.study.analysis.first_year import list_erased_stores
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.results.statistics.interval import Interval
 
 ANNUAL_HEADING: Final = "An average year (95 % CI)"

@@ -10,7 +10,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.decisions.materiality import NOTABLE_S, NOTABLE_WRITES, judge_trials
+from sengu.experiments.estimate.decisions.materiality import NOTABLE_S, NOTABLE_WRITES, judge_trials
 from sengu.experiments.fmea.findings.harm_rules import harms_of
 from sengu.experiments.fmea.tables.outcome_cell import Cell
 from sengu.experiments.fmea.trials.clauses import affects_only, build_label, label_faults

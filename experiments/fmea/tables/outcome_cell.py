@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.decisions.materiality import NOTABLE_S, judge_trials
+from sengu.experiments.estimate.decisions.materiality import NOTABLE_S, judge_trials
 from sengu.experiments.fmea.trials.placements import INITIAL, Placement
 from sengu.experiments.fmea.trials.trial_summary import FATAL, Harm, TrialSummary
 

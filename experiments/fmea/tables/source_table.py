@@ -6,17 +6,17 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.decisions.materiality import NOTEWORTHY
+from sengu.experiments.estimate.analysis.assumed_rates import describe_frequency
+from sengu.experiments.estimate.decisions.materiality import NOTEWORTHY
 from sengu.experiments.results.metrics import DOWNTIME, HARM, Metric
 from sengu.experiments.results.number_table import compact_table
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.wording import cause_label, formatter_for
-from sengu.experiments.study.analysis.assumed_rates import describe_frequency
 
 if TYPE_CHECKING:
     from rich.table import Table
 
-    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.fmea.findings.finding import Finding
     from sengu.experiments.spec.profile import ProfileSpec
 

@@ -8,7 +8,7 @@ from enum import Enum
 from statistics import median
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.decisions.materiality import (
+from sengu.experiments.estimate.decisions.materiality import (
     LARGE_S,
     LARGE_WRITES,
     NOTABLE_S,

@@ -19,7 +19,7 @@ from sengu.experiments.fmea.trials.placements import INITIAL, Placement, locate_
 from sengu.experiments.fmea.trials.rates import FaultRates
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.fmea.trials.survey import FaultOutcome
     from sengu.models.assembly.design.design import DesignSpec
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from math import log
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.decisions.materiality import MANY_WRITES
+from sengu.experiments.estimate.decisions.materiality import MANY_WRITES
 from sengu.experiments.fmea.findings.finding_wording import name_together
 from sengu.experiments.fmea.trials.clauses import build_clause, build_label, list_stores_by_master
 from sengu.experiments.fmea.trials.consequences import LONG_S

@@ -20,6 +20,7 @@ from typing import Any, Final, NamedTuple
 
 import sengu
 from sengu.experiments.api.designs import Design
+from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.fixes.steps.step import list_paid_hosts
 from sengu.experiments.fmea.differences.annual_effect import weigh_year
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
@@ -28,7 +29,6 @@ from sengu.experiments.fmea.findings.weaknesses import MAX_PLACEMENTS
 from sengu.experiments.fmea.trials.placements import INITIAL, reached_placements
 from sengu.experiments.fmea.verdict.survival import judge_losses
 from sengu.experiments.spec.catalogue import read_path
-from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.base.changes import merge_settings
 from tests.benchmarks.earlier import measure, unpack
 from tests.support.paths import ROOT

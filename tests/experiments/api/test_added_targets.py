@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 import sengu
-from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.api.added_targets import extend_profile
+from sengu.experiments.estimate.annual.sources import list_sources
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.spec.profile import ProfileSpec
 

@@ -8,7 +8,7 @@ import pytest
 from scipy import stats
 
 import sengu
-from tests.experiments.annual.small_cases import ALONE
+from tests.experiments.estimate.annual.small_cases import ALONE
 
 REPAIRS = pd.Series(pd.to_timedelta([30, 90.5, 600], unit="s"))
 MTTR = "faults.crash.mttr"

@@ -7,6 +7,7 @@ import pytest
 import sengu
 from sengu.experiments.api.display import render_text
 from sengu.experiments.api.year_table import YearColumn, read_year, year_table
+from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.fmea.verdict.verdict import design_verdict
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -16,7 +17,6 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
 )
 from sengu.experiments.results.number_table import compact_table
-from sengu.experiments.study.annual_study import estimate_year
 from tests.support.single_faults import outcome_rows, survey
 
 STORES = {f"customer-sessions-europe-{number}": 600.0 * number for number in range(6)}

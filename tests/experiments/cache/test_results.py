@@ -7,15 +7,15 @@ from random import Random
 import pytest
 
 import sengu
-from sengu.experiments.annual.batches import forget_outcomes
-from sengu.experiments.annual.incidents import History, Incident, simulate
-from sengu.experiments.annual.sampling import Injection
-from sengu.experiments.annual.setup import Setup
-from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.cache.codec import encode
 from sengu.experiments.cache.session import flush_cache
 from sengu.experiments.cache.settings import disable_cache
 from sengu.experiments.cli import main
+from sengu.experiments.estimate.annual.batches import forget_outcomes
+from sengu.experiments.estimate.annual.incidents import History, Incident, simulate
+from sengu.experiments.estimate.annual.sampling import Injection
+from sengu.experiments.estimate.annual.setup import Setup
+from sengu.experiments.estimate.annual.sources import list_sources
 from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.trials.survey import TrialBatch, run_batch
 from sengu.experiments.simulation.recording.resettable import Resettable

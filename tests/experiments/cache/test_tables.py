@@ -5,10 +5,10 @@ from pathlib import Path
 
 import pytest
 
-from sengu.experiments.annual import estimator
-from sengu.experiments.annual.batches import forget_outcomes
-from sengu.experiments.annual.integration import Effort, Integration
 from sengu.experiments.cli import main
+from sengu.experiments.estimate.annual import estimator
+from sengu.experiments.estimate.annual.batches import forget_outcomes
+from sengu.experiments.estimate.annual.integration import Effort, Integration
 from sengu.experiments.workers import process_map
 
 DESIGN = {

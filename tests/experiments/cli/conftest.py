@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from sengu.experiments.annual import estimator
 from sengu.experiments.cli import main
 from sengu.experiments.commands.faults.search import preview
 from sengu.experiments.commands.review import review
+from sengu.experiments.estimate.annual import estimator
 from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.study import execution
 from sengu.experiments.study.chunk_files import PackedChunk

@@ -8,7 +8,7 @@ import pytest
 
 from sengu import parse_design
 from sengu.experiments.cli import demo, main
-from sengu.experiments.study import annual_tables
+from sengu.experiments.estimate import annual_tables
 from tests.support.paths import ROOT
 
 

@@ -185,7 +185,7 @@ def test_json_without_fixes_makes_no_annual_estimate(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """If this fails, users would wait for figures that are not printed."""
-    target = "sengu.experiments.annual.batches.simulate"
+    target = "sengu.experiments.estimate.annual.batches.simulate"
     monkeypatch.setattr(target, lambda *_: pytest.fail("an incident was simulated"))
     options = ["--json", "--no-fixes", "--repeat", "1", "--workers", "1"]
     assert main(["faults", "sentinel-2-hosts", *options]) == 0

@@ -12,12 +12,12 @@ from xml.etree import ElementTree
 import pytest
 
 import sengu
-from sengu.experiments.annual import estimator
-from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.api import studies
 from sengu.experiments.api.display import render_text
 from sengu.experiments.api.progress import Progress
 from sengu.experiments.cli import main
+from sengu.experiments.estimate.annual import estimator
+from sengu.experiments.estimate.annual.distribution import DrawnYears
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.spec.provenance import find_provenance, load_shipped_profile

@@ -2,9 +2,9 @@
 
 import pytest
 
-from sengu.experiments.conclusion.facts import describe_fatal_hosts
-from sengu.experiments.conclusion.judging import conclude
-from sengu.experiments.conclusion.names import Names
+from sengu.experiments.estimate.conclusion.facts import describe_fatal_hosts
+from sengu.experiments.estimate.conclusion.judging import conclude
+from sengu.experiments.estimate.conclusion.names import Names
 from sengu.experiments.figures.alternatives import choose_default_panels
 from sengu.experiments.figures.curve import CurveText, plot_curve
 from sengu.experiments.figures.picture import new_figure

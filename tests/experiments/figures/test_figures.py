@@ -13,6 +13,9 @@ from matplotlib.figure import Figure
 from matplotlib.patches import Rectangle
 
 from sengu.experiments.commands.faults.figure import plot_faults
+from sengu.experiments.estimate.analysis.sweep.judging import judge_sweep
+from sengu.experiments.estimate.analysis.sweep.record import SweepRecord
+from sengu.experiments.estimate.analysis.verdict import SignTestCounts, Verdict
 from sengu.experiments.figures.captions import Captions
 from sengu.experiments.figures.convergence import (
     choose_sample_sizes,
@@ -41,9 +44,6 @@ from sengu.experiments.results.schema import INCIDENTS, RUNS
 from sengu.experiments.results.statistics.interval import KNOWN_LONGEST, Interval
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.tables import table_from_rows
-from sengu.experiments.study.analysis.sweep.judging import judge_sweep
-from sengu.experiments.study.analysis.sweep.record import SweepRecord
-from sengu.experiments.study.analysis.verdict import SignTestCounts, Verdict
 from sengu.experiments.study.spec_json import parse_point_name
 from tests.support.figure_texts import read_headings, require_readable
 from tests.support.given_sweeps import given_sweep

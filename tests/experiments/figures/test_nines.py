@@ -9,6 +9,8 @@ import pytest
 from matplotlib.colors import to_hex
 from matplotlib.figure import Figure
 
+from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
+from sengu.experiments.estimate.analysis.sweep.judging import judge_sweep
 from sengu.experiments.figures import palette
 from sengu.experiments.figures.choice_title import Title
 from sengu.experiments.figures.nines import plot_nines
@@ -22,8 +24,6 @@ from sengu.experiments.figures.size import parse_size
 from sengu.experiments.results.metrics import DOWNTIME, PAGES, SPLIT_BRAIN_RISK, WRITES_LOST, Metric
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.study.analysis.sweep.changes import SweptPoints
-from sengu.experiments.study.analysis.sweep.judging import judge_sweep
 from tests.support.figure_texts import read_headings, read_texts, require_readable
 from tests.support.given_sweeps import GivenEstimates, given_sweep, list_sentences, title_of_sweep
 

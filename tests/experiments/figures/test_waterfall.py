@@ -11,6 +11,7 @@ from matplotlib.colors import to_hex
 from matplotlib.figure import Figure
 
 import sengu
+from sengu.experiments.estimate.analysis.breakdown import Breakdown, Part, split_metric
 from sengu.experiments.figures import palette
 from sengu.experiments.figures.cause_names import name_causes
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
@@ -27,7 +28,6 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
-from sengu.experiments.study.analysis.breakdown import Breakdown, Part, split_metric
 from tests.support.figure_texts import read_headings, read_texts, read_title, require_readable
 
 STAGES = {

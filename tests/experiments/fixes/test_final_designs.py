@@ -7,6 +7,7 @@ import pytest
 import sengu
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.faults.answer import analyse_design
+from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.candidates.tiebreakers import list_monitor_moves
 from sengu.experiments.fixes.search.recipe import build_recipe, name_change, omit_parts
@@ -14,7 +15,6 @@ from sengu.experiments.fmea.differences.annual_effect import AnnualEffect, weigh
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.fmea.differences.violations import count_violations
-from sengu.experiments.study.annual_study import estimate_year
 from tests.support.paths import ROOT
 
 DESIGNS = Path(__file__).parent / "designs"

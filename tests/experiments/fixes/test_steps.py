@@ -7,6 +7,7 @@ import pytest
 import sengu
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.faults.answer import analyse_design
+from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.fixes.advice import (
     plan_changes,
 )
@@ -31,7 +32,6 @@ from sengu.experiments.fmea.differences.remedy import Remedy
 from sengu.experiments.fmea.differences.variants import BASELINE
 from sengu.experiments.fmea.findings.finding_builder import describe_harm
 from sengu.experiments.spec.shipped import shipped
-from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.base.stores.cause import Cause
 from sengu.models.base.system import ProposedChange
 from tests.support.paths import ROOT

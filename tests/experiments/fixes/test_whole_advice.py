@@ -7,9 +7,9 @@ import numpy as np
 import pytest
 
 import sengu
-from sengu.experiments.annual.sampling import Injection
 from sengu.experiments.api.designs import Design
 from sengu.experiments.commands.faults.answer import analyse_design
+from sengu.experiments.estimate.annual.sampling import Injection
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator, merge_changes
 from sengu.experiments.fixes.candidates.changes import omit_applied, proposed_changes

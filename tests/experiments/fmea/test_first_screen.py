@@ -5,9 +5,9 @@ import re
 import pytest
 
 import sengu
-from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.review.outcomes import build_outcome_rows
+from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.figures.timeline import MAX_ROWS
 from sengu.experiments.figures.timeline_layout import select_lanes
 from sengu.experiments.fixes.text.before_after import BeforeAfter

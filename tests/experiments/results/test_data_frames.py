@@ -12,9 +12,9 @@ from scipy import stats
 
 import sengu
 from sengu.experiments.commands.run.data_frames import add_swept_columns, convert_to_numpy_types
+from sengu.experiments.estimate.analysis.periods import HARMS, count_periods, split_by_period
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.statistics.shares import share_of_periods
-from sengu.experiments.study.analysis.periods import HARMS, count_periods, split_by_period
 from sengu.sim.clock import YEAR_S
 from tests.support.paths import STORED_STUDIES
 

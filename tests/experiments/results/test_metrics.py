@@ -4,7 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.annual.harm import DOWN, LONG, LOST, MEASURED, SPLIT, coefficients_of
+from sengu.experiments.estimate.annual.harm import (
+    DOWN,
+    LONG,
+    LOST,
+    MEASURED,
+    SPLIT,
+    coefficients_of,
+)
 from sengu.experiments.results.metrics import (
     COUNTERS,
     FAILOVER_COUNTERS,

@@ -16,7 +16,7 @@ from sengu.experiments.results.unseen_overlaps import (
     count_fault_classes,
 )
 from sengu.sim.clock import YEAR_S
-from tests.experiments.annual.small_cases import ALONE, fault, profile
+from tests.experiments.estimate.annual.small_cases import ALONE, fault, profile
 
 HOUR_S = 3600.0
 DAY_S = 24 * HOUR_S

@@ -8,11 +8,11 @@ import pytest
 
 import sengu
 from sengu.experiments.commands.review.assumptions import main_cause
+from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.simulation.trials.trial import parse_script
 from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.study.annual_study import estimate_year
 from tests.support.people_worlds import OperatorWorld
 from tests.support.shipped_specs import design_of
 

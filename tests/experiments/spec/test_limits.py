@@ -12,9 +12,9 @@ from sengu.experiments.commands.sensitivity.answer import MAX_SAMPLES
 from sengu.experiments.config_files.assembly import includes, reading
 from sengu.experiments.config_files.assembly import text as config_text
 from sengu.experiments.config_files.base.formats import hcl, mappings
+from sengu.experiments.estimate.analysis.sweep.grid import MAX_POINTS
 from sengu.experiments.spec import contents, yaml_document
 from sengu.experiments.spec.load import parse_spec
-from sengu.experiments.study.analysis.sweep.grid import MAX_POINTS
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.sourced import MAX_HOSTS
 from sengu.sim.clock import YEAR_NS

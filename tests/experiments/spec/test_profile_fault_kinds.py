@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.annual.sources import list_sources
+from sengu.experiments.estimate.annual.sources import list_sources
 from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.trials.rates import FaultRates
 from sengu.experiments.spec.errors import SpecError

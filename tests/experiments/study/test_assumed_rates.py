@@ -6,9 +6,7 @@ import pytest
 
 import sengu
 from sengu.experiments.api.designs import parse_design
-from sengu.experiments.spec.catalogue import load_profile, split_overrides
-from sengu.experiments.spec.site_kinds import KINDS, infer_site_kind
-from sengu.experiments.study.analysis.assumed_rates import (
+from sengu.experiments.estimate.analysis.assumed_rates import (
     TARGET_LABELS,
     describe_frequency,
     describe_mistakes,
@@ -18,6 +16,8 @@ from sengu.experiments.study.analysis.assumed_rates import (
     describe_study_rates,
     profile_site_kind,
 )
+from sengu.experiments.spec.catalogue import load_profile, split_overrides
+from sengu.experiments.spec.site_kinds import KINDS, infer_site_kind
 from sengu.models.assembly.design.design import DesignSpec
 
 YEAR_S = 365.25 * 86_400

@@ -5,10 +5,10 @@ from functools import partial
 import pytest
 
 import sengu
-from sengu.experiments.annual import estimator
 from sengu.experiments.api.planning import StudyRequest, build_varied_study
 from sengu.experiments.commands.review.differences import list_differences
-from sengu.experiments.study import annual_tables
+from sengu.experiments.estimate import annual_tables
+from sengu.experiments.estimate.annual import estimator
 from sengu.experiments.study.spec_json import describe_changes, study_to_document
 
 FAR_FIRST = """\

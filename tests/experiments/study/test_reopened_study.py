@@ -11,14 +11,15 @@ import pytest
 from pandas.testing import assert_frame_equal
 
 import sengu
-from sengu.experiments.annual import estimator
 from sengu.experiments.api import studies
 from sengu.experiments.cli import main
 from sengu.experiments.commands.sweep.tables import choose_columns
+from sengu.experiments.estimate import annual_tables
+from sengu.experiments.estimate.annual import estimator
+from sengu.experiments.estimate.failover_outages import FailoverOutages
 from sengu.experiments.figures import tornado
-from sengu.experiments.study import annual_tables, execution
+from sengu.experiments.study import execution
 from sengu.experiments.study.chunk_files import CHUNKS
-from sengu.experiments.study.failover_outages import FailoverOutages
 from sengu.experiments.study.spec_json import migrate
 from sengu.experiments.study.storage import CONTEXT
 

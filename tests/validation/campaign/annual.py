@@ -19,16 +19,16 @@ import numpy as np
 import numpy.typing as npt
 
 import sengu
-from sengu.experiments.annual import integration
-from sengu.experiments.annual.ageing import PastSampler
-from sengu.experiments.annual.distribution import DrawnYears
-from sengu.experiments.annual.estimate import YearlyTotal
-from sengu.experiments.annual.harm import LOST, MEASURED
+from sengu.experiments.estimate.annual import integration
+from sengu.experiments.estimate.annual.ageing import PastSampler
+from sengu.experiments.estimate.annual.distribution import DrawnYears
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.annual.harm import LOST, MEASURED
+from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.spec.parts import DesignParts
-from sengu.experiments.study.annual_study import estimate_year
 from sengu.sim.distributions import Distribution
 from tests.support.generated_designs import Block
 from tests.support.generated_profiles import generate_profile

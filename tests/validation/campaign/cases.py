@@ -100,8 +100,8 @@ def run_afresh(
 def forget_incidents() -> None:
     """Drop the outcomes and worlds that the annual model keeps; release 0.7.0 keeps none."""
     with suppress(ImportError):
-        from sengu.experiments.annual.batches import forget_outcomes
-        from sengu.experiments.annual.incidents import release_worlds
+        from sengu.experiments.estimate.annual.batches import forget_outcomes
+        from sengu.experiments.estimate.annual.incidents import release_worlds
 
         forget_outcomes()
         release_worlds()

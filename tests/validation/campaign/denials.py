@@ -15,9 +15,10 @@ from string import ascii_uppercase
 from typing import Final
 
 import sengu
-from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.faults.answer import Faults
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.fixes.effects.error_line import count_error_needs
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.text.before_after import BeforeAfter
@@ -26,7 +27,6 @@ from sengu.experiments.fmea.differences.violations import list_violations
 from sengu.experiments.fmea.findings.finding import Finding
 from sengu.experiments.fmea.incidents.harm_groups import METRIC_OF_HARM
 from sengu.experiments.fmea.tables.outcome_table import OutcomeTable
-from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.base.changes import is_voter, merge_settings
 from sengu.models.base.override import format_names
 from tests.support import claim_audit

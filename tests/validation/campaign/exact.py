@@ -12,9 +12,9 @@ from statistics import fmean, median
 from typing import Final
 
 import sengu
-from sengu.experiments.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.study.annual_study import estimate_year
 from tests.validation.campaign.closed_forms import CASES, ClosedForm
 
 _MIN_COVERAGE: Final = 0.8

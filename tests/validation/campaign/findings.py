@@ -11,11 +11,12 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 
 import sengu
-from sengu.experiments.annual.distribution import DrawnYears
-from sengu.experiments.annual.harm import MEASURED, NEGLIGIBLE, WEIGHTS_S
 from sengu.experiments.commands.board.year import describe_yearly_change
-from sengu.experiments.conclusion.names import CAN_LEAVE_DOWN
-from sengu.experiments.decisions.materiality import NOTEWORTHY
+from sengu.experiments.estimate.annual.distribution import DrawnYears
+from sengu.experiments.estimate.annual.harm import MEASURED, NEGLIGIBLE, WEIGHTS_S
+from sengu.experiments.estimate.annual_study import estimate_year
+from sengu.experiments.estimate.conclusion.names import CAN_LEAVE_DOWN
+from sengu.experiments.estimate.decisions.materiality import NOTEWORTHY
 from sengu.experiments.fmea.findings.finding import SHOWN
 from sengu.experiments.fmea.incidents.harm_groups import METRIC_OF_HARM, SEVERE, HarmGroup
 from sengu.experiments.fmea.tables.replay_commands import finding_command
@@ -23,7 +24,6 @@ from sengu.experiments.fmea.tables.source_table import OTHERS, list_share_rows, 
 from sengu.experiments.fmea.trials.fault_row import fault_row
 from sengu.experiments.fmea.trials.trial_summary import FATAL, TrialSummary
 from sengu.experiments.results.wording import cause_label
-from sengu.experiments.study.annual_study import estimate_year
 from tests.support.claim_audit import replay_command
 from tests.support.generated_designs import to_yaml
 from tests.support.generated_profiles import generate_profile
@@ -34,7 +34,7 @@ from tests.validation.campaign.negations import check_negations, count_unidentif
 from tests.validation.campaign.paired import choose_alternative
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.fmea.analysis import Analysis
     from sengu.experiments.fmea.findings.finding import Finding
     from sengu.experiments.fmea.trials.survey import FaultOutcome

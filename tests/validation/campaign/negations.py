@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 import sengu
-from sengu.experiments.annual.distribution import DrawnYears
+from sengu.experiments.estimate.annual.distribution import DrawnYears
 from sengu.experiments.fmea.findings.finding import SHOWN
 from sengu.experiments.fmea.trials.trial_summary import Harm, TrialSummary
 from sengu.experiments.simulation.trials.harm import harm_of
@@ -19,7 +19,7 @@ from sengu.sim.clock import NS_PER_S, parse_duration
 from tests.validation.campaign.cases import Disagreement
 
 if TYPE_CHECKING:
-    from sengu.experiments.annual.estimate import YearlyTotal
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.fmea.analysis import Analysis
     from sengu.experiments.fmea.findings.finding import Finding
     from sengu.models.assembly.design.design import DesignSpec

@@ -12,7 +12,7 @@ from statistics import fmean, median
 from typing import Final
 
 import sengu
-from sengu.experiments.study.annual_study import estimate_year
+from sengu.experiments.estimate.annual_study import estimate_year
 from tests.support.generated_designs import Block, generate_document
 from tests.support.generated_profiles import generate_profile
 from tests.validation.campaign.cases import Case, Disagreement, Figures, forget_incidents

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from sengu.experiments.annual.estimator import build_tables, summarise_table
-from sengu.experiments.annual.incidents import NotIntegrable
-from sengu.experiments.annual.sources import list_sources
+from sengu.experiments.estimate.annual.estimator import build_tables, summarise_table
+from sengu.experiments.estimate.annual.incidents import NotIntegrable
+from sengu.experiments.estimate.annual.sources import list_sources
 from sengu.experiments.results.metrics import parse_metric
 from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS

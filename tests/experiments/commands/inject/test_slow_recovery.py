@@ -3,7 +3,7 @@
 import pytest
 
 import sengu
-from tests.experiments.annual.small_cases import ALONE
+from tests.experiments.estimate.annual.small_cases import ALONE
 
 MYSQL_PAIR = {
     "hosts": {"east": ["db1", "web1"], "west": ["db2", "web2", "mon"]},

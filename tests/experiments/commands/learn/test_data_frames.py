@@ -7,7 +7,7 @@ import sengu
 from sengu.experiments.commands.learn import yearly_counts
 from sengu.experiments.commands.learn.causes import CauseClassifier, add_program_crashes
 from sengu.experiments.commands.learn.outage_tables import ParseOptions, read_csv, read_frame
-from tests.experiments.annual.small_cases import ALONE, fault, profile
+from tests.experiments.estimate.annual.small_cases import ALONE, fault, profile
 
 LENGTHS_S = [4346.25, 100_000, None]
 LOG = pd.DataFrame(

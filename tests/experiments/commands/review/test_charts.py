@@ -12,9 +12,9 @@ import pytest
 from sengu.experiments.commands.review import charts, design_table, verdict
 from sengu.experiments.commands.review.annual_figures import HeadlineNumber
 from sengu.experiments.commands.run.promises import Promises
+from sengu.experiments.estimate.analysis.promise import Broken, Promise
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.study.analysis.promise import Broken, Promise
 
 
 def make_year(total_downtime_s: float, risk: float = 0.0, lost: float = 0.0) -> Any:

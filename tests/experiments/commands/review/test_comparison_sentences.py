@@ -12,20 +12,20 @@ from numpy.typing import NDArray
 from scipy.stats import binomtest
 
 from sengu.experiments.api.display import render_text
-from sengu.experiments.results.metrics import DOWNTIME, HARM
-from sengu.experiments.results.statistics.decision import CONFIDENCE, decision_distance
-from sengu.experiments.results.statistics.interval import UNKNOWN_RATES
-from sengu.experiments.study.analysis.comparison_table import (
+from sengu.experiments.estimate.analysis.comparison_table import (
     describe_decisions,
     describe_gaps,
     render_rankings,
 )
-from sengu.experiments.study.analysis.paired_comparison import (
+from sengu.experiments.estimate.analysis.paired_comparison import (
     RANKED,
     Ranking,
     rankings,
 )
-from sengu.experiments.study.analysis.verdict import SignTestCounts, verdicts
+from sengu.experiments.estimate.analysis.verdict import SignTestCounts, verdicts
+from sengu.experiments.results.metrics import DOWNTIME, HARM
+from sengu.experiments.results.statistics.decision import CONFIDENCE, decision_distance
+from sengu.experiments.results.statistics.interval import UNKNOWN_RATES
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.precision import GoalDistance
 from sengu.experiments.study.stopping import Look, Stopping

@@ -11,12 +11,12 @@ from typing import Final
 import pytest
 
 import sengu
+from sengu.experiments.estimate.analysis.one_at_a_time import BASELINE, load_effects
 from sengu.experiments.figures.cause_names import label_part, name_causes
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.results import metrics
 from sengu.experiments.results.formatting import format_minutes, format_seconds
 from sengu.experiments.results.wording import choose_formatter
-from sengu.experiments.study.analysis.one_at_a_time import BASELINE, load_effects
 from tests.support.figure_texts import read_texts
 from tests.support.paths import STORED_STUDIES
 

@@ -5,7 +5,6 @@ import re
 import pytest
 
 import sengu
-from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.api.planning import StudyRequest
 from sengu.experiments.commands.review.assumptions import (
@@ -14,9 +13,10 @@ from sengu.experiments.commands.review.assumptions import (
 )
 from sengu.experiments.commands.review.differences import list_differences, list_own_options
 from sengu.experiments.commands.review.plan import plan_page
+from sengu.experiments.estimate.annual.sources import list_sources
+from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.results.formatting import format_clock, format_elapsed
 from sengu.experiments.spec.catalogue import load_design, load_profile
-from sengu.experiments.study.annual_study import estimate_year
 from sengu.models.assembly.systems import SYSTEMS
 from tests.support.paths import ROOT
 from tests.support.site_designs import THREE_ROOMS, TWO_ROOMS

@@ -14,15 +14,15 @@ from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.simulator import Simulator
 from sengu.experiments.commands.board.state import BoardState
 from sengu.experiments.commands.review import appendix
-from sengu.experiments.conclusion.judging import conclude
-from sengu.experiments.conclusion.text import write_conclusion
+from sengu.experiments.estimate.analysis.model_estimates import ModelEstimates
+from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
+from sengu.experiments.estimate.annual_study import estimate_year
+from sengu.experiments.estimate.conclusion.judging import conclude
+from sengu.experiments.estimate.conclusion.text import write_conclusion
 from sengu.experiments.fixes.search import forward_pass
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.results.metrics import DOWNTIME, HARM, LONG_SPLIT_BRAIN_S, WRITES_LOST
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.study.analysis.model_estimates import ModelEstimates
-from sengu.experiments.study.analysis.sweep.changes import SweptPoints
-from sengu.experiments.study.annual_study import estimate_year
 from sengu.experiments.workers.pool import InlineExecutor
 from sengu.sim.process_lock import PROCESS_LOCK
 

@@ -10,16 +10,19 @@ import numpy as np
 import pytest
 
 import sengu
-from sengu.experiments.annual.estimate import REPLICATES, YearlyFault, YearlyTotal
-from sengu.experiments.annual.harm import coefficients_of
-from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.commands.review import avoided_findings
 from sengu.experiments.commands.review.choice import choose_design
 from sengu.experiments.commands.review.design_table import build_rows, is_best
 from sengu.experiments.commands.review.review import DesignReview
 from sengu.experiments.commands.review.year_table import list_notes
-from sengu.experiments.conclusion.judging import conclude
-from sengu.experiments.conclusion.text import WEIGHTS
+from sengu.experiments.estimate.analysis.model_estimates import ModelEstimates
+from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
+from sengu.experiments.estimate.annual.estimate import REPLICATES, YearlyFault, YearlyTotal
+from sengu.experiments.estimate.annual.harm import coefficients_of
+from sengu.experiments.estimate.annual.sources import IncidentSource
+from sengu.experiments.estimate.conclusion.judging import conclude
+from sengu.experiments.estimate.conclusion.text import WEIGHTS
+from sengu.experiments.estimate.failover_outages import FailoverOutages
 from sengu.experiments.fmea.differences.counterparts import MatchedFault
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.variants import Scenario
@@ -27,9 +30,6 @@ from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_fa
 from sengu.experiments.fmea.trials.fault_row import NO_HARM
 from sengu.experiments.fmea.verdict.verdict import DesignVerdict, design_verdict
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.study.analysis.model_estimates import ModelEstimates
-from sengu.experiments.study.analysis.sweep.changes import SweptPoints
-from sengu.experiments.study.failover_outages import FailoverOutages
 
 CRASH = IncidentSource("crash", "a", 1.0)
 

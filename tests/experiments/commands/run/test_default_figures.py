@@ -9,12 +9,12 @@ import pytest
 import sengu
 from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.sensitivity.answer import build_effects_table
+from sengu.experiments.estimate.analysis.one_at_a_time import Effect, End
 from sengu.experiments.figures import convergence
 from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import summarise_stored
-from sengu.experiments.study.analysis.one_at_a_time import Effect, End
-from tests.experiments.annual.small_cases import ALONE, fault, profile
+from tests.experiments.estimate.annual.small_cases import ALONE, fault, profile
 from tests.support.figure_texts import read_headings, read_title
 
 DESIGN = {

@@ -5,9 +5,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from sengu.experiments.annual.estimate import YearlyTotal
-from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import parse_design
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.fixes.effects import credit
 from sengu.experiments.fixes.effects.credit import Credit, judge_groups, select_steps
 from sengu.experiments.fixes.effects.residual import (

@@ -3,8 +3,8 @@
 import pytest
 
 import sengu
-from sengu.experiments.annual.distribution import DrawnYears
 from sengu.experiments.commands.faults.answer import analyse_design
+from sengu.experiments.estimate.annual.distribution import DrawnYears
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.search.fault_sample import FaultSample
 from sengu.experiments.fmea.differences.annual_effect import weigh_year

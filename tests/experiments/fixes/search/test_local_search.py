@@ -6,8 +6,8 @@ from types import SimpleNamespace
 import numpy as np
 import pytest
 
-from sengu.experiments.annual.sampling import Injection
 from sengu.experiments.api.designs import Design
+from sengu.experiments.estimate.annual.sampling import Injection
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.candidates.changes import proposed_changes
 from sengu.experiments.fixes.search import dropping

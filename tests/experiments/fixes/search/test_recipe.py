@@ -7,9 +7,9 @@ import numpy as np
 import pytest
 
 import sengu
-from sengu.experiments.annual.sampling import Injection
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.faults.answer import analyse_design
+from sengu.experiments.estimate.annual.sampling import Injection
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.candidates.changes import candidate_fixes, proposed_changes
 from sengu.experiments.fixes.candidates.first_failover import list_fatal_deaths

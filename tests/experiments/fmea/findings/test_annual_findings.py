@@ -9,12 +9,13 @@ from unittest.mock import Mock
 import pytest
 
 import sengu
-from sengu.experiments.annual import estimator
-from sengu.experiments.annual.harm import DOWN
-from sengu.experiments.annual.incident_rows import list_incident_rows
-from sengu.experiments.annual.incidents import NotIntegrable
-from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design, parse_design
+from sengu.experiments.estimate.annual import estimator
+from sengu.experiments.estimate.annual.harm import DOWN
+from sengu.experiments.estimate.annual.incident_rows import list_incident_rows
+from sengu.experiments.estimate.annual.incidents import NotIntegrable
+from sengu.experiments.estimate.annual.sources import IncidentSource
+from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.fixes.text.brief_findings import format_brief_findings
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.ranking import rank_findings
@@ -28,7 +29,6 @@ from sengu.experiments.fmea.trials.fault import Fault
 from sengu.experiments.fmea.trials.rates import FaultRates
 from sengu.experiments.fmea.verdict.verdict import design_verdict
 from sengu.experiments.simulation.trials.trial import list_targets
-from sengu.experiments.study.annual_study import estimate_year
 from tests.support.claim_audit import replay_command
 from tests.support.single_faults import HOST_CRASHES, analyse_under, outcome_rows, survey
 from tests.support.standard_fixes import find_fix

@@ -5,11 +5,11 @@ from __future__ import annotations
 import pytest
 
 import sengu
-from sengu.experiments.annual.estimate import YearlyTotal
-from sengu.experiments.annual.harm import to_vector
-from sengu.experiments.annual.incident_rows import IncidentRow
-from sengu.experiments.annual.sources import IncidentSource
 from sengu.experiments.api.designs import Design, parse_design
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.annual.harm import to_vector
+from sengu.experiments.estimate.annual.incident_rows import IncidentRow
+from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.fixes.text.brief_findings import describe_causes, format_brief_findings
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.explanation import build_explanation

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 import pytest
 
-from sengu.experiments.annual.harm import WEIGHTS_S
+from sengu.experiments.estimate.annual.harm import WEIGHTS_S
 from sengu.experiments.fmea.findings.ranking import covers, explains, is_example_for, rank_findings
 from sengu.experiments.fmea.incidents.harm_groups import METRIC_OF_HARM
 

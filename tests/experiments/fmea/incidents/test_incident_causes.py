@@ -6,10 +6,10 @@ import numpy as np
 import pytest
 
 import sengu
-from sengu.experiments.annual import estimator
-from sengu.experiments.annual.incidents import observe
-from sengu.experiments.annual.sources import list_sources
 from sengu.experiments.api.designs import parse_design
+from sengu.experiments.estimate.annual import estimator
+from sengu.experiments.estimate.annual.incidents import observe
+from sengu.experiments.estimate.annual.sources import list_sources
 from sengu.experiments.fmea.incidents.harm_groups import group_incidents
 from sengu.experiments.fmea.incidents.incident_causes import IncidentCauses, explain_incident
 from sengu.experiments.fmea.tables.findings_text import format_findings

@@ -1,7 +1,7 @@
 """The table of sources adds up, and names the main source of each harm."""
 
-from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.commands.review.charts import list_source_bars
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.fmea.tables.source_table import format_shares, list_share_rows
 from tests.support.single_faults import year_with
 

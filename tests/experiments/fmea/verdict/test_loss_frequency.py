@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 import sengu
-from sengu.experiments.annual.estimate import YearlyTotal
 from sengu.experiments.api.designs import Design, parse_design
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.trials.fault import lose_host, lose_site
 from sengu.experiments.fmea.verdict import loss_frequency

@@ -1,0 +1,307 @@
+"""Load balance: each instance's share of the requests, and its load after another one dies.
+
+The shares can depend on the order of the lines in a hosts file, which some designs shuffle. All
+runs of one service life have the same shuffle, so they are not independent samples.
+"""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Any, Final
+
+import numpy as np
+
+from sengu.experiments.phrases import join_words
+from sengu.experiments.results.estimate_text import is_unseen
+from sengu.experiments.results.formatting import format_minutes, short_number
+from sengu.experiments.results.number_table import number_cell, number_table
+from sengu.experiments.results.parquet import read_row_ranges, read_rows
+from sengu.experiments.results.statistics.clustering import widen_for_clustering
+from sengu.experiments.results.statistics.interval import MIN_RELIABLE_EVENTS, NONE_SEEN, Interval
+from sengu.experiments.results.statistics.means import mean
+from sengu.experiments.simulation.world.building import build_world
+from sengu.sim.engine import Kernel
+
+if TYPE_CHECKING:
+    from numpy.typing import NDArray
+    from rich.table import Table
+
+    from sengu.experiments.estimate.analysis.whole_years import WholeYears
+    from sengu.experiments.estimate.result import StudyResult
+    from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.study.plan import StudyPoint
+    from sengu.experiments.study.stored_years import StoredYears
+
+_COLUMNS: Final = ("application", "backend", "share", "takeover_per_s", "overloaded_s")
+_WORLDS: Final = 8
+"""Heuristic: the number of replications that `has_uneven_loads` compares.
+
+One is too few, since a shuffled order may happen to equal the sorted one.
+"""
+
+_HEADINGS: Final = (
+    "mean share of\neach instance",
+    "share of the\nbusiest instance",
+    "peak load after\nan instance dies",
+    "overloaded\na year",
+)
+_SHARES_PER_LINE: Final = 2
+
+
+@dataclass(frozen=True)
+class Balance:
+    """The load on the instances of one application at one point of a study.
+
+    Attributes:
+        shares: each instance's mean share of the requests, 0 to 1.
+        busiest_percent: the share of a run's busiest instance, in per cent.
+        takeover_per_s: a run's highest load on one instance while another was dead, in requests per
+            second; None if no instance died, or if the stored study lacks this column.
+        overload_minutes: the minutes per year above capacity, summed over the instances.
+    """
+
+    design: str
+    profile: str
+    application: str
+    shares: Mapping[str, float]
+    busiest_percent: Interval
+    takeover_per_s: Interval | None
+    overload_minutes: Interval
+
+
+def read_balances(result: StudyResult) -> list[Balance]:
+    """Return the load balance of each called application, if a study has measured it."""
+    runs = result.own_years
+    return list(result.context.loads) if runs is None else measure_balances(runs)
+
+
+def measure_balances(runs: WholeYears) -> list[Balance]:
+    """Return the load balance of each called application, reading one point at a time."""
+    directory = runs.stored.directory
+    row_ranges = read_row_ranges(directory, "loads")
+    runs_per_shuffle: dict[str, int] = {}
+    if not _ignores_shuffles(runs.stored):
+        runs_per_shuffle = _count_runs_per_shuffle(runs.stored)
+
+    balances: list[Balance] = []
+    for summary in runs.summaries:
+        if summary.point in row_ranges:
+            rows = read_rows(directory, "loads", _COLUMNS, row_ranges[summary.point])
+            balances += _summarise_load_balance(summary, rows, runs_per_shuffle.get(summary.design))
+    return balances
+
+
+def describe_narrow_intervals(result: StudyResult) -> list[str]:
+    """Return a warning if an old study has load intervals that are known to be too narrow."""
+    stored = result.stored_years
+    if stored is None or not _ignores_shuffles(stored):
+        return []
+
+    shuffled = _count_runs_per_shuffle(stored)
+    if not shuffled:
+        return []
+
+    measured = read_row_ranges(stored.directory, "loads")
+    names = list(dict.fromkeys(design for design, _ in measured if design in shuffled))
+    if not names:
+        return []
+    return [
+        f"The load intervals of {join_words(names)} may be much too narrow: before 0.9.0, sengu "
+        "did not allow for how few shuffled orders of hosts lines a study tries."
+    ]
+
+
+def _ignores_shuffles(stored: StoredYears) -> bool:
+    """Return whether a study is from before 0.9.0; it keeps the intervals that it had."""
+    return bool(re.match(r"0\.[0-8]\.", str(stored.document["version"])))
+
+
+def _count_runs_per_shuffle(stored: StoredYears) -> dict[str, int]:
+    """Return how many runs share one order of hosts lines, for each design that shuffles them."""
+    life_runs = stored.study.life_runs if stored.study else 1
+    return {
+        point.design_name: life_runs for point in stored.points if point.design.has_shuffled_lines
+    }
+
+
+def _summarise_load_balance(
+    summary: DesignSummary, rows: Any, runs_per_shuffle: int | None
+) -> Iterator[Balance]:
+    """Yield the balance of each application, from one point's rows of the table ``loads``."""
+    applications = np.array(rows["application"].to_pylist())
+    backends = np.array(rows["backend"].to_pylist())
+    all_shares = np.array(rows["share"].to_pylist(), dtype=np.float64)
+    all_takeovers_per_s = np.array(rows["takeover_per_s"].to_pylist(), dtype=np.float64)
+    all_overloads_s = np.array(rows["overloaded_s"].to_pylist(), dtype=np.float64)
+
+    for application in dict.fromkeys(applications.tolist()):
+        is_application = applications == application
+        instances = list(dict.fromkeys(backends[is_application].tolist()))
+
+        # Every run has the same instances in the same order: shape (runs, instances).
+        shape = (-1, len(instances))
+        shares = all_shares[is_application].reshape(shape)
+        takeovers_per_s = all_takeovers_per_s[is_application].reshape(shape)
+        overloads_s = all_overloads_s[is_application].reshape(shape)
+
+        # Each of these has one value per run.
+        busiest_percent = 100.0 * shares.max(axis=1)
+        peaks_per_s = takeovers_per_s.max(axis=1)
+        overload_min_per_year = overloads_s.sum(axis=1) / 60.0 * summary.runs / summary.years
+
+        has_takeover = peaks_per_s > 0
+        takeover_per_s = None
+        if has_takeover.any():
+            takeover_per_s = _mean_level(peaks_per_s[has_takeover], summary.period)
+
+        balance = Balance(
+            design=summary.design,
+            profile=summary.profile,
+            application=application,
+            shares=dict(zip(instances, shares.mean(axis=0).tolist(), strict=True)),
+            busiest_percent=_mean_level(busiest_percent, summary.period, largest=100.0),
+            takeover_per_s=takeover_per_s,
+            overload_minutes=_mean_level(overload_min_per_year, summary.period),
+        )
+        if runs_per_shuffle:
+            balance = _allow_for_shuffles(balance, busiest_percent, runs_per_shuffle)
+        yield balance
+
+
+def _allow_for_shuffles(
+    balance: Balance, busiest_by_run: NDArray[np.float64], runs_per_shuffle: int
+) -> Balance:
+    """Widen the interval of the busiest share, since consecutive runs have the same shuffle.
+
+    A few shuffles can agree by chance, so the interval allows for an order that none of them had.
+    """
+    # The busiest instance has at least an even share, and at most all requests.
+    even_percent = 100.0 / len(balance.shares)
+    busiest = widen_for_clustering(
+        balance.busiest_percent, busiest_by_run, runs_per_shuffle, (even_percent, 100.0)
+    )
+    shuffles = math.ceil(busiest_by_run.size / runs_per_shuffle)
+    if shuffles >= MIN_RELIABLE_EVENTS or len(balance.shares) == 1:
+        return replace(balance, busiest_percent=busiest)
+
+    # The Clopper-Pearson upper bound for an event that no shuffle had.
+    p_tail = (1 - busiest.confidence) / 2
+    p_unseen = 1 - p_tail ** (1 / shuffles)
+
+    # An unseen order could give either extreme.
+    estimate = busiest.estimate
+    low = min(busiest.low or estimate, estimate - p_unseen * (estimate - even_percent))
+    high = max(busiest.high or estimate, estimate + p_unseen * (100.0 - estimate))
+
+    takeover_per_s = balance.takeover_per_s
+    if takeover_per_s is not None:
+        takeover_per_s = replace(takeover_per_s, thin=True)
+    return replace(
+        balance,
+        busiest_percent=replace(busiest, low=low, high=high, thin=True),
+        takeover_per_s=takeover_per_s,
+        overload_minutes=replace(balance.overload_minutes, thin=True),
+    )
+
+
+def _mean_level(values: NDArray[np.float64], period: str, largest: float = math.inf) -> Interval:
+    """Estimate the mean of a quantity measured in every run; the estimate is never marked rough."""
+    interval = replace(mean(values, period=period), thin=False)
+    if interval.low is None and len(values) > 1:
+        return replace(interval, low=interval.estimate, high=interval.estimate)
+    if interval.high:
+        return replace(interval, high=min(interval.high, largest))
+    return interval
+
+
+def has_uneven_loads(points: Sequence[StudyPoint], seed: int) -> bool:
+    """Return whether the points spread their requests differently even without a fault."""
+    for replication in range(_WORLDS):
+        first, *others = [_measure_initial_shares(point, seed, replication) for point in points]
+        if any(shares != first for shares in others):
+            return True
+        if not first:  # No application is called.
+            return False
+    return False
+
+
+def _measure_initial_shares(point: StudyPoint, seed: int, replication: int) -> dict[str, float]:
+    """Return each called instance's share of the requests before any fault, rounded to 1 %."""
+    kernel = Kernel(seed=seed, replication=replication)
+    world = build_world(point.design, point.profile, kernel, traced=False, driven=True)
+    world.kernel.settle()
+
+    loads_per_s = {app.process.path: app.load_per_s for app in world.instances if app.callers}
+    total_per_s = sum(loads_per_s.values()) or 1.0
+    return {path: round(load / total_per_s, 2) for path, load in loads_per_s.items()}
+
+
+def is_load_notable(balances: Sequence[Balance]) -> bool:
+    """Return whether an instance's share differs by 1 % between points, or any is overloaded."""
+    first_shares: dict[str, Mapping[str, float]] = {}
+    for balance in balances:
+        # Each point is compared with the first that has the same application.
+        baseline = first_shares.setdefault(balance.application, balance.shares)
+        gaps = [abs(share - baseline.get(name, 0.0)) for name, share in balance.shares.items()]
+        if max(gaps) >= 0.01 or balance.overload_minutes.estimate:
+            return True
+    return False
+
+
+def render_balances(balances: Sequence[Balance], points: Sequence[StudyPoint]) -> Iterator[Table]:
+    """Yield a table per application, with one row per point; ``points`` give the capacities."""
+    designs = {(point.design_name, point.profile_name): point.design for point in points}
+    several_profiles = len({balance.profile for balance in balances}) > 1
+
+    for application in dict.fromkeys(balance.application for balance in balances):
+        table = number_table(f"Load on the instances of {application}", _HEADINGS)
+        for balance in balances:
+            if balance.application != application:
+                continue
+
+            name = balance.design.replace(", ", "\n")
+            if several_profiles:
+                name += f"\n{balance.profile}"
+
+            design = designs.get((balance.design, balance.profile))
+            capacity_per_s = design.applications[application].capacity if design else None
+            overload = balance.overload_minutes
+            table.add_row(
+                name,
+                _shares_cell(balance.shares),
+                _level_cell(balance.busiest_percent, " %"),
+                _takeover_cell(balance.takeover_per_s, capacity_per_s),
+                NONE_SEEN if is_unseen(overload) else number_cell(overload, number=format_minutes),
+            )
+        yield table
+
+
+def _shares_cell(shares: Mapping[str, float]) -> str:
+    entries = []
+    for path, share in shares.items():
+        instance, _, _ = path.partition("@")
+        entries.append(f"{instance} {100 * share:.0f} %")
+
+    lines = []
+    for start in range(0, len(entries), _SHARES_PER_LINE):
+        lines.append(", ".join(entries[start : start + _SHARES_PER_LINE]))
+    return ",\n".join(lines)
+
+
+def _level_cell(level: Interval, unit: str) -> str:
+    """Format a level, omitting the interval if both bounds round to the same text."""
+    if level.low is None or short_number(level.low) == short_number(level.high or 0.0):
+        return f"{short_number(level.estimate)}{unit}"
+    return number_cell(level, unit)
+
+
+def _takeover_cell(takeover_per_s: Interval | None, capacity_per_s: float | None) -> str:
+    if takeover_per_s is None:
+        return "-"
+    load = _level_cell(takeover_per_s, "/s")
+    if capacity_per_s is None:
+        return load
+    return f"{load}\n{100 * takeover_per_s.estimate / capacity_per_s:.0f} % of capacity"

@@ -1,0 +1,31 @@
+"""The note on a split-brain risk whose upper bound is too wide to use."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from sengu.experiments.estimate.annual.bounds import NEVER_SEEN, WIDE_RISK_BOUND
+from sengu.experiments.estimate.annual.distribution import DrawnYears
+from sengu.experiments.results.formatting import format_percent
+from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
+
+if TYPE_CHECKING:
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
+
+
+def describe_wide_risk(year: YearlyTotal, longer_than_s: float = LONG_SPLIT_BRAIN_S) -> str:
+    """Name the fault whose sample leaves a small risk with a wide bound; otherwise return ""."""
+    years = year.distribution
+    if not isinstance(years, DrawnYears):
+        return ""
+
+    # The sample may have missed up to NEVER_SEEN outcomes, and each would add ``risk.hidden``.
+    risk = years.estimate_risk(longer_than_s)
+    p_missed_high = NEVER_SEEN * risk.hidden
+    if p_missed_high <= max(WIDE_RISK_BOUND, risk.value):
+        return ""
+
+    p_high = years.risk(longer_than_s).high or 1.0
+    bound = format_percent(round(p_high, 2))
+    cause = years.find_least_certain_cause(longer_than_s)
+    return f"Too few samples of {cause} to rule out a split-brain risk of {bound}; try --years."

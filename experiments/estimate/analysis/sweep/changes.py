@@ -1,0 +1,322 @@
+"""The points of a sweep, and the measured change of each metric between two of them."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+from typing import TYPE_CHECKING, NamedTuple
+
+from sengu.experiments.estimate.analysis.sweep.grid import group_into_lines
+from sengu.experiments.estimate.analysis.sweep.labels import have_same_mean, label_points
+from sengu.experiments.estimate.analysis.sweep.metrics import (
+    FAILOVER_OUTAGE,
+    TRIAL_METRICS,
+    WRITE_OUTAGE,
+    add_store_metrics,
+    add_write_outage,
+    read_sweep_points,
+    to_display,
+)
+from sengu.experiments.estimate.analysis.verdict import SignTestCounts
+from sengu.experiments.estimate.decisions.lead import loses_failover
+from sengu.experiments.estimate.decisions.materiality import NOTABLE_S, is_material, judge_trials
+from sengu.experiments.estimate.swept_parts import find_swept_stores
+from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK
+from sengu.experiments.results.scale import Scale
+from sengu.experiments.results.statistics.differences import difference_of_means, subtract_paired
+from sengu.models.base.spec.blocks import find_hypothetical, iter_blocks
+from sengu.sim.distributions import Distribution, Weibull
+from sengu.sim.distributions.text import describe_shape
+
+if TYPE_CHECKING:
+    from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
+    from sengu.experiments.estimate.failover_outages import FailoverOutages
+    from sengu.experiments.estimate.losses import Losses
+    from sengu.experiments.estimate.result import StudyResult
+    from sengu.experiments.results.metrics import Metric
+    from sengu.experiments.results.statistics.interval import Interval
+    from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.spec.profile import ProfileSpec
+    from sengu.experiments.study.plan import StudyPoint
+
+
+class MetricChange(NamedTuple):
+    """One metric at two points; ``years`` is the sign test, if only that is significant."""
+
+    metric: Metric
+    before: Interval
+    after: Interval
+    difference: Interval
+    years: SignTestCounts | None = None
+
+    @property
+    def has_reliable_means(self) -> bool:
+        """Whether the sample is large enough to quote both means."""
+        return not (self.before.needed or self.after.needed)
+
+    @property
+    def is_significant(self) -> bool:
+        """Whether the difference or the sign test is significant."""
+        return bool(self.years) or (self.has_reliable_means and self.difference.is_significant)
+
+    @property
+    def matters(self) -> bool:
+        """Whether the change is significant, and large enough to matter."""
+        old = self.before.estimate
+        new = self.after.estimate
+        if self.metric in TRIAL_METRICS:
+            return self.is_significant and judge_trials(old, new, NOTABLE_S) != "small"
+        return self.is_significant and is_material(self.metric.total, new - old, max(old, new))
+
+
+@dataclass(frozen=True)
+class SweptPoints:
+    """The points of a sweep.
+
+    Attributes:
+        current: each parameter's unchanged value, if it is swept.
+        settings: the parameters that a designer chooses. Only these can have a best value.
+        inputs: each point's design and profile, by its name; empty if they cannot be read.
+        stores: the data stores whose settings are swept.
+        losses: what the loss of each host and site does to each design, if that was tried.
+        profiles: the profiles of a comparison, by name.
+    """
+
+    estimates: AnnualEstimates
+    summaries: Sequence[DesignSummary]
+    current: Mapping[str, str] = field(default_factory=dict)
+    outages: FailoverOutages | None = None
+    settings: Sequence[str] = ()
+    inputs: Mapping[str, StudyPoint] = field(default_factory=dict)
+    stores: Sequence[str] = ()
+    losses: Mapping[str, Losses] = field(default_factory=dict)
+    profiles: Mapping[str, ProfileSpec] = field(default_factory=dict)
+    _changes: dict[object, MetricChange | None] = field(default_factory=dict, init=False)
+
+    @classmethod
+    def of(cls, result: StudyResult) -> SweptPoints:
+        """Return all points of a study."""
+        summaries = [add_store_metrics(summary) for summary in read_sweep_points(result)]
+        return cls(
+            result.estimates,
+            [add_write_outage(summary, result.context.outages) for summary in summaries],
+            current=result.context.current,
+            outages=result.context.outages,
+            settings=_list_settings(result),
+            inputs={point.design_name: point for point in result.points},
+            stores=find_swept_stores([point.design for point in result.points]),
+            losses=result.context.losses,
+            profiles={point.profile_name: point.profile for point in result.points},
+        )
+
+    @property
+    def names(self) -> list[str]:
+        """The names of the parameters."""
+        return list(self.summaries[0].swept_values)
+
+    @cached_property
+    def labels(self) -> dict[str, dict[str, str]]:
+        """The label of each parameter's value, by the name of the point."""
+        return label_points({point.design: point.swept_values for point in self.summaries})
+
+    def find_inputs(self, point: DesignSummary) -> StudyPoint | None:
+        """Return a point's design and profile; None if they cannot be read."""
+        inputs = self.inputs.get(point.design)
+        if inputs is None or inputs.profile_name == point.profile:
+            return inputs
+        return replace(inputs, profile_name=point.profile, profile=self.profiles[point.profile])
+
+    @cached_property
+    def hypothetical(self) -> dict[str, dict[str, str]]:
+        """The result of `find_hypothetical` for each point."""
+        return {name: find_hypothetical(point.design) for name, point in self.inputs.items()}
+
+    @cached_property
+    def hypothetical_values(self) -> frozenset[tuple[str, str]]:
+        """The parameters and labels of the swept values that the real programs do not offer."""
+        return frozenset(
+            (name, label)
+            for design, labels in self.labels.items()
+            for name, label in labels.items()
+            for path in self.hypothetical.get(design, ())
+            if f".{name.replace('_', '-')}." in f".{path}."
+        )
+
+    @cached_property
+    def _reshaped(self) -> list[list[Distribution]]:
+        """The values of each distribution whose shape differs between the points."""
+        by_path = defaultdict[tuple[str, ...], list[Distribution]](list)
+        for point in self.inputs.values():
+            for path, block in (*iter_blocks(point.design), *iter_blocks(point.profile)):
+                for name, value in block:
+                    if isinstance(value, Distribution):
+                        by_path[*path, name].append(value)
+        return [values for values in by_path.values() if len({*map(_describe_tail, values)}) > 1]
+
+    @property
+    def varies_distribution(self) -> bool:
+        """Whether the points differ in the shape of a distribution, and not only in its mean."""
+        return bool(self._reshaped)
+
+    @property
+    def varies_only_shape(self) -> bool:
+        """Whether the only parameter is a distribution, whose mean stays the same."""
+        has_one_mean = all(map(have_same_mean, self._reshaped))
+        return len(self.names) == 1 and self.varies_distribution and has_one_mean
+
+    @property
+    def store_risks(self) -> list[Metric]:
+        """The split-brain risks of the swept stores, if the total includes other stores."""
+        if len(self.summaries[0].stores) < 2:
+            return []
+        risks = [SPLIT_BRAIN_RISK.of_store(store) for store in self.stores]
+        return [risk for risk in risks if self.summaries[0].estimate(risk)]
+
+    @property
+    def store_metrics(self) -> list[Metric]:
+        """The metrics of the swept stores that the figures of the whole design would hide."""
+        if self.outages and self.outages.outlasts_store:
+            return [*self.store_risks, WRITE_OUTAGE]
+        return self.store_risks
+
+    def find_reference(self, points: Sequence[DesignSummary]) -> DesignSummary:
+        """Return the first of the points that have the most current values."""
+
+        def count_current(point: DesignSummary) -> int:
+            return len(self.current.items() & point.swept_values.items())
+
+        return max(points, key=count_current)
+
+    def read_rates(self, point: DesignSummary) -> dict[str, str]:
+        """Return the labels of a point's values that nobody chooses; none if only those vary."""
+        values = self.labels[point.design] if self.settings else {}
+        return {name: value for name, value in values.items() if name not in self.settings}
+
+    @cached_property
+    def groups(self) -> list[list[DesignSummary]]:
+        """The points with the same rates, which are compared like designs under one profile."""
+        groups: dict[tuple[str, ...], list[DesignSummary]] = {}
+        for point in self.summaries:
+            groups.setdefault(tuple(self.read_rates(point).values()), []).append(point)
+        return list(groups.values())
+
+    @cached_property
+    def references(self) -> dict[str, DesignSummary]:
+        """The point with which each one is compared, by name: the reference of its group."""
+        references: dict[str, DesignSummary] = {}
+        for group in self.groups:
+            references |= dict.fromkeys([each.design for each in group], self.find_reference(group))
+        return references
+
+    def leaves_users_down(self, design: str) -> bool:
+        """Return whether users stay down after the death of a host that another design survives."""
+        if self.outages is None:
+            return False
+        list_fatal = self.outages.list_fatal_hosts
+        return any({*list_fatal(design)} - {*list_fatal(other.design)} for other in self.summaries)
+
+    def list_unsafe(self, designs: Sequence[str]) -> list[str]:
+        """Return those of some designs that lose a failover which the first of them has."""
+        if self.outages is None:
+            return []
+
+        reference, *others = designs
+        fatal = {design: self.outages.list_fatal_hosts(design) for design in designs}
+        hosts = {host for each in fatal.values() for host in each}
+        if reference in self.inputs:
+            hosts = set(self.inputs[reference].design.hosts)
+        return [other for other in others if loses_failover(fatal[other], fatal[reference], hosts)]
+
+    def list_lines(self, name: str) -> list[list[DesignSummary]]:
+        """Return the finished points of each line of a parameter, the reference's line first."""
+        lines = group_into_lines([point for point in self.summaries if point.runs], name)
+        reference = self.find_reference(self.summaries)
+        return sorted(lines, key=lambda line: reference not in line)
+
+    def fit_scale(self, metric: Metric) -> Scale:
+        """Return the scale for a metric's display values."""
+        values = (point.estimate(metric) for point in self.summaries)
+        return Scale.fit(metric, (to_display(value, metric).estimate for value in values if value))
+
+    def compare(
+        self, metric: Metric, start: DesignSummary, end: DesignSummary
+    ) -> MetricChange | None:
+        """Return the change of a metric; None if either point lacks it."""
+        key = metric, start.point, end.point
+        if key not in self._changes:
+            self._changes[key] = self._measure(metric, start, end)
+        return self._changes[key]
+
+    def _measure(
+        self, metric: Metric, start: DesignSummary, end: DesignSummary
+    ) -> MetricChange | None:
+        before = start.estimate(metric)
+        after = end.estimate(metric)
+        if before is None or after is None:
+            return None
+
+        change = MetricChange(metric, before, after, self._subtract(metric, start, end))
+        if change.is_significant or before.estimate == after.estimate:
+            return change
+
+        # The interval of whole years allows for a long outage that was not observed, so it can
+        # contain zero although every year moves the same way.
+        values = self.estimates.paired_years((start.point, end.point), metric)
+        if not values:
+            return change
+
+        gaps = subtract_paired(values[end.design], values[start.design])
+        years = SignTestCounts(
+            less=int((gaps < 0).sum()), more=int((gaps > 0).sum()), years=gaps.size
+        )
+        agrees_with_means = (years.more > years.less) == (after.estimate > before.estimate)
+        if agrees_with_means and years.is_significant():
+            return change._replace(years=years)
+        return change
+
+    def _subtract(self, metric: Metric, start: DesignSummary, end: DesignSummary) -> Interval:
+        if metric == FAILOVER_OUTAGE and self.outages:
+            return self.outages.subtract(end.design, start.design)
+        if metric == WRITE_OUTAGE and self.outages:
+            return self.outages.of_writes.subtract(end.design, start.design)
+
+        paired = self.estimates.difference(metric, end.point, start.point)
+        if paired is not None:
+            return paired
+
+        # Detection time and load have no paired estimate; the unpaired interval is wider.
+        before = _bound_zeros(start.numbers[metric.number])
+        after = _bound_zeros(end.numbers[metric.number])
+        return difference_of_means(after, before)
+
+
+def _describe_tail(distribution: Distribution) -> str:
+    """Name the shape of a distribution, in the same words if only its notation differs."""
+    is_exponential = isinstance(distribution, Weibull) and distribution.shape == 1
+    return "exponential" if is_exponential else describe_shape(distribution)
+
+
+def _bound_zeros(mean: Interval) -> Interval:
+    """Return the mean of a sample of zeros as an ordinary interval, with an upper bound."""
+    if not mean.p_any_high:
+        return mean
+    return replace(mean, high=mean.high or 0.0, p_any_high=None)
+
+
+def _list_settings(result: StudyResult) -> list[str]:
+    """Return the parameters that change the design, except the rates of its workload."""
+    designs = {point.design_name: point.design for point in result.points}
+    summaries = result.estimates.summaries
+
+    def has_other_design(line: Sequence[DesignSummary]) -> bool:
+        first, *others = (designs.get(point.design) for point in line)
+        return any(design != first for design in others)
+
+    settings = []
+    for name in summaries[0].swept_values:
+        changes_design = any(map(has_other_design, group_into_lines(summaries, name)))
+        if changes_design and not name.endswith("rate"):
+            settings.append(name)
+    return settings

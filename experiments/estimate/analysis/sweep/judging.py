@@ -1,0 +1,193 @@
+"""Decide what a sweep shows: compare the points with the reference, and rank them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from sengu.experiments.estimate.analysis.sweep.best_value import recommend_point
+from sengu.experiments.estimate.analysis.sweep.metrics import (
+    FAILOVER_OUTAGE,
+    SIDE_METRICS,
+    TRIAL_METRICS,
+)
+from sengu.experiments.estimate.analysis.sweep.record import (
+    FOUR_HARMS,
+    Direction,
+    PointPair,
+    Shift,
+    SweepLine,
+    SweepPoint,
+    SweepRecord,
+)
+from sengu.experiments.results.metrics import WORST_YEAR, Metric
+
+if TYPE_CHECKING:
+    from sengu.experiments.estimate.analysis.sweep.changes import MetricChange, SweptPoints
+    from sengu.experiments.estimate.decisions.recommendation import Recommendation
+    from sengu.experiments.results.summary import DesignSummary
+
+_Points = Mapping[str, SweepPoint]
+"""The points of a sweep, by name."""
+
+
+def judge_sweep(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> SweepRecord:
+    """Return the record of a sweep, for the usual metrics and the ``asked`` ones."""
+    choices = [(group, recommend_point(sweep, group)) for group in sweep.groups]
+
+    metrics = [*FOUR_HARMS, *sweep.store_metrics, *asked, *SIDE_METRICS]
+    if sweep.varies_distribution or any(_wins_by_bad_year(advice) for _, advice in choices):
+        metrics.append(WORST_YEAR)
+    metrics = list(dict.fromkeys(metrics))
+
+    points = {each.design: _read_point(sweep, each, metrics) for each in sweep.summaries}
+    lines = {
+        name: [_build_line(sweep, points, name, line, metrics) for line in sweep.list_lines(name)]
+        for name in sweep.names
+    }
+
+    marks = []
+    recommendations = {}
+    for group, advice in choices:
+        reference = sweep.find_reference(group)
+        marks += _compare_with(sweep, points, reference, group, metrics)
+        if advice:
+            recommendations[reference.design] = advice
+
+    return SweepRecord(
+        points=list(points.values()),
+        current=_label_current(sweep),
+        reference=points[sweep.find_reference(sweep.summaries).design],
+        marks={pair.end: pair for pair in marks},
+        lines=lines,
+        metrics=metrics,
+        asked=asked,
+        dead_host=sweep.outages.host if sweep.outages else "",
+        recommendations=recommendations,
+        rates=list(sweep.read_rates(sweep.summaries[0])),
+        hypothetical=sweep.hypothetical_values,
+        store_risks=sweep.store_risks,
+    )
+
+
+def _label_current(sweep: SweptPoints) -> dict[str, str]:
+    """Return the labels of the current values."""
+    current = dict(sweep.current)
+    for point in sweep.summaries:
+        for name, _ in point.swept_values.items() & sweep.current.items():
+            current[name] = sweep.labels[point.design][name]
+    return current
+
+
+def _wins_by_bad_year(advice: Recommendation | None) -> bool:
+    """Return whether only the downtime of a bad year can show why a contender beats another row."""
+    if advice is None:
+        return False
+    wins = (
+        metrics for (design, _), metrics in advice.decisive.items() if design in advice.contenders
+    )
+    return (WORST_YEAR,) in wins
+
+
+def _read_point(
+    sweep: SweptPoints, summary: DesignSummary, metrics: Sequence[Metric]
+) -> SweepPoint:
+    estimates = {}
+    for metric in metrics:
+        value = summary.estimate(metric)
+        if value is None:
+            continue
+        if summary.is_undersampled(metric.total):
+            # Its interval covers only the causes that occurred.
+            value = replace(value, low=None, high=None, thin=True, p_any_high=None)
+        estimates[metric] = value
+
+    return SweepPoint(
+        name=summary.design,
+        values=sweep.labels[summary.design],
+        estimates=estimates,
+        fatal_hosts=sweep.outages.list_fatal_hosts(summary.design) if sweep.outages else (),
+    )
+
+
+def _build_line(
+    sweep: SweptPoints,
+    points: _Points,
+    parameter: str,
+    summaries: Sequence[DesignSummary],
+    metrics: Sequence[Metric],
+) -> SweepLine:
+    on_line = [points[summary.design] for summary in summaries]
+    reference = sweep.find_reference(summaries)
+    return SweepLine(
+        parameter=parameter,
+        points=on_line,
+        reference=points[reference.design],
+        pairs=_compare_with(sweep, points, reference, summaries, metrics),
+    )
+
+
+def _compare_with(
+    sweep: SweptPoints,
+    points: _Points,
+    reference: DesignSummary,
+    summaries: Sequence[DesignSummary],
+    metrics: Sequence[Metric],
+) -> list[PointPair]:
+    """Return the pair from the reference to each of the other summaries."""
+    start = points[reference.design]
+    pairs = []
+    for summary in summaries:
+        if summary is reference:
+            continue
+
+        shifts = {}
+        for metric in metrics:
+            if shift := judge_metric(sweep, metric, reference, summary):
+                shifts[metric] = shift
+        pairs.append(PointPair(start=start, end=points[summary.design], shifts=shifts))
+    return pairs
+
+
+def judge_metric(
+    sweep: SweptPoints, metric: Metric, start: DesignSummary, end: DesignSummary
+) -> Shift | None:
+    """Return the shift of a metric; None if it is unknown."""
+    if metric in TRIAL_METRICS and sweep.outages:
+        if metric == FAILOVER_OUTAGE and sweep.outages.only_moves(start.design, end.design):
+            return Shift(metric, "unclear")
+
+        # An outage that does not end is a cost, even if the profile rarely causes one.
+        recovers = metric.number in end.numbers
+        if recovers != (metric.number in start.numbers):
+            return Shift(metric, "lower" if recovers else "higher")
+
+    change = sweep.compare(metric, start, end)
+    return _judge_change(change, has_model=bool(sweep.estimates.totals)) if change else None
+
+
+def _judge_change(change: MetricChange, *, has_model: bool) -> Shift:
+    before = change.before.estimate
+    after = change.after.estimate
+    amount = abs(after - before)
+
+    direction: Direction = "unclear"
+    if change.matters:
+        direction = "higher" if after > before else "lower"
+
+    # The intervals of whole years allow for outages that never occurred, and bound nothing useful.
+    max_share = None
+    low = change.difference.low
+    high = change.difference.high
+    if has_model and before > 0 and low is not None and high is not None:
+        max_share = max(-low, high, amount) / before
+
+    return Shift(
+        metric=change.metric,
+        direction=direction,
+        amount=amount,
+        share=amount / max(before, after) if amount else 0.0,
+        max_share=max_share,
+        years=change.years,
+    )

@@ -1,0 +1,273 @@
+"""The record of a sweep: its estimates, and which of their differences are clear.
+
+The table and the conclusion compare each point with its *reference*, which has the current values
+or else the first ones. If settings and rates are swept together, each rate has its own. A figure
+varies a parameter along a *line*, on which the others are constant.
+`judging.py` makes these decisions once. The table, the figure and the conclusion all read them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Final, Literal, NamedTuple
+
+from sengu.experiments.estimate.analysis.sweep.labels import format_values
+from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_OUTAGE, SWEPT, WRITE_OUTAGE
+from sengu.experiments.estimate.decisions.lead import weigh_risk
+from sengu.experiments.estimate.decisions.materiality import weigh
+from sengu.experiments.results.amounts import AmountFormat
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    FAILOVERS_TRUE,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WRITES_LOST,
+    Metric,
+)
+
+if TYPE_CHECKING:
+    from sengu.experiments.estimate.analysis.verdict import SignTestCounts
+    from sengu.experiments.estimate.decisions.recommendation import Recommendation
+    from sengu.experiments.results.statistics.interval import Interval
+
+FOUR_HARMS: Final = (DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
+"""The columns of every sweep."""
+
+Direction = Literal["higher", "lower", "unclear"]
+"""A difference is *clear* if it is significant, and large enough to matter."""
+
+
+@dataclass(frozen=True, eq=False)
+class SweepPoint:
+    """One combination of the swept values.
+
+    Attributes:
+        name: its name as a design of the study.
+        values: the label of each parameter's value.
+        estimates: the metrics that were measured for it.
+        fatal_hosts: the hosts after whose death most trials end with users down.
+    """
+
+    name: str
+    values: Mapping[str, str]
+    estimates: Mapping[Metric, Interval]
+    fatal_hosts: Sequence[str] = ()
+
+    @property
+    def label(self) -> str:
+        """Its name in a sentence."""
+        return format_values(self.values)
+
+    def has(self, metric: Metric) -> bool:
+        """Return whether any of a metric was seen."""
+        return metric in self.estimates and self.estimates[metric].estimate > 0
+
+
+class Shift(NamedTuple):
+    """The difference in one metric between two points.
+
+    Attributes:
+        direction: that of the second point, compared with the first.
+        amount: the size of the difference, in the metric's unit.
+        share: that size as a share of the larger value.
+        max_share: the upper bound of that size, as a share of the first point's value, if known.
+        years: the sign test of paired years, if only that is significant.
+    """
+
+    metric: Metric
+    direction: Direction
+    amount: float = 0.0
+    share: float = 1.0
+    max_share: float | None = None
+    years: SignTestCounts | None = None
+
+    @property
+    def is_clear(self) -> bool:
+        """Whether the difference is significant, and large enough to matter."""
+        return self.direction != "unclear"
+
+    @property
+    def weighted_s(self) -> float:
+        """The amount as weighted harm; 0 for a metric without a weight."""
+        return weigh(self.metric, self.amount)
+
+
+def is_harm(metric: Metric) -> bool:
+    """Return whether less of a metric is better. A true failover is neither good nor bad."""
+    return metric.total in (*SWEPT, WRITE_OUTAGE) and metric != FAILOVERS_TRUE
+
+
+@dataclass(frozen=True, eq=False)
+class PointPair:
+    """Two points, and the shift of each metric that both have."""
+
+    start: SweepPoint
+    end: SweepPoint
+    shifts: Mapping[Metric, Shift]
+
+    @property
+    def clear(self) -> list[Shift]:
+        """The shifts that are clear."""
+        return [shift for shift in self.shifts.values() if shift.is_clear]
+
+    @property
+    def size(self) -> tuple[float, float]:
+        """A sort key: the clear shifts as weighted harm, and then as shares of their levels."""
+        weighted_s = sum(shift.weighted_s for shift in self.clear)
+        return weighted_s, sum(shift.share for shift in self.clear)
+
+    def rank(self, shifts: Sequence[Shift]) -> list[Shift]:
+        """Sort shifts as a comparison does: the most harmful first, and then by their shares."""
+
+        def read_level(metric: Metric) -> float:
+            return max(float(point.estimates.get(metric, 0.0)) for point in (self.start, self.end))
+
+        def measure(shift: Shift) -> tuple[float, float]:
+            harm_s = shift.weighted_s
+            if shift.metric.total == SPLIT_BRAIN_RISK:
+                risk = read_level(SPLIT_BRAIN_RISK)
+                harm_s = weigh_risk(shift.amount, risk, read_level(SPLIT_BRAIN))
+            return harm_s, shift.share
+
+        return sorted(shifts, key=measure, reverse=True)
+
+    def direction_of(self, metric: Metric) -> Direction:
+        """Return the direction of a metric; it is unclear if a point lacks the metric."""
+        return self.shifts[metric].direction if metric in self.shifts else "unclear"
+
+
+@dataclass(frozen=True, eq=False)
+class SweepLine:
+    """The points that differ only in one parameter.
+
+    Attributes:
+        points: in the order of the sweep.
+        pairs: from the reference to each other point.
+    """
+
+    parameter: str
+    points: Sequence[SweepPoint]
+    reference: SweepPoint
+    pairs: Sequence[PointPair]
+
+    @property
+    def conditions(self) -> dict[str, str]:
+        """The values of the other parameters."""
+        values = self.reference.values
+        return {name: value for name, value in values.items() if name != self.parameter}
+
+    def value_of(self, point: SweepPoint) -> str:
+        """Return the value of the line's parameter at a point."""
+        return point.values[self.parameter]
+
+
+@dataclass(frozen=True, eq=False)
+class SweepRecord:
+    """The decisions about a sweep.
+
+    Attributes:
+        points: in the order of the sweep.
+        current: each parameter's unchanged value, if that is among the swept values.
+        reference: the first point with the most current values.
+        marks: the pair from its reference to each other point.
+        lines: those of each parameter, the one through the reference first.
+        metrics: the metrics that were compared; ``asked`` are those that the user named.
+        dead_host: the host whose loss the outage per failover describes, if that was measured.
+        recommendations: that among the rows with the same rates, by the name of their reference.
+            There is none if only rates vary, or if the sample is too small.
+        rates: the parameters that nobody chooses, if settings are swept too.
+        hypothetical: the parameters and values that the real programs do not offer.
+        store_risks: the split-brain risks of the swept stores, if the design has several stores.
+    """
+
+    points: Sequence[SweepPoint]
+    current: Mapping[str, str]
+    reference: SweepPoint
+    marks: Mapping[SweepPoint, PointPair]
+    lines: Mapping[str, Sequence[SweepLine]]
+    metrics: Sequence[Metric]
+    asked: Sequence[Metric] = ()
+    dead_host: str = ""
+    recommendations: Mapping[str, Recommendation] = field(default_factory=dict)
+    rates: Sequence[str] = ()
+    hypothetical: frozenset[tuple[str, str]] = frozenset()
+    store_risks: Sequence[Metric] = ()
+
+    @property
+    def parameters(self) -> list[str]:
+        """The names of the parameters."""
+        return list(self.reference.values)
+
+    @property
+    def pairs(self) -> list[PointPair]:
+        """All pairs that were compared."""
+        lines = [line for lines in self.lines.values() for line in lines]
+        return [*self.marks.values(), *(pair for line in lines for pair in line.pairs)]
+
+    @property
+    def settings(self) -> list[str]:
+        """The parameters that differ between a row and its reference."""
+        return [name for name in self.parameters if name not in self.rates]
+
+    def read_settings(self, point: SweepPoint) -> dict[str, str]:
+        """Return a point's values, without the rates under which it is compared."""
+        return {name: point.values[name] for name in self.settings}
+
+    def is_current(self, point: SweepPoint) -> bool:
+        """Return whether a point is the unchanged design under the unchanged profile."""
+        return point.values == self.current
+
+    def leaves_users_down(self, point: SweepPoint) -> bool:
+        """Return whether a point's values are to blame for a fatal host: another survives it."""
+        return any(set(point.fatal_hosts) - set(other.fatal_hosts) for other in self.points)
+
+    def outlasts_trials(self, point: SweepPoint, metric: Metric) -> bool:
+        """Return whether a point lacks a metric because its outage usually does not end."""
+        if metric == FAILOVER_OUTAGE:
+            return self.dead_host in point.fatal_hosts
+        return metric == WRITE_OUTAGE and metric not in point.estimates
+
+    def is_marked(self, point: SweepPoint, metric: Metric) -> bool:
+        """Return whether a point's metric differs clearly from the reference's."""
+        return point in self.marks and self.marks[point].direction_of(metric) != "unclear"
+
+    def is_measured(self, metric: Metric) -> bool:
+        """Return whether any point has an estimate of a metric, or `outlasts_trials`."""
+        return any(
+            metric in point.estimates or self.outlasts_trials(point, metric)
+            for point in self.points
+        )
+
+    def is_seen(self, metric: Metric) -> bool:
+        """Return whether any point has some of a metric."""
+        return any(point.has(metric) for point in self.points)
+
+    def varies(self, metric: Metric) -> bool:
+        """Return whether a metric differs clearly in any pair."""
+        return any(pair.direction_of(metric) != "unclear" for pair in self.pairs)
+
+    def format_of(self, metric: Metric) -> AmountFormat:
+        """Return the format of a metric's values, in which clear differences are visible."""
+        values = {
+            point: point.estimates[metric].estimate
+            for point in self.points
+            if metric in point.estimates
+        }
+        different = [
+            (values[pair.start], values[pair.end])
+            for pair in self.pairs
+            if pair.direction_of(metric) != "unclear" and {pair.start, pair.end} <= values.keys()
+        ]
+        return AmountFormat.fit(metric, values.values()).distinguish(different)
+
+
+def bound_share(pairs: Sequence[PointPair], metric: Metric) -> float | None:
+    """Return the largest relative change that any of the pairs may have; None if it is unknown."""
+    shares = []
+    for pair in pairs:
+        shift = pair.shifts.get(metric)
+        if shift is None or shift.max_share is None:
+            return None
+        shares.append(shift.max_share)
+    return max(shares, default=None)

@@ -1,0 +1,81 @@
+"""`estimate_year`: the annual estimates of one design, for commands that run no study."""
+
+from __future__ import annotations
+
+from contextlib import nullcontext
+from functools import partial
+
+from sengu.experiments.estimate.analysis.year_totals import read_total
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.annual.estimator import (
+    OnProgress,
+    count_fallback_years,
+)
+from sengu.experiments.estimate.annual.harm import LONG, MEASURED
+from sengu.experiments.estimate.annual.sources import IncidentSource, list_sources
+from sengu.experiments.estimate.annual_tables import TableMaps, estimate_study
+from sengu.experiments.estimate.context import StudyContext
+from sengu.experiments.estimate.frequent_faults import refuse_frequent_faults
+from sengu.experiments.estimate.result import PlannedYears
+from sengu.experiments.simulation.maps import MapInOrder
+from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
+from sengu.experiments.spec.profile import ProfileSpec
+from sengu.experiments.study.plan import Study, StudyPoint
+from sengu.experiments.study.stored_years import StoredYears
+from sengu.experiments.workers.pace import TaskProgress
+from sengu.models.assembly.design.design import DesignSpec
+
+
+def estimate_year(
+    design: DesignSpec,
+    profile: ProfileSpec,
+    seed: int = 0,
+    *,
+    rough: bool = False,
+    relative_to: YearlyTotal | None = None,
+    sources: list[IncidentSource] | None = None,
+    on_progress: OnProgress = lambda share: None,
+    map_over: MapInOrder = map,
+) -> YearlyTotal:
+    """Estimate the annual harm of a design over its service life, as a study of one point.
+
+    The result depends only on the arguments. With ``sources``, other faults may be left out.
+    ``map_over`` spreads the incidents over workers. The absolute precision of ``relative_to`` is
+    enough, which saves work on a design that is much better than that one.
+    """
+    sources = list_sources(design, profile) if sources is None else sources
+    point = StudyPoint("the design", design, "the profile", profile)
+    years = count_fallback_years(sources, rough=rough)
+    study = Study((point,), years, seed, life_runs=SERVICE_LIFE_YEARS, estimator="annual")
+    planned = PlannedYears(study, partial(_simulate_years, on_progress=on_progress))
+    workers = TableMaps(TaskProgress(1, on_progress), map_incidents=map_over)
+    levels = read_levels(relative_to) if relative_to else ()
+    result = estimate_study(
+        planned,
+        StudyContext(),
+        lambda tables: nullcontext(workers),
+        rough=rough,
+        min_levels=levels,
+        sources=[sources],
+    )
+    if result.estimates.totals:
+        return result.estimates.totals[point.design_name, point.profile_name]
+    return read_total(result.simulate_years(), sources)
+
+
+def read_levels(year: YearlyTotal) -> tuple[float, ...]:
+    """Return the ``min_levels`` that give another estimate the absolute precision of this one."""
+    return tuple(year.mean_of(harm) for harm in MEASURED[: LONG + 1])
+
+
+def _simulate_years(study: Study, on_progress: OnProgress) -> StoredYears:
+    from sengu.experiments.study.execution import Execution, run_study
+
+    chunks: list[int] = []
+
+    def count(runs: int) -> None:
+        chunks.append(runs)
+        on_progress(sum(chunks) / study.runs)
+
+    refuse_frequent_faults(study)
+    return run_study(study, Execution(on_error="raise", finished=count))

@@ -1,0 +1,151 @@
+"""``study-context.json``: what a study's answer needs beyond its inputs and tables.
+
+With this file, a reopened study says what the new one said. A study without it has the defaults.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from dataclasses import asdict, dataclass, field, replace
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+
+from sengu.experiments.errors import StudyRefused
+from sengu.experiments.estimate.analysis.loads import Balance
+from sengu.experiments.estimate.annual.harm import Floats
+from sengu.experiments.estimate.failover_outages import FailoverOutages
+from sengu.experiments.estimate.losses import Losses
+from sengu.experiments.results.atomic_write import atomic_replace
+from sengu.experiments.results.checksums import digest
+from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
+from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.study.spec_json import SPEC
+from sengu.experiments.study.storage import CONTEXT, read_json_object, skip_if_read_only
+from sengu.models.base.spec.remarks import warn_once
+
+
+@dataclass(frozen=True)
+class StudyContext:
+    """The choices and measurements that shape a study's answer, but none of its runs.
+
+    Attributes:
+        long_split_brain_s: the threshold of the split-brain risk.
+        current: for a sweep, each parameter's unchanged value, if that is among the swept values.
+        metrics: for a sweep, the requested metrics, as ``--metric`` names them.
+        needs_outages: whether ``outages`` are still to be measured.
+        outages: for a sweep or a comparison, the outage per failover at each point.
+        losses: for a comparison, what the loss of each host and site does to each design.
+        needs_loads: whether ``loads`` are still to be measured.
+        loads: for a sweep of the annual model, the load on the instances at each point.
+        base: for a sweep, the name of its design.
+        paths: for a sweep, the varied keys.
+        caption: for a sweep of a changed or untitled design, the text that replaces its title.
+    """
+
+    long_split_brain_s: float = LONG_SPLIT_BRAIN_S
+    current: Mapping[str, str] = field(default_factory=dict)
+    metrics: tuple[str, ...] = ()
+    needs_outages: bool = False
+    outages: FailoverOutages | None = None
+    losses: Mapping[str, Losses] = field(default_factory=dict)
+    needs_loads: bool = False
+    loads: tuple[Balance, ...] = ()
+    base: str = ""
+    paths: tuple[str, ...] = ()
+    caption: str = ""
+
+    def with_threshold(self, long_split_brain_s: float | None) -> StudyContext:
+        """Return the context with another threshold of the risk; None changes nothing."""
+        if long_split_brain_s is None:
+            return self
+        return replace(self, long_split_brain_s=long_split_brain_s)
+
+
+def save_context(directory: Path, context: StudyContext) -> None:
+    """Save the context beside ``spec.json``; raises StudyError if that fails."""
+    with skip_if_read_only(directory):
+        if context == StudyContext():
+            (directory / CONTEXT).unlink(missing_ok=True)
+            return
+        values = asdict(context)
+        if context.outages is not None:
+            values["outages"] = _write_outages(context.outages)
+        if not context.losses:
+            del values["losses"]
+        values["checksum"] = _compute_checksum(directory, values)
+        with atomic_replace(directory / CONTEXT, synced=True) as path:
+            path.write_text(json.dumps(values) + "\n")
+
+
+def read_context(directory: Path) -> StudyContext:
+    """Return the saved context. A damaged or foreign file gives a warning, and the defaults."""
+    path = directory / CONTEXT
+    try:
+        values = read_json_object(path)
+        checksum = values.pop("checksum", None)
+        if checksum != _compute_checksum(directory, values):
+            raise StudyRefused(f"{path} was edited, or belongs to another study")
+    except FileNotFoundError:
+        return StudyContext()
+    except StudyRefused as error:
+        warn_once(f"{error}; ignoring it. To restore it, repeat the command that ran the study")
+        return StudyContext()
+    return StudyContext(
+        long_split_brain_s=values["long_split_brain_s"],
+        current=values["current"],
+        metrics=tuple(map(_migrate_metric, values["metrics"])),
+        needs_outages=values["needs_outages"],
+        outages=_read_outages(values["outages"]),
+        losses={name: Losses(*lists) for name, lists in values.get("losses", {}).items()},
+        needs_loads=values.get("needs_loads", False),
+        loads=tuple(map(_read_balance, values.get("loads", ()))),
+        base=values.get("base", ""),
+        paths=tuple(values.get("paths", ())),
+        caption=values.get("caption", ""),
+    )
+
+
+def _migrate_metric(word: str) -> str:
+    """Return today's name of a stored metric: 0.17.0 wrote ``failovers-false``, for example."""
+    kind = word.removeprefix("failovers-")
+    return word if kind == word else f"{kind}-failovers"
+
+
+def _write_outages(outages: FailoverOutages) -> dict[str, Any]:
+    values = outages._asdict()
+    for key in ("seconds", "write_seconds"):
+        values[key] = {name: trials.tolist() for name, trials in values[key].items()}
+    return values
+
+
+def _read_outages(stored: Mapping[str, Any] | None) -> FailoverOutages | None:
+    if stored is None:
+        return None
+
+    def read_trials(key: str) -> dict[str, Floats]:
+        return {name: np.array(trials) for name, trials in stored.get(key, {}).items()}
+
+    return FailoverOutages(
+        host=stored["host"],
+        seconds=read_trials("seconds"),
+        other_fatal_hosts=stored.get("other_fatal_hosts", {}),
+        store=stored.get("store", ""),
+        write_seconds=read_trials("write_seconds"),
+        worst_first_s=stored.get("worst_first_s", {}),
+    )
+
+
+def _read_balance(stored: Mapping[str, Any]) -> Balance:
+    names = ("busiest_percent", "takeover_per_s", "overload_minutes")
+    intervals = {name: Interval(**stored[name]) for name in names if stored[name]}
+    return Balance(**{**stored, **intervals})
+
+
+def _compute_checksum(directory: Path, values: Mapping[str, Any]) -> str:
+    """Hash the values with the study's inputs, except those that change when it is extended."""
+    document = read_json_object(directory / SPEC)
+    inputs = [document.get(key) for key in ("seed", "points", "designs", "profiles")]
+    return digest(json.dumps([inputs, values]).encode())

@@ -1,0 +1,205 @@
+"""The costs and cautions of a conclusion that no annual mean shows."""
+
+from dataclasses import replace
+
+import pytest
+
+import sengu
+from sengu.experiments.api.display import render_text
+from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
+from sengu.experiments.estimate.conclusion.judging import conclude
+from sengu.experiments.estimate.losses import Losses
+from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
+from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.study.plan import StudyPoint
+from tests.experiments.estimate.annual.small_cases import ALONE, fault, profile
+from tests.support.figure_texts import read_headings, read_texts, read_title
+from tests.support.given_sweeps import given_sweep, list_sentences, title_of_sweep
+
+TARGETS = ("db", "east", "west")
+PAIR = {
+    "hosts": {"db": "east", "b": "west", "c": "west"},
+    "redis": {"shop": {"master": "db", "replicas": ["b"]}},
+    "sentinel": {"shop": {"processes": ["db", "b", "c"]}},
+    "applications": {"web": ["b", "c"]},
+}
+MORE_SITES = {"hosts.c": "north"}
+MORE_HOSTS = {"hosts.d": "west", "hosts.e": "west"}
+PINGS = "mysqlfailover.monitor.pings"
+
+
+def build(downtime_min, changes, *, base=PAIR, rates="two-regions", **options) -> SweptPoints:
+    """Return points with given downtimes, whose designs have these changes by name."""
+    rates = sengu.profile(rates).spec
+    inputs = {
+        name: StudyPoint(name, sengu.design(base).set(settings).spec, "p", rates)
+        for name, settings in changes.items()
+    }
+    return given_sweep(list(changes), {DOWNTIME: downtime_min}, inputs=inputs, **options)
+
+
+def survive(*fatal):
+    return Losses(fatal=fatal, survived=[target for target in TARGETS if target not in fatal])
+
+
+def read_all(picture) -> str:
+    return " ".join(" ".join(read_texts(picture.figure)).split())
+
+
+@pytest.mark.parametrize(
+    ("settings", "cost"),
+    [
+        (MORE_SITES, "1 more site"),
+        (MORE_HOSTS, "2 more hosts"),
+        (MORE_SITES | MORE_HOSTS, "1 more site and 2 more hosts"),
+    ],
+)
+def test_more_hardware_is_a_cost_that_decides_nothing(settings, cost):
+    """A slide would deny the cost of a third site, or that site would veto a better design."""
+    points = build([20, 5], {"a": {}, "b": settings})
+    assert conclude(points).best == "b"
+    assert f"Cost: {cost}." in list_sentences(points)
+    assert title_of_sweep(points).subtitle.endswith(f"\nCost: {cost}.")
+
+
+def test_a_tie_names_the_hardware_that_one_design_saves():
+    """Two designs would look equal, although one needs two hosts fewer."""
+    assert "Better: 2 fewer hosts." in list_sentences(build([9, 9], {"a": MORE_HOSTS, "b": {}}))
+
+
+def test_a_fatal_loss_of_a_site_is_a_cost_that_decides_nothing():
+    """A design would be chosen without a word on the site that it cannot lose."""
+    points = build([20, 5], {"a": {}, "b": {}}, losses={"a": survive(), "b": survive("west")})
+    assert conclude(points).best == "b"
+    assert "Cost: users still down after 30 min if site west is lost." in title_of_sweep(points)[1]
+
+
+@pytest.mark.parametrize(
+    ("losses", "last", "sturdiest"),
+    [
+        ([survive("east"), survive()], {}, "b"),
+        ([survive("db"), survive("db"), survive("db", "west")], {}, "ab"),
+        ([survive(), survive("east"), survive("west")], {}, "a"),
+        ([survive("east"), survive("east")], {}, ""),
+        ([survive("east"), survive()], MORE_HOSTS, ""),
+        ([survive("east"), survive()], MORE_SITES, ""),
+        ([survive("db"), survive("east", "west")], {}, ""),
+        ([survive("north"), survive()], {}, ""),
+    ],
+)
+def test_only_a_design_that_survives_all_that_the_others_do_is_named(losses, last, sturdiest):
+    """A tie would hide a free gain, or a design would be praised for hosts that it adds."""
+    by_name = dict(zip("abc", losses, strict=False))
+    changes = {name: {} for name in by_name} | {[*by_name][-1]: last}
+    points = build([9] * len(losses), changes, losses=by_name)
+    assert "".join(option.name for option in conclude(points).main.sturdiest) == sturdiest
+    assert ("on no more hardware" in " ".join(list_sentences(points))) == bool(sturdiest)
+
+
+@pytest.mark.parametrize(
+    ("downtime_min", "title"),
+    [
+        ([20, 5], "pings 6 (hypothetical) would be best: it would cut downtime from 20 to 5 min"),
+        ([5, 20], "Keep pings 3, since 6 (hypothetical) would raise downtime from 5 to 20 min"),
+    ],
+)
+def test_a_title_says_what_a_hypothetical_value_would_do(downtime_min, title):
+    """A slide would recommend an option that the program does not have."""
+    changes = {f"pings={count}": {PINGS: count} for count in (3, 6)}
+    options = {"settings": ["pings"], "current": {"pings": "3"}}
+    sweep = build(downtime_min, changes, base="deck-mysql", **options)
+    assert title_of_sweep(sweep).text == f"{title} a year"
+    assert "Hypothetical: the real mysqlfailover has no option for pings." in list_sentences(sweep)
+
+
+def test_a_trade_off_with_a_hypothetical_value_is_no_choice():
+    """A slide would ask its readers to weigh a value that they cannot set."""
+    changes = {f"pings={count}": {PINGS: count} for count in (3, 6)}
+    options = {"settings": ["pings"], "current": {"pings": "3"}, "staying_down": ["pings=6"]}
+    sweep = build([20, 5], changes, base="deck-mysql", **options)
+    for summary, lost in zip(sweep.summaries, (10, 900), strict=True):
+        summary.numbers[WRITES_LOST.number] = Interval(lost, lost - 1, lost + 1, "", 100, 100)
+    assert title_of_sweep(sweep).text == (
+        "Keep pings 3, the only real value: "
+        "6 (hypothetical) would cut downtime, but can leave users down"
+    )
+
+
+@pytest.fixture(scope="module")
+def orders():
+    vary = {
+        "names.consul-template.order": ["by-name", "shuffled"],
+        "hosts.a01.boot": ["1min", "2min"],
+    }
+    return sengu.sweep("deck-full", "no-faults", vary, years=2, horizon="1min", workers=1)
+
+
+@pytest.mark.slow
+def test_a_hypothetical_value_is_marked_wherever_it_is_shown(orders):
+    """A table or a figure would pass off a what-if as an option."""
+    for answer in (orders, render_text(orders.details())):
+        assert "shuffled" in str(answer) and "(hypothetical)" in str(answer)
+    for kind, mark in {
+        "nines": "hypothetical)",
+        "heat": "(hypothetical)",
+        "curve": "shuffled*",
+    }.items():
+        assert mark in read_all(orders.figure(kind)), kind
+    marked = ["hypothetical" in point for point in orders.json()["points"]]
+    assert marked == [False, False, True, True]
+
+
+@pytest.mark.parametrize(
+    ("base", "rates", "is_warned"),
+    [(PAIR, "two-regions", False), (PAIR, None, True), (ALONE, None, False)],
+)
+def test_nobody_on_call_is_a_caution_if_there_is_a_replica(base, rates, is_warned):
+    """A slide would show the losses of a system that nobody repairs, without saying so."""
+    rates = rates or profile(crash=fault("down", ["db"], "1y", "1min"))
+    points = build([20, 5], {"a": {}, "b": {}}, base=base, rates=rates)
+    assert ("nobody is on call in p" in " ".join(list_sentences(points))) == is_warned
+
+
+def test_a_gain_from_stuck_clients_is_a_caution():
+    """A timer would be tuned for clients that the user may not have."""
+    points = build([20, 10], {"a": {}, "b": {}})
+    for share, kinds in ((0.3, ["stuck"]), (0.2, [])):
+        points.estimates.measure_stuck_shares = lambda share=share: {("a", "p"): share}
+        assert [caution.kind for caution in conclude(replace(points)).cautions] == kinds
+
+
+def test_every_figure_of_designs_keeps_the_cautions():
+    """A slide would drop the reasons that the text gives not to rely on its choice."""
+    mtbf = {"distribution": "exponential", "mean": "1y", "low": "100d", "high": "9y"}
+    rates = {
+        "title": "crashes",
+        "faults": {"crash": {"fault": "down", "on": ["db"], "mtbf": mtbf, "mttr": "5min"}},
+    }
+    slow = sengu.design(PAIR)
+    fast = slow.set("sentinel.shop.down-after-milliseconds", "5s")
+    results = sengu.run({"slow": slow, "fast": fast}, rates, workers=1).compare()
+
+    cautions = results.json()["conclusion"]["cautions"]
+    assert [caution["kind"] for caution in cautions] == ["unattended", "unpunished", "uncertain"]
+    for kind in ("nines", "pareto", "ccdf", "waterfall", "differences"):
+        text = read_all(results.figure(kind))
+        assert all(caution["text"] in text for caution in cautions), kind
+    assert all(caution["text"] in results.conclusion for caution in cautions)
+
+
+def test_a_sweep_of_a_distribution_shows_the_bad_year():
+    """Equal means would be called no effect, or a failure rate would be best."""
+    mtbf = {"distribution": "weibull", "shape": 1, "mean": "90d"}
+    rates = {"faults": {"crash": {"fault": "down", "on": ["db"], "mtbf": mtbf, "mttr": "30min"}}}
+    sweep = sengu.sweep(ALONE, rates, {"profile.faults.crash.mtbf.shape": [0.5, 1, 3]}, workers=1)
+
+    early, random, _ = (round(minutes) for minutes in sweep.frame["downtime_min_p95"])
+    effect = f"raises downtime in a bad year from {random} to {early} min"
+    assert sweep.conclusion.startswith(f"crash.mtbf.shape=0.5 {effect}.")
+    assert "no effect" not in str(sweep) and f"{early} min *" in str(sweep)
+    assert sweep.best is None and sweep.compare().best is None
+    assert sweep.compare().conclusion == sweep.conclusion
+
+    figure = sweep.figure().figure
+    assert read_title(figure) == f"Early failure (crash shape 0.5) {effect}"
+    assert read_headings(figure)[1].startswith("Downtime in a bad year")

@@ -1,0 +1,108 @@
+"""A sweep tries the death of every master's host, and of each first host of a name."""
+
+import numpy as np
+import pytest
+
+import sengu
+from sengu.experiments.estimate.failover_outages import FailoverOutages
+from tests.support.figure_texts import read_headings
+
+SHORT = {"years": 1, "horizon": "1min", "workers": 1}
+TWO_STORES = {
+    "hosts": ["a", "b", "c", "d", "e", "w"],
+    "redis": {"cart": ["a", "b"], "shop": ["d", "e"]},
+    "sentinel": {"cart": {"processes": ["a", "b", "c"]}, "shop": {"processes": ["d", "e", "c"]}},
+    "applications": {"web": {"instances": ["w"], "stores": ["cart", "shop"]}},
+}
+
+
+def test_each_store_gets_its_warning_also_when_reopened(tmp_path):
+    """The second store's fatal value would be named without a cost."""
+    vary = {"sentinel.cart.quorum": [2, 3], "redis.shop.min-replicas-to-write": [0, 1]}
+    sweep = sengu.sweep(TWO_STORES, "no-faults", vary, out=tmp_path / "study", **SHORT)
+
+    assert sweep.conclusion.endswith(
+        "With quorum=3, users are still down after 30 min when host a dies. "
+        "With min-replicas-to-write=1, users are still down after 30 min when host d dies."
+    )
+    assert sengu.open_study(tmp_path / "study").conclusion == sweep.conclusion
+
+
+def test_points_with_different_masters_are_tried():
+    """A master beside the majority of its Sentinels would get no warning."""
+    design = {
+        "hosts": ["a", "b", "c", "w"],
+        "redis": {"shop": {"master": "a", "replicas": ["b"]}},
+        "sentinel": {"shop": {"processes": {"s1": "b", "s2": "c", "s3": "c"}}},
+        "applications": {"web": {"instances": ["w"], "stores": ["shop"]}},
+    }
+    sweep = sengu.sweep(design, "no-faults", {"redis.shop.master": ["a", "c"]}, **SHORT)
+
+    assert sweep.conclusion == "With master=c, users are still down after 30 min when host c dies."
+
+
+WITH_API = TWO_STORES | {
+    "hosts-file": {"entries": {"api": ["d", "e"]}},
+    "applications": {
+        "web": {"instances": ["w"], "stores": ["cart", "shop"], "calls": ["api"]},
+        "api": {"instances": ["d", "e"], "traffic": "internal"},
+    },
+}
+
+
+def test_the_swept_store_is_measured_although_users_stay_down(tmp_path):
+    """A timer of one store would be judged by the failover of the other."""
+    vary = {"sentinel.shop.down-after-milliseconds": ["10s", "60s"]}
+    sweep = sengu.sweep(WITH_API, "no-faults", vary, out=tmp_path / "study", **SHORT)
+
+    frame = sweep.frame
+    assert list(frame.columns[-4:-2]) == ["failover_host", "write_outage_s"]
+    assert frame["failover_host"].tolist() == ["d", "d"]
+    assert frame["failover_outage_s"].isna().all()
+    assert frame["write_outage_s"].tolist() == pytest.approx([13, 63], abs=3)
+    assert sengu.open_study(tmp_path / "study").frame.equals(frame)
+
+    assert "Write outage of shop (median, if d dies)" in str(sweep)
+    assert sweep.conclusion.endswith("when host d dies.")
+    (heading,) = read_headings(sweep.figure(metric="failover-outage").figure)
+    assert heading.startswith("Write outage")
+
+
+def test_a_store_that_never_fails_over_can_be_drawn():
+    """A figure would be refused, or show the other store."""
+    vary = {"sentinel.shop.down-after-milliseconds": ["10s", "60s"]}
+    sweep = sengu.sweep(TWO_STORES, "no-faults", vary, settings=["sentinel.shop.quorum=3"], **SHORT)
+
+    (ax,) = sweep.figure(metric="failover-outage").figure.axes
+    assert [text.get_text() for text in ax.texts].count("> 30 min") == 2
+
+
+def test_each_order_is_fatal_when_its_own_first_host_dies():
+    """An order would seem to remove a single point of failure that it only moves."""
+    vary = {"hosts-file.entries.api": [["d", "e"], ["e", "d"]]}
+    sweep = sengu.sweep(WITH_API, "no-faults", vary, **SHORT)
+
+    assert sweep.conclusion == (
+        'With api="d, e", users are still down after 30 min when host d dies. '
+        'With api="e, d", users are still down after 30 min when host e dies.'
+    )
+    assert sweep.frame["api"].tolist() == ['["d", "e"]', '["e", "d"]']
+
+
+@pytest.mark.parametrize(
+    ("old_s", "fields", "moves"),
+    [
+        (None, {}, False),
+        (None, {"other_fatal_hosts": {"new": ["b"]}}, True),
+        (None, {"other_fatal_hosts": {"old": ["b"], "new": ["b"]}}, False),
+        (60, {"worst_first_s": {"old": 60, "new": 59}}, True),
+        (60, {"worst_first_s": {"old": 60, "new": 20}}, False),
+    ],
+)
+def test_an_outage_moves_if_another_host_gets_it(old_s, fields, moves):
+    """A real gain would be denied, or a moved outage would count as one."""
+    medians_s = {"old": old_s, "new": 10}
+    seconds = {name: np.full(30, value) for name, value in medians_s.items() if value}
+    outages = FailoverOutages("a", seconds, **fields)
+
+    assert outages.only_moves("old", "new") == outages.only_moves("new", "old") == moves

@@ -1,0 +1,82 @@
+"""A sweep finds the store and the hosts that its setting touches, and shows that store's risk."""
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+import sengu
+from sengu.experiments.commands.sweep.main_table import format_main_table
+from sengu.experiments.estimate.conclusion.facts import describe_total_risk
+from sengu.experiments.estimate.conclusion.judging import conclude
+from sengu.experiments.estimate.swept_parts import find_first_hosts, find_swept_stores
+from sengu.experiments.figures.alternatives import choose_default_panels
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK
+from tests.support.given_sweeps import given_sweep
+
+BASELINE = Path(__file__).parents[3] / "notebooks" / "baseline.yaml"
+
+
+@pytest.mark.parametrize(
+    ("path", "value", "stores"),
+    [
+        ("sentinel.cache.quorum", 3, ["cache"]),
+        ("mysql.db.restart", "9s", ["db"]),
+        ("mysqlfailover.monitor.pings", 9, ["db"]),
+        ("consul.services.cache.check.interval", "9s", ["cache"]),
+        ("applications.web.stores.db.read-timeout", "9s", ["db"]),
+        ("consul.services.api.http-check.interval", "9s", []),
+        ("hosts.db01.boot", "9s", []),
+    ],
+)
+def test_a_setting_belongs_to_its_store(path, value, stores):
+    """A setting would be judged by the figures of another store."""
+    design = sengu.design(BASELINE)
+    assert find_swept_stores([design.spec, design.set(path, value).spec]) == stores
+
+
+@pytest.mark.parametrize(("order", "host"), [("by-name", "api01"), ("as-listed", "api03")])
+def test_a_generated_name_has_a_first_host(order, host):
+    """The host that gets all requests would not be tried."""
+    design = sengu.design(BASELINE).set("names.consul-template.order", order)
+    assert find_first_hosts(design.spec) == {host}
+
+
+@pytest.mark.parametrize("stores", [["cache"], ["cache", "db"]])
+def test_the_risk_of_the_swept_store_stands_beside_the_total(stores):
+    """Another store's risk would hide the effect, or the only store's would be shown twice."""
+    own = SPLIT_BRAIN_RISK.of_store("cache")
+    means = {DOWNTIME: [9, 9], SPLIT_BRAIN_RISK: [0.9, 0.9], own: [0.17, 0]}
+    sweep = given_sweep(["x=1", "x=2"], means, stores=["cache"])
+    summaries = [replace(each, stores=dict.fromkeys(stores)) for each in sweep.summaries]
+    conclusion = conclude(replace(sweep, summaries=summaries))
+    record = conclusion.sweep
+
+    table, *_ = format_main_table(record, sweep)
+    risks = [column.header for column in table.columns[2:]]
+    drawn = choose_default_panels(sweep, conclusion)
+    if len(stores) == 1:
+        assert risks == ["split-brain risk"]
+        assert drawn == [DOWNTIME, SPLIT_BRAIN_RISK]
+    else:
+        assert risks == ["split-brain risk", "split-brain risk in cache"]
+        assert drawn == [DOWNTIME, own]
+        assert describe_total_risk(record, drawn) == ["The risk in all stores together is 90 %."]
+
+
+def test_a_proxy_belongs_to_the_stores_of_its_sections():
+    """A sweep of a design with HAProxy would fail, or blame a check on the other store."""
+    design = sengu.parse_design("""
+        hosts: [a, b, c, d]
+        redis: {one: [a, b], two: [c, d]}
+        haproxy:
+          lb:
+            hosts: [c]
+            listen:
+              one: {of: one, on-marked-down: shutdown-sessions}
+              two: {of: two, on-marked-down: shutdown-sessions}
+        applications: {web: [c]}
+    """)
+    for option, stores in [("listen.two.inter", ["two"]), ("timeout-connect", ["one", "two"])]:
+        changed = design.set(f"haproxy.lb.{option}", "9s")
+        assert find_swept_stores([design.spec, changed.spec]) == stores
