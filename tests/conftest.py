@@ -12,7 +12,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from sengu.experiments.api import progress
+from sengu.experiments.display import progress
 from sengu.experiments.estimate.annual.batches import forget_outcomes
 from sengu.experiments.simulation.recording.garbage import collect_between_runs, freeze_modules
 from sengu.sim.state import enforce_rules

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
-from sengu.experiments.api.display import Renderable
+from sengu.experiments.display.rendering import Renderable
 from sengu.models.base.unlisted import unlisted
 
 if TYPE_CHECKING:

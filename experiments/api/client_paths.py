@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
-from sengu.experiments.api.progress import print_status_once
+from sengu.experiments.display.progress import print_status_once
 from sengu.experiments.phrases import join_words
 from sengu.experiments.spec.loose_ends import (
     find_unpublished_names,

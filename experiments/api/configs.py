@@ -9,7 +9,6 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.api.arguments import ArgumentError, read_choice
-from sengu.experiments.api.display import render_html_table
 from sengu.experiments.config_files.assembly.config import Config
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.lint import RULES
@@ -32,6 +31,7 @@ from sengu.experiments.config_files.programs.application.reader import (
     APPLICATION_FILES,
     connections,
 )
+from sengu.experiments.display.rendering import render_html_table
 from sengu.experiments.spec.contents import read_bytes
 from sengu.experiments.spec.errors import SpecError
 from sengu.models.base.spec.remarks import warn_once

@@ -24,10 +24,10 @@ from sengu.experiments.api.arguments import (
     to_builtin,
 )
 from sengu.experiments.api.client_paths import report_loose_ends
-from sengu.experiments.api.display import render_html_table
 from sengu.experiments.api.distributions import convert_distributions
 from sengu.experiments.api.provenance import report_provenance
 from sengu.experiments.cache.keys import hash_design, hash_spec
+from sengu.experiments.display.rendering import render_html_table
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.spec.catalogue import Document, find, is_path
 from sengu.experiments.spec.completion import Assumption, assumption_comments, format_assumptions

@@ -8,7 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.terminal import print_to_stderr
+from sengu.experiments.display.terminal import print_to_stderr
 
 if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design

@@ -11,7 +11,7 @@ from sengu.experiments.estimate.annual.amounts import write_mean
 from sengu.experiments.results.metrics import HARM
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.progress import Progress
+    from sengu.experiments.display.progress import Progress
     from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.study.plan import StudyPoint
 

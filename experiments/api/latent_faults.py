@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.display import Verbatim
+from sengu.experiments.display.rendering import Verbatim
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.provenance import find_provenance
 from sengu.models.base import local_shell

@@ -7,10 +7,10 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.progress import print_status_once
 from sengu.experiments.config_files.blocking_errors import (
     list_blocking_errors,
 )
+from sengu.experiments.display.progress import print_status_once
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.provenance import ProvenanceSpec

@@ -14,10 +14,10 @@ from typing import TYPE_CHECKING, Annotated, Final
 import typer
 
 from sengu.experiments.api.arguments import ArgumentError
-from sengu.experiments.api.progress import emit, show_annual_progress
 from sengu.experiments.cli.cache_option import add_cache_option
 from sengu.experiments.cli.options import WorkersOption
 from sengu.experiments.cli.reporting import print_note, stream_output
+from sengu.experiments.display.progress import emit, show_annual_progress
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.models.base.local_shell import quote
 
@@ -231,8 +231,8 @@ def _print_original_year(year: YearlyTotal) -> None:
 
 def _print_findings(design: Design, year: YearlyTotal | None, workers: int) -> None:
     """Print the worst findings of a design. Without a year, single faults alone rank them."""
-    from sengu.experiments.api.stages import ProgressDisplay
     from sengu.experiments.commands.faults.answer import analyse_design
+    from sengu.experiments.display.stages import ProgressDisplay
     from sengu.experiments.fixes.assessment import assess_design
     from sengu.experiments.fixes.text.brief_findings import format_brief_findings
     from sengu.experiments.fmea.differences.evaluator import FixEvaluator
@@ -251,7 +251,7 @@ def _print_findings(design: Design, year: YearlyTotal | None, workers: int) -> N
 
 
 def _print_changes() -> None:
-    from sengu.experiments.api.fields import Field, format_fields, format_heading
+    from sengu.experiments.display.fields import Field, format_fields, format_heading
 
     steps = [Field(str(number), [step]) for number, step in enumerate(_STEPS, 1)]
     emit("", format_heading("Changes that `sengu FILE` found (apply all, in this order)"))
@@ -291,8 +291,8 @@ def _compare_whole_years(summaries: list[DesignSummary]) -> Table:
 
 
 def _print_next_steps(out: Path) -> None:
-    from sengu.experiments.api.display import Verbatim
-    from sengu.experiments.api.fields import Field, format_fields
+    from sengu.experiments.display.fields import Field, format_fields
+    from sengu.experiments.display.rendering import Verbatim
 
     arguments = f"{quote(str(out / DESIGN_FILE))} --profile {PROFILE}"
     fields = [

@@ -51,8 +51,8 @@ def list_shipped() -> None:
 
     Example: `sengu list`
     """
-    from sengu.experiments.api.display import Verbatim
     from sengu.experiments.config_files.inputs.drafts.build import templates
+    from sengu.experiments.display.rendering import Verbatim
     from sengu.experiments.spec.catalogue import load_design, load_profile
     from sengu.experiments.spec.shipped import shipped
 
@@ -74,7 +74,7 @@ def list_shipped() -> None:
 
 
 def _print_titles(titles: Mapping[str, str]) -> None:
-    from sengu.experiments.api.display import width
+    from sengu.experiments.display.rendering import width
 
     longest = max(map(len, titles))
     for name, title in titles.items():

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 import typer
 
-from sengu.experiments.api.terminal import wrap_softly
+from sengu.experiments.display.terminal import wrap_softly
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 def show(parts: Iterable[Table | str]) -> None:
     """Print tables and paragraphs, fitted to the width of the terminal."""
-    from sengu.experiments.api.display import (
+    from sengu.experiments.display.rendering import (
         Labelled,
         Verbatim,
         YamlText,

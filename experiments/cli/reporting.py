@@ -7,10 +7,10 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from sengu.experiments.api.progress import Part, send_output_to
-from sengu.experiments.api.terminal import print_to_stderr
 from sengu.experiments.cli.errors import StoppedError
 from sengu.experiments.cli.output import show
+from sengu.experiments.display.progress import Part, send_output_to
+from sengu.experiments.display.terminal import print_to_stderr
 from sengu.experiments.workers.command_scope import share_workers
 from sengu.experiments.workers.interruption import Terminated
 from sengu.models.base.local_shell import join

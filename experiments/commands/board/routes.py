@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.prices import read_prices
-from sengu.experiments.api.stages import ProgressDisplay
 from sengu.experiments.commands.board.edits import apply_edit
 from sengu.experiments.commands.board.playback import record_playback
 from sengu.experiments.commands.board.steps import serialise_plan
@@ -29,6 +28,7 @@ from sengu.experiments.commands.board.year import (
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.review.differences import list_differences
 from sengu.experiments.commands.review.question import review
+from sengu.experiments.display.stages import ProgressDisplay
 from sengu.experiments.estimate.annual.sources import list_sources
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg

@@ -25,11 +25,11 @@ from urllib.parse import parse_qs, urlsplit
 from sengu.experiments.api.arguments import ArgumentError, read_integer
 from sengu.experiments.api.design_input import DesignInput
 from sengu.experiments.api.designs import Design, Profile
-from sengu.experiments.api.progress import announce
 from sengu.experiments.commands.board.answer import Board
 from sengu.experiments.commands.board.routes import ROUTES, Route
 from sengu.experiments.commands.board.simulator import OutdatedError
 from sengu.experiments.commands.board.state import BoardState
+from sengu.experiments.display.progress import announce
 from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.spec.catalogue import is_path, split_overrides
 from sengu.experiments.spec.contents import MAX_BYTES

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator, Sequence
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
-from sengu.experiments.api.stages import ProgressDisplay
+from sengu.experiments.display.stages import ProgressDisplay
 from sengu.experiments.fixes.assessment import assess_faults
 from sengu.experiments.fmea.differences.changes import Change
 from sengu.experiments.fmea.differences.counterparts import match_faults

@@ -16,9 +16,6 @@ from sengu.experiments.api.configs import (
     check_design,
     reject_unused_options,
 )
-from sengu.experiments.api.display import WIDTH, Verbatim, width
-from sengu.experiments.api.progress import is_command_line
-from sengu.experiments.api.terminal import print_to_stderr
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import URL, ForeignFileError
 from sengu.experiments.config_files.inputs.drafts.build import (
@@ -34,6 +31,9 @@ from sengu.experiments.config_files.inputs.reports import (
     format_finding_lines,
     format_github_annotation,
 )
+from sengu.experiments.display.progress import is_command_line
+from sengu.experiments.display.rendering import WIDTH, Verbatim, width
+from sengu.experiments.display.terminal import print_to_stderr
 from sengu.experiments.spec.contents import is_stream
 from sengu.experiments.spec.errors import SpecError
 from sengu.models.base.local_shell import join, quote

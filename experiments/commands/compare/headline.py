@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.fields import Field, format_fields, format_heading
 from sengu.experiments.api.year_table import describe_intervals, read_summary, year_table
+from sengu.experiments.display.fields import Field, format_fields, format_heading
 
 if TYPE_CHECKING:
     from rich.table import Table

@@ -6,10 +6,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.progress import emit, show_phase
-from sengu.experiments.api.stages import ProgressDisplay
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
+from sengu.experiments.display.progress import emit, show_phase
+from sengu.experiments.display.stages import ProgressDisplay
 from sengu.experiments.estimate.losses import Losses
 from sengu.experiments.fixes.assessment import assess_faults
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from sengu.experiments.api.answer import Answer, ExitStatus
 from sengu.experiments.api.arguments import read_choice
 from sengu.experiments.api.designs import parse_design
-from sengu.experiments.api.display import YamlText
 from sengu.experiments.config_files.inputs.drafts.build import template, templates
+from sengu.experiments.display.rendering import YamlText
 from sengu.experiments.spec.errors import SpecError
 
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import dropwhile
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.experiments.api.markdown import escape_markdown, format_code, table
+from sengu.experiments.display.markdown import escape_markdown, format_code, table
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.formatting import format_clock, format_elapsed, short_number
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE

@@ -8,13 +8,13 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.answer import Answer
-from sengu.experiments.api.display import Verbatim
 from sengu.experiments.commands.incidents.listing import find_incident
 from sengu.experiments.commands.incidents.stored_run import (
     extract_faults,
     load_run_config,
     resimulate,
 )
+from sengu.experiments.display.rendering import Verbatim
 from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.rows import Point, stage_rows
 from sengu.experiments.simulation.timeline.timeline import Timeline, build_timeline

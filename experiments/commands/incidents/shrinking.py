@@ -19,10 +19,10 @@ from pathlib import Path
 from typing import Any, Final, TypeVar
 
 from sengu.experiments.api.answer import Answer
-from sengu.experiments.api.display import Verbatim
 from sengu.experiments.commands.incidents.listing import IncidentError
 from sengu.experiments.commands.incidents.replaying import Replay, replay_incident
 from sengu.experiments.commands.incidents.stored_run import NotReproduced, extract_faults
+from sengu.experiments.display.rendering import Verbatim
 from sengu.experiments.results.formatting import format_clock, format_elapsed, short_number
 from sengu.experiments.results.metrics import HARM_COLUMNS
 from sengu.experiments.simulation.recording.driven_world import build_run

@@ -25,8 +25,6 @@ from sengu.experiments.api.arguments import (
     read_workers,
 )
 from sengu.experiments.api.designs import Design, Profile
-from sengu.experiments.api.display import YamlText, render_html_table
-from sengu.experiments.api.progress import show_progress
 from sengu.experiments.commands.learn.causes import NO_FAULT, add_program_crashes
 from sengu.experiments.commands.learn.columns import ROLES
 from sengu.experiments.commands.learn.dates import (
@@ -46,6 +44,8 @@ from sengu.experiments.commands.learn.profile import (
 )
 from sengu.experiments.commands.learn.record_files import read_records
 from sengu.experiments.commands.learn.yearly_counts import count_in_years
+from sengu.experiments.display.progress import show_progress
+from sengu.experiments.display.rendering import YamlText, render_html_table
 from sengu.experiments.spec.catalogue import Document, load_profile
 from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.resolved import resolved_yaml

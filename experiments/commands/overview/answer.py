@@ -16,8 +16,6 @@ from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.api.configs import check_configs, check_design, reject_unused_options
 from sengu.experiments.api.designs import Design, Profile, parse_design
-from sengu.experiments.api.display import Verbatim, width
-from sengu.experiments.api.progress import emit, is_command_line, is_printing, print_status
 from sengu.experiments.commands.check.answer import describe_deployment, describe_findings
 from sengu.experiments.commands.check.documents import (
     describe_design,
@@ -36,6 +34,8 @@ from sengu.experiments.config_files.inputs.reports import (
     format_finding_lines,
 )
 from sengu.experiments.config_files.programs.application.path_rules import LOOSE_END_RULES
+from sengu.experiments.display.progress import emit, is_command_line, is_printing, print_status
+from sengu.experiments.display.rendering import Verbatim, width
 from sengu.experiments.estimate.size_limit import refuse_large_design
 from sengu.experiments.spec.errors import SpecError
 from sengu.models.base.local_shell import quote

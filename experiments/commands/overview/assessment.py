@@ -21,11 +21,11 @@ from sengu.experiments.fmea.differences.violations import list_violations
 from sengu.experiments.study.plan import DEFAULT_YEARS
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.progress import Part
     from sengu.experiments.commands.faults.answer import Faults
     from sengu.experiments.commands.overview.records import ScreenRecords
     from sengu.experiments.commands.run.answer import Results
     from sengu.experiments.commands.run.promises import SloRequest
+    from sengu.experiments.display.progress import Part
 
 
 class Assessment(Answer):

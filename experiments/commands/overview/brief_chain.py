@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.fields import Field, format_fields, format_heading
+from sengu.experiments.display.fields import Field, format_fields, format_heading
 from sengu.experiments.fmea.trials.clauses import describe_fault
 from sengu.experiments.results.formatting import format_seconds
 from sengu.sim.clock import to_seconds

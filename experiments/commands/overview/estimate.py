@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.answer import ExitStatus
-from sengu.experiments.api.progress import emit, send_output_to
+from sengu.experiments.display.progress import emit, send_output_to
 
 if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design, Profile

@@ -8,9 +8,7 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.annual_table import remark_on_year, yearly_table
-from sengu.experiments.api.display import Verbatim, format_notes
 from sengu.experiments.api.evidence import describe_unmeasured
-from sengu.experiments.api.fields import Field, format_fields
 from sengu.experiments.api.latent_faults import describe_latent_faults
 from sengu.experiments.api.planning import StudyRequest, build_study, describe_unmodelled
 from sengu.experiments.api.saving import format_command
@@ -18,6 +16,8 @@ from sengu.experiments.api.year_table import read_year, year_table
 from sengu.experiments.commands.overview import brief_remarks
 from sengu.experiments.commands.overview.brief_chain import format_chain
 from sengu.experiments.commands.overview.violations import format_headlines
+from sengu.experiments.display.fields import Field, format_fields
+from sengu.experiments.display.rendering import Verbatim, format_notes
 from sengu.experiments.estimate.analysis.assumed_rates import (
     describe_mistakes,
     describe_profile_guess,
@@ -40,10 +40,10 @@ from sengu.experiments.results.formatting import format_percent
 
 if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design, Profile
-    from sengu.experiments.api.progress import Part
     from sengu.experiments.commands.faults.search.preview import Preview
     from sengu.experiments.commands.overview.records import RatedAssessment
     from sengu.experiments.config_files.base.findings import Finding as Violation
+    from sengu.experiments.display.progress import Part
     from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.fixes.plan import Plan
     from sengu.experiments.fixes.text.before_after import BeforeAfter

@@ -12,20 +12,9 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.api.answer import ExitStatus
 from sengu.experiments.api.arguments import read_workers, report_write_errors
 from sengu.experiments.api.cache_keys import describe_arguments
-from sengu.experiments.api.display import Verbatim, format_notes, width
 from sengu.experiments.api.edited_file import save_design
-from sengu.experiments.api.fields import Field, format_fields
 from sengu.experiments.api.profile_choice import choose_profile
-from sengu.experiments.api.progress import (
-    Part,
-    emit,
-    is_command_line,
-    print_status,
-    show_annual_progress,
-)
-from sengu.experiments.api.provisional import is_watched, show_provisional
 from sengu.experiments.api.saving import choose_file, list_saved_settings
-from sengu.experiments.api.stages import ProgressDisplay
 from sengu.experiments.cache.codec import Decoder, Uncacheable
 from sengu.experiments.cache.memoize import Shelf
 from sengu.experiments.cache.session import find_session
@@ -49,6 +38,17 @@ from sengu.experiments.commands.overview.saving import list_warning_comments
 from sengu.experiments.commands.overview.violations import format_blocking_errors
 from sengu.experiments.config_files.base.findings import Finding as Violation
 from sengu.experiments.config_files.blocking_errors import find_design_errors
+from sengu.experiments.display.fields import Field, format_fields
+from sengu.experiments.display.progress import (
+    Part,
+    emit,
+    is_command_line,
+    print_status,
+    show_annual_progress,
+)
+from sengu.experiments.display.provisional import is_watched, show_provisional
+from sengu.experiments.display.rendering import Verbatim, format_notes, width
+from sengu.experiments.display.stages import ProgressDisplay
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.estimate.size_limit import refuse_large_design

@@ -8,13 +8,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.display import Verbatim
-from sengu.experiments.api.fields import Field, format_fields, format_heading
 from sengu.experiments.config_files.blocking_errors import (
     BlockingError,
     format_condition,
 )
 from sengu.experiments.config_files.inputs.reports import format_finding_headline
+from sengu.experiments.display.fields import Field, format_fields, format_heading
+from sengu.experiments.display.rendering import Verbatim
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.base.findings import Finding as Violation

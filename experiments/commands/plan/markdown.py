@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.markdown import escape_markdown, format_code
 from sengu.experiments.commands.plan.runbook import RunbookStep
+from sengu.experiments.display.markdown import escape_markdown, format_code
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.world.planned_rounds import STEP_TIMEOUT_S

@@ -12,7 +12,6 @@ from sengu.experiments.api.arguments import ArgumentError, as_list, read_choice,
 from sengu.experiments.api.configs import check_configs
 from sengu.experiments.api.design_input import DesignInput
 from sengu.experiments.api.designs import Design
-from sengu.experiments.api.progress import show_progress
 from sengu.experiments.commands.plan.answer import Plan, PlanNotes
 from sengu.experiments.commands.plan.command_rewriter import CommandRewriter
 from sengu.experiments.commands.plan.host_directories import (
@@ -25,6 +24,7 @@ from sengu.experiments.commands.plan.second_failures import find_second_failures
 from sengu.experiments.commands.plan.strategies import CANDIDATE_POLICIES, search_strategies
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.programs.keepalived.reader import KEEPALIVED_FILES
+from sengu.experiments.display.progress import show_progress
 from sengu.experiments.phrases import join_first
 from sengu.experiments.simulation.world.patch_days import build_maintenance
 from sengu.experiments.simulation.world.planned_rounds import Work

@@ -7,11 +7,11 @@ from pathlib import Path
 
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.arguments import ArgumentError, report_write_errors
-from sengu.experiments.api.display import Verbatim
-from sengu.experiments.api.progress import print_status_once
 from sengu.experiments.api.studies import add_outages, open_years
 from sengu.experiments.commands.run.figure_options import check_options
 from sengu.experiments.commands.run.figures import KINDS, OF_CHOICES, OF_WHOLE_YEARS, draw_figure
+from sengu.experiments.display.progress import print_status_once
+from sengu.experiments.display.rendering import Verbatim
 from sengu.experiments.errors import StudyRefused
 from sengu.experiments.estimate.annual_tables import estimate_study
 from sengu.experiments.estimate.context import read_context

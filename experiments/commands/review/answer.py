@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.default_outputs import choose_output
-from sengu.experiments.api.display import format_paragraph
-from sengu.experiments.api.progress import print_status_once
 from sengu.experiments.api.studies import derive_exit_status
 from sengu.experiments.commands.review.appendix import render_images
 from sengu.experiments.commands.review.page import render_page
 from sengu.experiments.commands.review.review import Review, add_changes
+from sengu.experiments.display.progress import print_status_once
+from sengu.experiments.display.rendering import format_paragraph
 from sengu.experiments.estimate.analysis.assumed_rates import (
     describe_profile_guess,
     describe_profile_mismatch,

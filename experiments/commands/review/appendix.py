@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 from markupsafe import Markup
 
 from sengu.experiments.api.argument_types import DefaultIncidents
-from sengu.experiments.api.display import render_html
 from sengu.experiments.commands.incidents.listing import IncidentError, find_worst_incidents
+from sengu.experiments.display.rendering import render_html
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.results.formatting import format_minutes
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN

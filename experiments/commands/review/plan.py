@@ -19,8 +19,8 @@ from sengu.experiments.api.planning import (
 )
 from sengu.experiments.api.prices import NO_PRICES, Prices
 from sengu.experiments.api.profile_choice import choose_profile_name
-from sengu.experiments.api.progress import Notes
 from sengu.experiments.commands.run.promises import SloRequest
+from sengu.experiments.display.progress import Notes
 from sengu.experiments.estimate.analysis.promise import AT_MOST
 from sengu.experiments.estimate.size_limit import refuse_large_design
 from sengu.experiments.fmea.tables.replay_commands import design_arguments

@@ -12,14 +12,14 @@ from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from sengu.experiments.api.added_targets import extend_profile
 from sengu.experiments.api.designs import Design, get_display_title
-from sengu.experiments.api.progress import print_status, show_phase, show_status
-from sengu.experiments.api.stages import ProgressDisplay
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.compare.single_faults import read_losses
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.faults.search.preview import Preview, preview
 from sengu.experiments.commands.review.gains import select_milestones
 from sengu.experiments.commands.run.answer import Results
+from sengu.experiments.display.progress import print_status, show_phase, show_status
+from sengu.experiments.display.stages import ProgressDisplay
 from sengu.experiments.estimate.analysis.model_estimates import ModelEstimates
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.annual_study import estimate_year

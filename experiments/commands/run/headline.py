@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.display import format_paragraph
 from sengu.experiments.api.latent_faults import describe_study_latent_faults
 from sengu.experiments.api.year_table import describe_intervals, read_summary, year_table
+from sengu.experiments.display.rendering import format_paragraph
 from sengu.experiments.estimate.analysis.assumed_rates import (
     describe_mistakes,
     describe_profile_mismatch,

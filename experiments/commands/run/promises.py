@@ -7,8 +7,8 @@ from numbers import Real
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 from sengu.experiments.api.arguments import ArgumentError, ArgumentTypeError
-from sengu.experiments.api.display import Renderable
 from sengu.experiments.commands.run.data_frames import SweptValues, add_swept_columns
+from sengu.experiments.display.rendering import Renderable
 from sengu.experiments.estimate.analysis.promise import (
     Promise,
     error_budget_s,

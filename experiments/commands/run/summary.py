@@ -6,8 +6,8 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.arguments import ArgumentError
-from sengu.experiments.api.display import Renderable, format_notes
 from sengu.experiments.commands.run.data_frames import add_swept_columns
+from sengu.experiments.display.rendering import Renderable, format_notes
 from sengu.experiments.figures.metrics_table import metrics_table
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.summary_table import render_summary

@@ -18,11 +18,11 @@ from sengu.experiments.api.arguments import (
     read_choice,
     read_integer,
 )
-from sengu.experiments.api.display import format_notes
 from sengu.experiments.api.planning import StudyRequest, build_varied_study, read_variations
-from sengu.experiments.api.progress import Notes
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.run.answer import Results, guess_profile
+from sengu.experiments.display.progress import Notes
+from sengu.experiments.display.rendering import format_notes
 from sengu.experiments.estimate.analysis.assumed_rates import describe_mistakes
 from sengu.experiments.estimate.analysis.global_sensitivity import (
     MIN_BLOCKS,

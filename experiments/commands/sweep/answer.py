@@ -9,11 +9,9 @@ from typing import TYPE_CHECKING
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
 from sengu.experiments.api.arguments import ArgumentError, attribute_errors_to
 from sengu.experiments.api.designs import Design, Profile, caption_design
-from sengu.experiments.api.display import format_notes, format_paragraph
 from sengu.experiments.api.latent_faults import describe_study_latent_faults
 from sengu.experiments.api.missing_operators import describe_missing_operators
 from sengu.experiments.api.planning import StudyRequest, build_varied_study, read_variations
-from sengu.experiments.api.progress import Notes
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.compare.headline import format_statement
 from sengu.experiments.commands.run.answer import Results, guess_profile
@@ -29,6 +27,8 @@ from sengu.experiments.commands.sweep.tables import (
     render_differences,
     render_levels,
 )
+from sengu.experiments.display.progress import Notes
+from sengu.experiments.display.rendering import format_notes, format_paragraph
 from sengu.experiments.estimate.analysis.assumed_rates import describe_mistakes
 from sengu.experiments.estimate.analysis.loads import (
     has_uneven_loads,

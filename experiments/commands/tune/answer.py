@@ -23,7 +23,6 @@ from sengu.experiments.api.configs import check_design
 from sengu.experiments.api.design_input import DesignInput
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.planning import read_variations
-from sengu.experiments.api.progress import emit, show_progress
 from sengu.experiments.commands.tune.choices import (
     BEST,
     CURRENT,
@@ -61,6 +60,7 @@ from sengu.experiments.commands.tune.wording import (
 )
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.base.instructions import Step
+from sengu.experiments.display.progress import emit, show_progress
 from sengu.experiments.estimate.analysis.assumed_rates import describe_mistakes, describe_rates
 from sengu.experiments.estimate.analysis.sweep.grid import read_variation
 from sengu.experiments.estimate.size_limit import refuse_large_design

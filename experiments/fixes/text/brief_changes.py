@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.display import Verbatim, width
-from sengu.experiments.api.fields import Field, format_fields, format_heading
 from sengu.experiments.config_files.assembly.lint import RULES
 from sengu.experiments.config_files.base.instructions import list_precautions
+from sengu.experiments.display.fields import Field, format_fields, format_heading
+from sengu.experiments.display.rendering import Verbatim, width
 from sengu.experiments.fixes.text.brief_findings import name_findings
 from sengu.experiments.fixes.text.proposals import (
     Proposal,

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from string import ascii_uppercase
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.fields import Field, format_fields
+from sengu.experiments.display.fields import Field, format_fields
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.fmea.findings.finding_wording import IDLE_SPLIT, list_store_causes, name_harm
 from sengu.experiments.fmea.incidents.annual_share import combine_shares, describe_main_share

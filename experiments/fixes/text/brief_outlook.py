@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.fields import Field, format_fields
+from sengu.experiments.display.fields import Field, format_fields
 from sengu.experiments.estimate.decisions.materiality import SERIOUS_WRITES, judge_trials
 from sengu.experiments.fixes.effects.error_line import count_error_needs
 from sengu.experiments.fixes.text.before_after import MAX_LOSSES

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.display import Verbatim
 from sengu.experiments.config_files.base.instructions import Step, format_steps
+from sengu.experiments.display.rendering import Verbatim
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.text.proposals import (
     Proposal,

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from sengu.experiments.api.display import WIDTH, Verbatim, width
-from sengu.experiments.api.progress import is_command_line
+from sengu.experiments.display.progress import is_command_line
+from sengu.experiments.display.rendering import WIDTH, Verbatim, width
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
 from sengu.experiments.fmea.tables.replay_commands import finding_command
 from sengu.experiments.phrases import pluralise

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from sengu.experiments.api.answer import Rows
-from sengu.experiments.api.progress import announce, send_output_to
+from sengu.experiments.display.progress import announce, send_output_to
 
 
 def test_a_name_never_becomes_a_formula() -> None:

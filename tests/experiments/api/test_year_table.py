@@ -5,8 +5,8 @@ import re
 import pytest
 
 import sengu
-from sengu.experiments.api.display import render_text
 from sengu.experiments.api.year_table import YearColumn, read_year, year_table
+from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.fmea.verdict.verdict import design_verdict
 from sengu.experiments.results.metrics import (

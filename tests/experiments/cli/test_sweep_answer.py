@@ -13,9 +13,9 @@ import pytest
 
 import sengu
 from sengu.experiments.api import studies
-from sengu.experiments.api.display import render_text
-from sengu.experiments.api.progress import Progress
 from sengu.experiments.cli import main
+from sengu.experiments.display.progress import Progress
+from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.annual import estimator
 from sengu.experiments.estimate.annual.distribution import DrawnYears
 from sengu.experiments.results.metrics import DOWNTIME

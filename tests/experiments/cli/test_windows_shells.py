@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from sengu.experiments.api.hints import reword_hints
 from sengu.experiments.cli import main
+from sengu.experiments.display.hints import reword_hints
 from sengu.models.base import local_shell
 
 

@@ -10,8 +10,8 @@ import pytest
 
 import sengu
 from sengu.experiments.api import studies
-from sengu.experiments.api.display import render_text
 from sengu.experiments.api.planning import StudyRequest, build_varied_study
+from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate import annual_tables
 from sengu.experiments.estimate.annual import estimator
 from sengu.experiments.estimate.annual_study import estimate_year

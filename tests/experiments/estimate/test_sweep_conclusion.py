@@ -13,8 +13,8 @@ import pandas as pd
 import pytest
 
 import sengu
-from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.sweep.main_table import format_main_table
+from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.analysis.paired_comparison import PAIRED_BY
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.analysis.sweep.judging import judge_sweep

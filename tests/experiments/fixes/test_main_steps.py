@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
-from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.overview.export import export_step
+from sengu.experiments.display.rendering import render_text
 from sengu.experiments.fixes.effects.credit import Credit
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.steps.step import PlanStep

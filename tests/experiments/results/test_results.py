@@ -14,10 +14,10 @@ import pytest
 from pyarrow import compute as pc
 from rich.console import Console
 
-from sengu.experiments.api.display import render_text
 from sengu.experiments.api.estimate_json import point_to_json
 from sengu.experiments.api.year_table import read_summary, year_table
 from sengu.experiments.commands.run.headline import headline
+from sengu.experiments.display.rendering import render_text
 from sengu.experiments.results.estimates import downtime_min
 from sengu.experiments.results.outages import Outages
 from sengu.experiments.results.parquet import read_tables, to_arrow

@@ -11,7 +11,7 @@ import pytest
 from pyarrow import parquet
 
 import sengu
-from sengu.experiments.api.display import render_text
+from sengu.experiments.display.rendering import render_text
 from sengu.experiments.results.downtime_breakdown import downtime_by_stage
 from sengu.experiments.results.estimates import MINUTES_PER_YEAR
 

@@ -5,7 +5,7 @@ from collections.abc import Callable
 import pytest
 from rich.cells import cell_len
 
-from sengu.experiments.api.display import render_text
+from sengu.experiments.display.rendering import render_text
 from sengu.experiments.figures.labels import wrap_title
 from sengu.experiments.results.wrapping import fill
 

@@ -15,8 +15,8 @@ from string import ascii_uppercase
 from typing import Final
 
 import sengu
-from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.faults.answer import Faults
+from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.fixes.effects.error_line import count_error_needs

@@ -6,7 +6,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.experiments.api.answer import ExitStatus, Rows
-from sengu.experiments.api.display import Verbatim
 from sengu.experiments.commands.faults.search.chain import Chain, format_as_seconds
 from sengu.experiments.commands.faults.search.experiment import WORLDS, Run
 from sengu.experiments.commands.faults.search.explore import ChainSearch
@@ -15,6 +14,7 @@ from sengu.experiments.commands.faults.search.rate import YearlyRate
 from sengu.experiments.commands.faults.search.shrinking import mechanism_of
 from sengu.experiments.commands.faults.search.story import build_story
 from sengu.experiments.commands.faults.search.window import Window
+from sengu.experiments.display.rendering import Verbatim
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.spec.completion import leaves

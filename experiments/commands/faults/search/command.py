@@ -17,8 +17,6 @@ from sengu.experiments.api.arguments import (
 )
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.profile_choice import choose_profile
-from sengu.experiments.api.progress import emit, print_status, show_progress
-from sengu.experiments.api.stages import ProgressDisplay
 from sengu.experiments.commands.faults.search.answer import (
     ChainFinding,
     FaultChains,
@@ -32,6 +30,8 @@ from sengu.experiments.commands.faults.search.shrinking import drop_faults, shor
 from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.commands.faults.search.story import cause_of
 from sengu.experiments.commands.faults.search.window import find_window
+from sengu.experiments.display.progress import emit, print_status, show_progress
+from sengu.experiments.display.stages import ProgressDisplay
 from sengu.experiments.fixes.causes.attribution import verify_options
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.variants import Scenario

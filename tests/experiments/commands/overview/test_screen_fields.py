@@ -6,8 +6,6 @@ from dataclasses import replace
 import pytest
 
 import sengu
-from sengu.experiments.api.display import Verbatim, render_text
-from sengu.experiments.api.fields import Field, format_fields
 from sengu.experiments.cli.output import show
 from sengu.experiments.commands.overview.brief_remarks import (
     describe_blocking_errors,
@@ -17,6 +15,8 @@ from sengu.experiments.commands.overview.saving import list_warning_comments
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.base.instructions import caution, warn, warn_of_side_effect
 from sengu.experiments.config_files.blocking_errors import BlockingError
+from sengu.experiments.display.fields import Field, format_fields
+from sengu.experiments.display.rendering import Verbatim, render_text
 from sengu.experiments.estimate.annual.amounts import write_downtime
 from sengu.experiments.fixes.effects.credit import Credit
 from sengu.experiments.fixes.plan import Plan

@@ -11,7 +11,7 @@ import pytest
 from numpy.typing import NDArray
 from scipy.stats import binomtest
 
-from sengu.experiments.api.display import render_text
+from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.analysis.comparison_table import (
     describe_decisions,
     describe_gaps,

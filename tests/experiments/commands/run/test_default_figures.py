@@ -7,8 +7,8 @@ import pyarrow.parquet as pq
 import pytest
 
 import sengu
-from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.sensitivity.answer import build_effects_table
+from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.analysis.one_at_a_time import Effect, End
 from sengu.experiments.figures import convergence
 from sengu.experiments.figures.picture import new_figure

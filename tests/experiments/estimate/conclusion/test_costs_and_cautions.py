@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 import sengu
-from sengu.experiments.api.display import render_text
+from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.conclusion.judging import conclude
 from sengu.experiments.estimate.losses import Losses

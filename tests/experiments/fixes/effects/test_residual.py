@@ -6,9 +6,9 @@ import pytest
 
 import sengu
 from sengu.experiments.api.designs import Design, parse_design
-from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.config_files.base.instructions import describe_risks
+from sengu.experiments.display.rendering import render_text
 from sengu.experiments.fixes.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.fixes.candidates.changes import proposed_changes
 from sengu.experiments.fixes.effects.residual import find_residual

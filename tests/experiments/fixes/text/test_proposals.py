@@ -5,10 +5,10 @@ import shlex
 import pytest
 
 from sengu.experiments.api.designs import Design, parse_design
-from sengu.experiments.api.display import render_text
 from sengu.experiments.api.saving import format_command
 from sengu.experiments.cli import main
 from sengu.experiments.config_files.base.instructions import Step, warn
+from sengu.experiments.display.rendering import render_text
 from sengu.experiments.fixes.effects.credit import Credit
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.search.recipe import build_recipe

@@ -5,8 +5,8 @@ import pickle
 import pytest
 
 import sengu
-from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.compare.single_faults import read_losses
+from sengu.experiments.display.rendering import render_text
 from sengu.experiments.fmea.tables import outcome_table
 from sengu.experiments.fmea.tables.outcome_rows import DesignTrials
 from sengu.experiments.fmea.tables.outcome_table import tabulate_outcomes

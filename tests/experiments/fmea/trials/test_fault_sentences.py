@@ -8,7 +8,7 @@ from pathlib import Path
 
 import sengu
 from sengu.experiments.api.designs import Design
-from sengu.experiments.api.display import render_text
+from sengu.experiments.display.rendering import render_text
 from sengu.experiments.fmea.differences.changes import find_changes
 from sengu.experiments.fmea.tables.fault_table import describe_outcome, format_all
 from sengu.experiments.fmea.tables.headline import headline

@@ -5,13 +5,13 @@ import sys
 
 import pytest
 
-from sengu.experiments.api.terminal import pad_line
+from sengu.experiments.display.terminal import pad_line
 from tests.support.terminal import run_in_terminal
 
 PROGRAM = """\
 import time
-from sengu.experiments.api.display import Verbatim
-from sengu.experiments.api.progress import emit, print_status, show_phase, show_progress
+from sengu.experiments.display.rendering import Verbatim
+from sengu.experiments.display.progress import emit, print_status, show_phase, show_progress
 from sengu.experiments.cli.reporting import stream_output
 
 with stream_output():

@@ -12,7 +12,7 @@ from functools import lru_cache
 from importlib import import_module
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
-from sengu.experiments.api.terminal import (
+from sengu.experiments.display.terminal import (
     TransientDisplay,
     hide_display,
     print_to_stderr,

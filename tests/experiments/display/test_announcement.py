@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.api import progress
 from sengu.experiments.cli import main
+from sengu.experiments.display import progress
 from sengu.experiments.workers.pace import TaskProgress
 from tests.support.lone_design import LONE
 
@@ -82,7 +82,9 @@ def test_terminal_shows_interim_faults(
     """
     monkeypatch.setenv("TERM", "xterm")
     monkeypatch.setattr(sys.stderr, "isatty", lambda: True)
-    monkeypatch.setattr("sengu.experiments.api.progress._REFRESH_S", 0.0)  # however fast it runs
+    monkeypatch.setattr(
+        "sengu.experiments.display.progress._REFRESH_S", 0.0
+    )  # however fast it runs
     assert main(["faults", "sentinel-3-hosts", "--repeat", "1", "--workers", "1"]) == 0
     printed = capsys.readouterr()
     assert "The worst so far" in printed.err and "41/41" in printed.err

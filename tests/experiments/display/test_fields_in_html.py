@@ -1,7 +1,7 @@
 """Headings and labelled fields in Jupyter."""
 
-from sengu.experiments.api.display import Renderable
-from sengu.experiments.api.fields import Field, format_fields, format_heading
+from sengu.experiments.display.fields import Field, format_fields, format_heading
+from sengu.experiments.display.rendering import Renderable
 
 
 class Answer(Renderable):

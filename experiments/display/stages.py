@@ -10,7 +10,7 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 from typing import Final
 
-from sengu.experiments.api.progress import show_phase, show_status
+from sengu.experiments.display.progress import show_phase, show_status
 from sengu.experiments.reporter import Reporter
 
 _QUIET_S: Final = 10.0

@@ -17,7 +17,7 @@ from io import StringIO
 from textwrap import dedent
 from typing import TYPE_CHECKING, Final, Self
 
-from sengu.experiments.api.hints import reword_hints
+from sengu.experiments.display.hints import reword_hints
 from sengu.experiments.results.wrapping import fill
 from sengu.models.base.unlisted import unlisted
 from sengu.sim.process_lock import Exclusive

@@ -6,9 +6,9 @@ import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 
-from sengu.experiments.api.display import render_text
-from sengu.experiments.api.progress import Part, is_printing
-from sengu.experiments.api.terminal import TransientDisplay, pin_details
+from sengu.experiments.display.progress import Part, is_printing
+from sengu.experiments.display.rendering import render_text
+from sengu.experiments.display.terminal import TransientDisplay, pin_details
 
 
 def is_watched() -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
-from sengu.experiments.api.display import Labelled, Verbatim, width
+from sengu.experiments.display.rendering import Labelled, Verbatim, width
 from sengu.experiments.results.wrapping import fill
 
 _GAP: Final = "  "

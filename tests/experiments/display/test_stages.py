@@ -2,9 +2,9 @@
 
 import pytest
 
-from sengu.experiments.api import progress, stages
-from sengu.experiments.api.progress import send_output_to, show_progress
-from sengu.experiments.api.stages import ProgressDisplay
+from sengu.experiments.display import progress, stages
+from sengu.experiments.display.progress import send_output_to, show_progress
+from sengu.experiments.display.stages import ProgressDisplay
 
 
 @pytest.fixture

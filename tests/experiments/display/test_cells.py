@@ -13,8 +13,8 @@ import IPython
 import pytest
 
 import sengu
-from sengu.experiments.api import progress
-from sengu.experiments.api.hints import reword_hints
+from sengu.experiments.display import progress
+from sengu.experiments.display.hints import reword_hints
 
 SHORT: Any = {"horizon": "5d", "workers": 1}
 ARGUMENTS: Any = {"designs": "deck-redis", "profile": "cloud-2015", "years": 6, **SHORT}

@@ -1,0 +1,10 @@
+"""Output to a terminal, a pipe or Jupyter. It knows no record.
+
+rendering.py    tables for a terminal, and as HTML for Jupyter
+fields.py       labelled fields; markdown.py: escaping for Markdown
+hints.py        rewords command-line hints for Python
+progress.py     progress bars, time estimates and early output
+stages.py       the `Reporter` of commands: a stage in place of a progress bar
+provisional.py  provisional results below a progress bar
+terminal.py     transient displays, and lines that wrap between words
+"""
