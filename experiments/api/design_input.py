@@ -10,12 +10,12 @@ from sengu.experiments.api.argument_types import DesignLike
 from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.api.configs import read_deployment, reject_unused_options
 from sengu.experiments.api.designs import Design, draft_document
-from sengu.experiments.api.provenance import report_provenance
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import read_configs
 from sengu.experiments.config_files.inputs.file_set import list_input_files
 from sengu.experiments.spec.contents import is_stream
 from sengu.experiments.spec.shipped import shipped
+from sengu.experiments.text.provenance import report_provenance
 
 
 class DesignInput:

@@ -23,9 +23,7 @@ from sengu.experiments.api.arguments import (
     expose_to_python,
     to_builtin,
 )
-from sengu.experiments.api.client_paths import report_loose_ends
 from sengu.experiments.api.distributions import convert_distributions
-from sengu.experiments.api.provenance import report_provenance
 from sengu.experiments.cache.keys import hash_design, hash_spec
 from sengu.experiments.display.rendering import render_html_table
 from sengu.experiments.phrases import pluralise
@@ -39,6 +37,8 @@ from sengu.experiments.spec.overrides import is_replaced, read_override
 from sengu.experiments.spec.positions import Place, locate, root_place
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.shipped import Kind, shipped
+from sengu.experiments.text.client_paths import report_loose_ends
+from sengu.experiments.text.provenance import report_provenance
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base import local_shell
 from sengu.models.base.attribute_hints import hint_attributes

@@ -8,9 +8,9 @@ from sengu.experiments.api.argument_types import DesignLike, ProfileLike
 from sengu.experiments.api.arguments import as_list
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.display.progress import print_status_once
-from sengu.experiments.estimate.analysis.assumed_rates import describe_profile_guess
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.site_kinds import infer_site_kind
+from sengu.experiments.text.estimates.assumed_rates import describe_profile_guess
 
 
 def choose_profile_name(designs: DesignLike | Sequence[DesignLike], settings: Sequence[str]) -> str:

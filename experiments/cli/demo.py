@@ -234,9 +234,9 @@ def _print_findings(design: Design, year: YearlyTotal | None, workers: int) -> N
     from sengu.experiments.commands.faults.answer import analyse_design
     from sengu.experiments.display.stages import ProgressDisplay
     from sengu.experiments.fixes.assessment import assess_design
-    from sengu.experiments.fixes.text.brief_findings import format_brief_findings
     from sengu.experiments.fmea.differences.evaluator import FixEvaluator
     from sengu.experiments.spec.catalogue import load_profile
+    from sengu.experiments.text.advice.brief_findings import format_brief_findings
     from sengu.experiments.workers.worker_map import worker_map
 
     _, profile = load_profile(PROFILE)
@@ -259,10 +259,10 @@ def _print_changes() -> None:
 
 
 def _print_comparison(result: StudyResult) -> None:
-    from sengu.experiments.fmea.tables.annual_rows import ANNUAL_HEADING, list_annual_rows
-    from sengu.experiments.fmea.tables.outcome_table import CHANGED, NOW
     from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
     from sengu.experiments.results.number_table import compact_table
+    from sengu.experiments.text.outcomes.annual_rows import ANNUAL_HEADING, list_annual_rows
+    from sengu.experiments.text.outcomes.outcome_table import CHANGED, NOW
 
     totals = result.estimates.totals
     if totals:
@@ -276,9 +276,9 @@ def _print_comparison(result: StudyResult) -> None:
 
 def _compare_whole_years(summaries: list[DesignSummary]) -> Table:
     """Return both designs' figures, each with its interval, since few years make it wide."""
-    from sengu.experiments.api.year_table import read_summary
     from sengu.experiments.results.metrics import DOWNTIME, STORE_METRICS
     from sengu.experiments.results.number_table import compact_table
+    from sengu.experiments.text.estimates.year_table import read_summary
 
     heads = ["An average year", "now (95 % CI)", "with changes (95 % CI)"]
     original, fixed = (read_summary(summary) for summary in summaries)

@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, Annotated, Any, Final, get_args
 import typer
 
 from sengu.experiments.api.argument_types import Output, Role
-from sengu.experiments.api.provenance import add_provenance, collect_provenance
 from sengu.experiments.api.question import Argument, FileOption, Question, ViewOption, get_usage
 from sengu.experiments.cli.advanced_options import add_engine_option, add_execution_options
 from sengu.experiments.cli.cache_option import add_cache_option
@@ -57,6 +56,7 @@ from sengu.experiments.commands.sensitivity.question import sensitivity
 from sengu.experiments.commands.sweep.question import sweep
 from sengu.experiments.commands.tune.question import tune
 from sengu.experiments.display.progress import emit
+from sengu.experiments.text.provenance import add_provenance, collect_provenance
 from sengu.models.base.local_shell import join, quote
 
 if TYPE_CHECKING:

@@ -11,10 +11,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.analysis.sweep.judging import judge_metric
 from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_OUTAGE
-from sengu.experiments.estimate.conclusion.facts import describe_caution, describe_fatal_hosts
-from sengu.experiments.estimate.conclusion.headline import Panels
 from sengu.experiments.estimate.conclusion.judging import conclude
-from sengu.experiments.estimate.conclusion.text import describe_others
 from sengu.experiments.figures.choice_title import FigureNames, Title, build_title
 from sengu.experiments.figures.nines import MAX_PANELS
 from sengu.experiments.figures.parameter_names import name_swept
@@ -27,6 +24,9 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
+from sengu.experiments.text.conclusion.facts import describe_caution, describe_fatal_hosts
+from sengu.experiments.text.conclusion.headline import Panels
+from sengu.experiments.text.conclusion.text import describe_others
 
 if TYPE_CHECKING:
     from sengu.experiments.estimate.analysis.sweep.record import SweepRecord

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.estimate.analysis.assumed_rates import TARGET_LABELS
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results import wording
 from sengu.experiments.spec.provenance import find_provenance
+from sengu.experiments.text.estimates.assumed_rates import TARGET_LABELS
 
 if TYPE_CHECKING:
     from sengu.experiments.spec.profile import FaultSpec, ProfileSpec

@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.estimate.conclusion.facts import add_warning
 from sengu.experiments.figures.labels import (
     SECONDARY_TEXT,
     add_legend_below,
@@ -31,6 +30,7 @@ from sengu.experiments.phrases import lowercase_first
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR
 from sengu.experiments.results.statistics.quantiles import quantile
+from sengu.experiments.text.conclusion.facts import add_warning
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:

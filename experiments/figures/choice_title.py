@@ -9,15 +9,7 @@ from rich.cells import cell_len
 
 from sengu.experiments.estimate.analysis.sweep.labels import label_name
 from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_OUTAGE, name_briefly
-from sengu.experiments.estimate.conclusion import facts
-from sengu.experiments.estimate.conclusion.headline import Panels, state_conclusion
 from sengu.experiments.estimate.conclusion.judging import MAX_BOUND_SHARE
-from sengu.experiments.estimate.conclusion.names import Names
-from sengu.experiments.estimate.conclusion.text import (
-    describe_leaders,
-    explain_safe_lead,
-    name_step,
-)
 from sengu.experiments.figures.labels import TITLE_COLUMNS, choose_title
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.parameter_names import (
@@ -28,6 +20,14 @@ from sengu.experiments.figures.parameter_names import (
 )
 from sengu.experiments.phrases import capitalise_first, join_words
 from sengu.experiments.results.metrics import DOWNTIME, Metric
+from sengu.experiments.text.conclusion import facts
+from sengu.experiments.text.conclusion.headline import Panels, state_conclusion
+from sengu.experiments.text.conclusion.names import Names
+from sengu.experiments.text.conclusion.text import (
+    describe_leaders,
+    explain_safe_lead,
+    name_step,
+)
 
 if TYPE_CHECKING:
     from sengu.experiments.estimate.conclusion.record import Change, Conclusion, Step

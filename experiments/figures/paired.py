@@ -10,7 +10,6 @@ from numpy.typing import NDArray
 
 from sengu.experiments.estimate.analysis.paired_comparison import paired_years
 from sengu.experiments.estimate.analysis.verdict import Verdict
-from sengu.experiments.estimate.conclusion.facts import add_warning
 from sengu.experiments.figures.labels import (
     add_legend_below,
     choose_title,
@@ -27,6 +26,7 @@ from sengu.experiments.figures.ticks import log_tick_values
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.metrics import Metric
 from sengu.experiments.results.statistics.differences import subtract_paired
+from sengu.experiments.text.conclusion.facts import add_warning
 
 if TYPE_CHECKING:
     import pandas as pd

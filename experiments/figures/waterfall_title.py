@@ -9,11 +9,11 @@ from collections.abc import Collection, Mapping, Sequence
 from itertools import product
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.estimate.conclusion.facts import add_warning
 from sengu.experiments.figures.cause_names import PartNames, list_part_names
 from sengu.experiments.figures.labels import choose_title
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.formatting import format_percent
+from sengu.experiments.text.conclusion.facts import add_warning
 
 if TYPE_CHECKING:
     from sengu.experiments.estimate.analysis.breakdown import Breakdown

@@ -20,8 +20,8 @@ from typing import Any, Final, NamedTuple, get_args
 import sengu
 from sengu.experiments.cli import main
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
-from sengu.experiments.fmea.tables.replay_commands import finding_command
 from sengu.experiments.fmea.trials.survey import FaultOutcome
+from sengu.experiments.text.outcomes.replay_commands import finding_command
 from sengu.models.base.spec.blocks import iter_blocks
 from sengu.models.base.spec.quantities import file_key
 from tests.support.random_designs import random_design

@@ -7,15 +7,15 @@ import numpy as np
 
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_OUTAGE
-from sengu.experiments.estimate.conclusion.headline import Panels
 from sengu.experiments.estimate.conclusion.judging import conclude
-from sengu.experiments.estimate.conclusion.text import word_conclusion
 from sengu.experiments.estimate.failover_outages import FailoverOutages
 from sengu.experiments.figures.alternatives import choose_default_panels
 from sengu.experiments.figures.choice_title import FigureNames, build_title
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.spec_json import parse_point_name
+from sengu.experiments.text.conclusion.headline import Panels
+from sengu.experiments.text.conclusion.text import word_conclusion
 
 
 class GivenEstimates:

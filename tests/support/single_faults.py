@@ -17,14 +17,14 @@ from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.variants import BASELINE
 from sengu.experiments.fmea.findings.ranking import rank_findings
 from sengu.experiments.fmea.findings.weaknesses import list_weaknesses
-from sengu.experiments.fmea.tables.outcome_rows import DesignTrials
-from sengu.experiments.fmea.tables.outcome_table import tabulate_outcomes
 from sengu.experiments.fmea.trials.consequences import Consequences
 from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, FailureMode, possible_faults
 from sengu.experiments.fmea.trials.fault import Fault
 from sengu.experiments.fmea.trials.survey import FaultOutcome, sort_worst_first, survey_faults
 from sengu.experiments.fmea.verdict.verdict import DesignVerdict
 from sengu.experiments.spec.profile import ProfileSpec
+from sengu.experiments.text.outcomes.outcome_rows import DesignTrials
+from sengu.experiments.text.outcomes.outcome_table import tabulate_outcomes
 
 _CRASH = {"fault": "down", "on": "hosts", "every": "5y", "lasts": "5min", "source": "assumed"}
 HOST_CRASHES = sengu.profile({"title": "Host crashes", "faults": {"crash": _CRASH}}).spec

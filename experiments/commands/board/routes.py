@@ -35,14 +35,14 @@ from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.fixes.assessment import DesignAssessment, assess_design
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.text.before_after import BeforeAfter
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.finding import SHOWN
-from sengu.experiments.fmea.tables.source_table import list_share_rows
 from sengu.experiments.fmea.trials.survey import survey_with
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.spec.site_kinds import KINDS
+from sengu.experiments.text.advice.before_after import BeforeAfter
+from sengu.experiments.text.outcomes.source_table import list_share_rows
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.board.state import BoardState

@@ -5,17 +5,17 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.config_files.base.instructions import format_steps
-from sengu.experiments.fixes.text.brief_changes import describe_open_findings, give_reason
-from sengu.experiments.fixes.text.brief_outlook import list_outlook
-from sengu.experiments.fixes.text.proposals import (
+from sengu.experiments.text.advice.brief_changes import describe_open_findings, give_reason
+from sengu.experiments.text.advice.brief_outlook import list_outlook
+from sengu.experiments.text.advice.proposals import (
     Proposal,
     describe_steps,
 )
-from sengu.experiments.fmea.tables.annual_rows import list_annual_rows
+from sengu.experiments.text.outcomes.annual_rows import list_annual_rows
 
 if TYPE_CHECKING:
     from sengu.experiments.fixes.plan import Plan
-    from sengu.experiments.fixes.text.before_after import Outlook
+    from sengu.experiments.text.advice.before_after import Outlook
 
 
 def serialise_plan(plan: Plan, outlook: Outlook | None = None) -> dict[str, Any]:

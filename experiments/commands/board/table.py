@@ -21,7 +21,6 @@ from sengu.experiments.fmea.findings.finding import SHOWN, Finding
 from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.experiments.fmea.findings.ranking import rank_findings
 from sengu.experiments.fmea.findings.weaknesses import list_weaknesses
-from sengu.experiments.fmea.tables.fault_table import select_harmful
 from sengu.experiments.fmea.trials.clauses import build_clause, hosts_of_masters
 from sengu.experiments.fmea.trials.failure_modes import (
     REPAIRED_NS,
@@ -35,6 +34,7 @@ from sengu.experiments.fmea.trials.survey import FaultOutcome, sort_worst_first,
 from sengu.experiments.fmea.verdict.outcome_wording import describe_placement
 from sengu.experiments.fmea.verdict.verdict import DesignVerdict
 from sengu.experiments.results.formatting import short_number
+from sengu.experiments.text.outcomes.fault_table import select_harmful
 
 if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design

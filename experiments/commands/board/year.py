@@ -9,16 +9,8 @@ from collections import defaultdict
 from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.experiments.api.annual_table import format_rate_range
-from sengu.experiments.estimate.analysis.assumed_rates import (
-    describe_mistakes,
-    describe_targets,
-    format_frequency,
-    mtbf_path,
-)
 from sengu.experiments.estimate.analysis.model_estimates import ModelEstimates
 from sengu.experiments.estimate.annual.amounts import write_mean
-from sengu.experiments.estimate.conclusion.facts import describe_difference
 from sengu.experiments.estimate.decisions.recommendation import recommend
 from sengu.experiments.fixes.steps.step import list_paid_hosts
 from sengu.experiments.results.estimate_text import write_probability
@@ -32,6 +24,14 @@ from sengu.experiments.results.metrics import (
     LONG_SPLIT_BRAIN_S,
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
+)
+from sengu.experiments.text.conclusion.facts import describe_difference
+from sengu.experiments.text.estimates.annual_table import format_rate_range
+from sengu.experiments.text.estimates.assumed_rates import (
+    describe_mistakes,
+    describe_targets,
+    format_frequency,
+    mtbf_path,
 )
 from sengu.sim.clock import parse_duration, to_seconds
 

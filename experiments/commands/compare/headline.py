@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.year_table import describe_intervals, read_summary, year_table
 from sengu.experiments.display.fields import Field, format_fields, format_heading
+from sengu.experiments.text.estimates.year_table import describe_intervals, read_summary, year_table
 
 if TYPE_CHECKING:
     from rich.table import Table
 
     from sengu.experiments.estimate.analysis.paired_comparison import Ranking
     from sengu.experiments.estimate.conclusion.record import Choice
-    from sengu.experiments.estimate.conclusion.text import Statement
     from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.text.conclusion.text import Statement
 
 
 def format_comparison(

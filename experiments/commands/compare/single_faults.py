@@ -13,9 +13,9 @@ from sengu.experiments.display.stages import ProgressDisplay
 from sengu.experiments.estimate.losses import Losses
 from sengu.experiments.fixes.assessment import assess_faults
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
-from sengu.experiments.fmea.tables.comparison import list_differing_lines, warn_of_threshold
-from sengu.experiments.fmea.tables.outcome_rows import DesignTrials
-from sengu.experiments.fmea.tables.outcome_table import tabulate_outcomes
+from sengu.experiments.text.outcomes.comparison import list_differing_lines, warn_of_threshold
+from sengu.experiments.text.outcomes.outcome_rows import DesignTrials
+from sengu.experiments.text.outcomes.outcome_table import tabulate_outcomes
 from sengu.experiments.workers.worker_map import worker_map
 
 if TYPE_CHECKING:

@@ -19,7 +19,6 @@ from sengu.experiments.figures.palette import (
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style
-from sengu.experiments.fmea.tables.headline import headline
 from sengu.experiments.fmea.trials.consequences import LONG_S
 from sengu.experiments.fmea.trials.fault_row import (
     NO_TIME,
@@ -31,6 +30,7 @@ from sengu.experiments.fmea.trials.fault_row import (
 )
 from sengu.experiments.fmea.trials.outcomes import FaultCase
 from sengu.experiments.fmea.trials.survey import FaultOutcome
+from sengu.experiments.text.outcomes.headline import headline
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

@@ -16,9 +16,9 @@ from sengu.experiments.commands.overview.export import (
     export_outlook,
     export_step,
 )
-from sengu.experiments.fixes.text.proposals import describe_steps
 from sengu.experiments.fmea.differences.violations import list_violations
 from sengu.experiments.study.plan import DEFAULT_YEARS
+from sengu.experiments.text.advice.proposals import describe_steps
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.faults.answer import Faults

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from sengu.experiments.fmea.tables.replay_commands import finding_command
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
+from sengu.experiments.text.outcomes.replay_commands import finding_command
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.base.findings import Finding as Violation
     from sengu.experiments.fixes.plan import Plan
-    from sengu.experiments.fixes.text.proposals import Proposal
     from sengu.experiments.fmea.findings.finding import Finding
     from sengu.experiments.results.statistics.interval import Interval
+    from sengu.experiments.text.advice.proposals import Proposal
 
 
 def export_error(error: Violation) -> dict[str, Any]:

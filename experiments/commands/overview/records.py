@@ -14,13 +14,13 @@ from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.fixes.cached_plan import PLAN_RECORDS, restore_effect
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.text.before_after import FaultEffect, Outlook
 from sengu.experiments.fmea.findings.finding import BlamedOption, Finding
 from sengu.experiments.fmea.incidents.annual_share import AnnualShare
 from sengu.experiments.fmea.incidents.harm_groups import Extent, HarmGroup
 from sengu.experiments.fmea.incidents.incident_causes import IncidentCause
-from sengu.experiments.fmea.tables.outcome_table import OutcomeTable
 from sengu.experiments.fmea.verdict.verdict import DesignVerdict
+from sengu.experiments.text.advice.before_after import FaultEffect, Outlook
+from sengu.experiments.text.outcomes.outcome_table import OutcomeTable
 from sengu.sim.distributions import (
     Counted,
     Empirical,

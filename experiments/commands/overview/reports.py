@@ -7,36 +7,36 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.annual_table import remark_on_year, yearly_table
-from sengu.experiments.api.evidence import describe_unmeasured
-from sengu.experiments.api.latent_faults import describe_latent_faults
 from sengu.experiments.api.planning import StudyRequest, build_study, describe_unmodelled
 from sengu.experiments.api.saving import format_command
-from sengu.experiments.api.year_table import read_year, year_table
 from sengu.experiments.commands.overview import brief_remarks
 from sengu.experiments.commands.overview.brief_chain import format_chain
 from sengu.experiments.commands.overview.violations import format_headlines
 from sengu.experiments.display.fields import Field, format_fields
 from sengu.experiments.display.rendering import Verbatim, format_notes
-from sengu.experiments.estimate.analysis.assumed_rates import (
+from sengu.experiments.estimate.analysis.guessed_rates import describe_guessed_rates
+from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.fmea.findings.finding import SHOWN
+from sengu.experiments.fmea.findings.harm_coverage import measure_coverage
+from sengu.experiments.results.formatting import format_percent
+from sengu.experiments.text.advice.before_after import Outlook
+from sengu.experiments.text.advice.brief_changes import format_advice
+from sengu.experiments.text.advice.brief_findings import format_brief_findings
+from sengu.experiments.text.advice.brief_outlook import format_outlook
+from sengu.experiments.text.advice.report import format_changes
+from sengu.experiments.text.estimates.annual_table import remark_on_year, yearly_table
+from sengu.experiments.text.estimates.assumed_rates import (
     describe_mistakes,
     describe_profile_guess,
     describe_profile_mismatch,
 )
-from sengu.experiments.estimate.analysis.guessed_rates import describe_guessed_rates
-from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
-from sengu.experiments.fixes.text.before_after import Outlook
-from sengu.experiments.fixes.text.brief_changes import format_advice
-from sengu.experiments.fixes.text.brief_findings import format_brief_findings
-from sengu.experiments.fixes.text.brief_outlook import format_outlook
-from sengu.experiments.fixes.text.report import format_changes
-from sengu.experiments.fmea.findings.finding import SHOWN
-from sengu.experiments.fmea.findings.harm_coverage import measure_coverage
-from sengu.experiments.fmea.tables.annual_rows import list_annual_rows
-from sengu.experiments.fmea.tables.fault_table import format_all
-from sengu.experiments.fmea.tables.findings_text import format_findings
-from sengu.experiments.fmea.tables.source_table import format_sources
-from sengu.experiments.results.formatting import format_percent
+from sengu.experiments.text.estimates.latent_faults import describe_latent_faults
+from sengu.experiments.text.estimates.year_table import read_year, year_table
+from sengu.experiments.text.evidence import describe_unmeasured
+from sengu.experiments.text.outcomes.annual_rows import list_annual_rows
+from sengu.experiments.text.outcomes.fault_table import format_all
+from sengu.experiments.text.outcomes.findings_text import format_findings
+from sengu.experiments.text.outcomes.source_table import format_sources
 
 if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design, Profile
@@ -46,9 +46,9 @@ if TYPE_CHECKING:
     from sengu.experiments.display.progress import Part
     from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.fixes.plan import Plan
-    from sengu.experiments.fixes.text.before_after import BeforeAfter
     from sengu.experiments.fmea.findings.finding import Finding
     from sengu.experiments.fmea.verdict.verdict import DesignVerdict
+    from sengu.experiments.text.advice.before_after import BeforeAfter
 
 CAPACITY: Final = "Not simulated: whether the remaining hosts can carry the load."
 

@@ -33,7 +33,7 @@ def protect_draft(save: Path | None, *drafts: Path) -> None:
 
 def list_warning_comments(plan: Plan) -> Iterator[str]:
     """Yield the warnings and notes of each step, as lines for a comment in the saved design."""
-    from sengu.experiments.fixes.text.proposals import describe_steps
+    from sengu.experiments.text.advice.proposals import describe_steps
 
     wrapper = TextWrapper(
         _COMMENT_COLUMNS, subsequent_indent="     ", break_long_words=False, break_on_hyphens=False

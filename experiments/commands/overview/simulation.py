@@ -55,11 +55,11 @@ from sengu.experiments.estimate.size_limit import refuse_large_design
 from sengu.experiments.fixes.advice import add_details, plan_changes
 from sengu.experiments.fixes.assessment import DesignAssessment, assess_design
 from sengu.experiments.fixes.plan import SEARCH_STAGES, Plan
-from sengu.experiments.fixes.text.before_after import BeforeAfter, Outlook
-from sengu.experiments.fixes.text.brief_changes import list_steps_so_far
-from sengu.experiments.fixes.text.report import format_lines
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.phrases import pluralise
+from sengu.experiments.text.advice.before_after import BeforeAfter, Outlook
+from sengu.experiments.text.advice.brief_changes import list_steps_so_far
+from sengu.experiments.text.advice.report import format_lines
 from sengu.models.base.local_shell import join
 from sengu.models.script.code import available_files, format_script_args
 

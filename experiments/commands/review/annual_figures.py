@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.api.year_table import read_year
 from sengu.experiments.fmea.differences.annual_effect import measure_year
 from sengu.experiments.fmea.differences.changes import FEW_WRITES
 from sengu.experiments.phrases import join_words
@@ -17,6 +16,7 @@ from sengu.experiments.results.metrics import (
     Metric,
 )
 from sengu.experiments.results.wording import formatter_for
+from sengu.experiments.text.estimates.year_table import read_year
 
 if TYPE_CHECKING:
     from sengu.experiments.api.prices import Prices

@@ -14,13 +14,13 @@ from sengu.experiments.commands.review.page import render_page
 from sengu.experiments.commands.review.review import Review, add_changes
 from sengu.experiments.display.progress import print_status_once
 from sengu.experiments.display.rendering import format_paragraph
-from sengu.experiments.estimate.analysis.assumed_rates import (
-    describe_profile_guess,
-    describe_profile_mismatch,
-)
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.atomic_write import atomic_write, is_special_file
 from sengu.experiments.results.seal import add_seal
+from sengu.experiments.text.estimates.assumed_rates import (
+    describe_profile_guess,
+    describe_profile_mismatch,
+)
 
 if TYPE_CHECKING:
     from rich.table import Table

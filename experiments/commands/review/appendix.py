@@ -15,8 +15,8 @@ from sengu.experiments.display.rendering import render_html
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.results.formatting import format_minutes
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
-from sengu.experiments.results.summary_table import render_summary
 from sengu.experiments.results.wording import METRICS, strip_time_unit
+from sengu.experiments.text.estimates.summary_table import render_summary
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review

@@ -5,14 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.api.annual_table import describe_method, format_rate_range
-from sengu.experiments.api.latent_faults import describe_latent_faults
 from sengu.experiments.commands.review.avoided_findings import list_avoided_findings
-from sengu.experiments.estimate.analysis.assumed_rates import (
-    TARGET_LABELS,
-    describe_assumed_sites,
-    describe_mistakes,
-)
 from sengu.experiments.estimate.analysis.first_year import (
     describe_data_loss,
     describe_escalation,
@@ -37,6 +30,13 @@ from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.simulation.world.unmodelled import describe_unmodelled_faults
 from sengu.experiments.spec.provenance import Provenance, find_provenance
+from sengu.experiments.text.estimates.annual_table import describe_method, format_rate_range
+from sengu.experiments.text.estimates.assumed_rates import (
+    TARGET_LABELS,
+    describe_assumed_sites,
+    describe_mistakes,
+)
+from sengu.experiments.text.estimates.latent_faults import describe_latent_faults
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:

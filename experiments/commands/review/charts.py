@@ -16,7 +16,6 @@ from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.figures.palette import DESIGNS
 from sengu.experiments.figures.ticks import log_tick_values
 from sengu.experiments.fmea.findings.finding import Finding
-from sengu.experiments.fmea.tables.source_table import OTHERS, format_shares, split_by_source
 from sengu.experiments.results.formatting import (
     format_percent,
     format_seconds,
@@ -32,6 +31,7 @@ from sengu.experiments.results.metrics import (
     Metric,
 )
 from sengu.experiments.results.wording import cause_label, formatter_for
+from sengu.experiments.text.outcomes.source_table import OTHERS, format_shares, split_by_source
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review

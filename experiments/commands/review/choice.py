@@ -6,10 +6,10 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.commands.review.avoided_findings import list_avoided_findings
 from sengu.experiments.estimate.conclusion.difference_sources import explain_differences
-from sengu.experiments.estimate.conclusion.headline import state_conclusion
-from sengu.experiments.estimate.conclusion.names import Names
-from sengu.experiments.estimate.conclusion.text import word_choice
 from sengu.experiments.phrases import QUOTED, join_words
+from sengu.experiments.text.conclusion.headline import state_conclusion
+from sengu.experiments.text.conclusion.names import Names
+from sengu.experiments.text.conclusion.text import word_choice
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review

@@ -6,12 +6,12 @@ from collections.abc import Iterator
 from itertools import zip_longest
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.fmea.tables.fault_table import list_lines, select_harmful
 from sengu.experiments.fmea.trials.trial_summary import Harm, TrialSummary
+from sengu.experiments.text.outcomes.fault_table import list_lines, select_harmful
 
 if TYPE_CHECKING:
-    from sengu.experiments.fmea.tables.outcome_table import OutcomeTable
     from sengu.experiments.fmea.verdict.verdict import DesignVerdict
+    from sengu.experiments.text.outcomes.outcome_table import OutcomeTable
 
 
 class FaultCell(NamedTuple):

@@ -10,7 +10,6 @@ from string import ascii_uppercase
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.designs import describe_assumptions
-from sengu.experiments.api.evidence import list_systems_used
 from sengu.experiments.api.saving import format_command
 from sengu.experiments.commands.review import (
     appendix,
@@ -32,21 +31,22 @@ from sengu.experiments.commands.review.year_table import build_year_table, list_
 from sengu.experiments.config_files.blocking_errors import (
     format_condition,
 )
-from sengu.experiments.estimate.analysis.assumed_rates import (
-    describe_frequency,
-    describe_profile_guess,
-)
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
-from sengu.experiments.fixes.text.brief_changes import give_reason
-from sengu.experiments.fixes.text.brief_findings import describe_causes, summarise_finding
-from sengu.experiments.fixes.text.proposals import describe_steps
-from sengu.experiments.fmea.tables.comparison import warn_of_threshold
-from sengu.experiments.fmea.tables.replay_commands import finding_command
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_odds, format_seconds
 from sengu.experiments.results.wrapping import keep_units_attached
+from sengu.experiments.text.advice.brief_changes import give_reason
+from sengu.experiments.text.advice.brief_findings import describe_causes, summarise_finding
+from sengu.experiments.text.advice.proposals import describe_steps
+from sengu.experiments.text.estimates.assumed_rates import (
+    describe_frequency,
+    describe_profile_guess,
+)
+from sengu.experiments.text.evidence import list_systems_used
+from sengu.experiments.text.outcomes.comparison import warn_of_threshold
+from sengu.experiments.text.outcomes.replay_commands import finding_command
 from sengu.experiments.version import program_version, source_digest
 from sengu.models.base import local_shell
 

@@ -23,11 +23,11 @@ from sengu.experiments.commands.run.promises import SloRequest
 from sengu.experiments.display.progress import Notes
 from sengu.experiments.estimate.analysis.promise import AT_MOST
 from sengu.experiments.estimate.size_limit import refuse_large_design
-from sengu.experiments.fmea.tables.replay_commands import design_arguments
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.study.decision import DEFAULT_MARGIN
 from sengu.experiments.study.plan import DEFAULT_YEARS
+from sengu.experiments.text.outcomes.replay_commands import design_arguments
 from sengu.models.base import local_shell
 from sengu.models.script.blocks import format_script_options
 

@@ -34,11 +34,8 @@ from sengu.experiments.fixes.advice import add_details, plan_changes
 from sengu.experiments.fixes.assessment import assess_design, assess_faults
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.search.confirmation import estimate_effect
-from sengu.experiments.fixes.text.before_after import BeforeAfter, Outlook
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.finding import SHOWN, Finding
-from sengu.experiments.fmea.tables.outcome_rows import DesignTrials, list_example_cases
-from sengu.experiments.fmea.tables.outcome_table import OutcomeTable, tabulate_outcomes
 from sengu.experiments.fmea.trials.survey import load_operators
 from sengu.experiments.fmea.verdict.survival import Survival
 from sengu.experiments.fmea.verdict.verdict import DesignVerdict
@@ -47,6 +44,9 @@ from sengu.experiments.simulation.maps import map_nested
 from sengu.experiments.simulation.trials.trial import TrialConfig
 from sengu.experiments.study.claiming import claim_directory
 from sengu.experiments.study.plan import DEFAULT_YEARS
+from sengu.experiments.text.advice.before_after import BeforeAfter, Outlook
+from sengu.experiments.text.outcomes.outcome_rows import DesignTrials, list_example_cases
+from sengu.experiments.text.outcomes.outcome_table import OutcomeTable, tabulate_outcomes
 from sengu.experiments.workers.worker_map import worker_map
 from sengu.sim.clock import parse_duration, to_seconds
 

@@ -20,12 +20,12 @@ from sengu.experiments.figures.drawings.drawing import (
     build_initial_scene,
 )
 from sengu.experiments.fixes.effects.before_purchase import SHOWN_HARMS
-from sengu.experiments.fixes.text.brief_changes import describe_open_findings
-from sengu.experiments.fixes.text.brief_outlook import list_outlook
-from sengu.experiments.fixes.text.proposals import POWER_CONTROL, count_purchases, describe_price
 from sengu.experiments.phrases import capitalise_first, join_first, join_words, pluralise
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
+from sengu.experiments.text.advice.brief_changes import describe_open_findings
+from sengu.experiments.text.advice.brief_outlook import list_outlook
+from sengu.experiments.text.advice.proposals import POWER_CONTROL, count_purchases, describe_price
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review

@@ -5,23 +5,23 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.api.year_table import read_year
 from sengu.experiments.commands.review.annual_figures import build_bad_year, describe_yearly_cost
 from sengu.experiments.estimate.analysis.guessed_rates import qualify_rates
 from sengu.experiments.estimate.annual.harm import NEGLIGIBLE
 from sengu.experiments.fixes.effects.before_purchase import SHOWN_HARMS, judge_change
 from sengu.experiments.fixes.steps.step import list_paid_hosts
-from sengu.experiments.fixes.text.brief_findings import name_findings
 from sengu.experiments.fmea.differences.annual_effect import AnnualEffect, measure_year
-from sengu.experiments.fmea.tables.annual_rows import (
+from sengu.experiments.results.estimate_text import EstimateText
+from sengu.experiments.results.formatting import format_availability, format_seconds
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WORST_YEAR
+from sengu.experiments.text.advice.brief_findings import name_findings
+from sengu.experiments.text.estimates.year_table import read_year
+from sengu.experiments.text.outcomes.annual_rows import (
     ANNUAL_HEADING,
     format_rate_range,
     list_annual_rows,
 )
-from sengu.experiments.fmea.tables.outcome_table import CHANGED, NOW
-from sengu.experiments.results.estimate_text import EstimateText
-from sengu.experiments.results.formatting import format_availability, format_seconds
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WORST_YEAR
+from sengu.experiments.text.outcomes.outcome_table import CHANGED, NOW
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:

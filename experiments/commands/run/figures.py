@@ -19,7 +19,6 @@ from sengu.experiments.commands.run.metric_names import (
     require_stores,
     split_metrics,
 )
-from sengu.experiments.estimate.analysis.comparison_table import confidence_levels
 from sengu.experiments.estimate.analysis.loads import measure_balances
 from sengu.experiments.estimate.analysis.paired_comparison import Ranking
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
@@ -33,7 +32,6 @@ from sengu.experiments.estimate.analysis.sweep.metrics import (
     WRITE_OUTAGE,
     define_metrics,
 )
-from sengu.experiments.estimate.conclusion.facts import describe_total_risk
 from sengu.experiments.estimate.failover_outages import measure_failover_outages
 from sengu.experiments.figures.alternatives import Alternatives, select_points
 from sengu.experiments.figures.captions import Captions
@@ -66,6 +64,8 @@ from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.precision import PRECISION_ESTIMATORS, Precision
 from sengu.experiments.study.rare_causes import account_for_rare_causes
+from sengu.experiments.text.conclusion.facts import describe_total_risk
+from sengu.experiments.text.estimates.comparison_table import confidence_levels
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

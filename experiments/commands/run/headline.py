@@ -5,22 +5,22 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.latent_faults import describe_study_latent_faults
-from sengu.experiments.api.year_table import describe_intervals, read_summary, year_table
 from sengu.experiments.display.rendering import format_paragraph
-from sengu.experiments.estimate.analysis.assumed_rates import (
+from sengu.experiments.results.metrics import DOWNTIME
+from sengu.experiments.results.statistics.interval import INCIDENT
+from sengu.experiments.text.estimates.assumed_rates import (
     describe_mistakes,
     describe_profile_mismatch,
     merge_faults,
     suggest_own_rate,
 )
-from sengu.experiments.fmea.tables.source_table import format_study_sources
-from sengu.experiments.results.metrics import DOWNTIME
-from sengu.experiments.results.statistics.interval import INCIDENT
-from sengu.experiments.results.summary_table import (
+from sengu.experiments.text.estimates.latent_faults import describe_study_latent_faults
+from sengu.experiments.text.estimates.summary_table import (
     incident_mode_note,
     small_sample_note,
 )
+from sengu.experiments.text.estimates.year_table import describe_intervals, read_summary, year_table
+from sengu.experiments.text.outcomes.source_table import format_study_sources
 
 if TYPE_CHECKING:
     from rich.table import Table

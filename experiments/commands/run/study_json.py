@@ -6,11 +6,11 @@ import json
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from sengu.experiments.api.estimate_json import interval_to_json, point_to_json
 from sengu.experiments.results.checksums import COMPLETE, digest
 from sengu.experiments.spec.overrides import read_value
 from sengu.experiments.study.spec_json import SPEC, encode_document
 from sengu.experiments.study.storage import read_json_object
+from sengu.experiments.text.estimates.estimate_json import interval_to_json, point_to_json
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.run.differences import Difference

@@ -10,7 +10,7 @@ from sengu.experiments.commands.run.data_frames import add_swept_columns
 from sengu.experiments.display.rendering import Renderable, format_notes
 from sengu.experiments.figures.metrics_table import metrics_table
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.results.summary_table import render_summary
+from sengu.experiments.text.estimates.summary_table import render_summary
 from sengu.models.base.unlisted import unlisted
 
 if TYPE_CHECKING:

@@ -23,7 +23,6 @@ from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.run.answer import Results, guess_profile
 from sengu.experiments.display.progress import Notes
 from sengu.experiments.display.rendering import format_notes
-from sengu.experiments.estimate.analysis.assumed_rates import describe_mistakes
 from sengu.experiments.estimate.analysis.global_sensitivity import (
     MIN_BLOCKS,
     Method,
@@ -50,6 +49,7 @@ from sengu.experiments.results.number_table import (
     number_table,
 )
 from sengu.experiments.study.execution import Execution
+from sengu.experiments.text.estimates.assumed_rates import describe_mistakes
 
 if TYPE_CHECKING:
     import pandas as pd

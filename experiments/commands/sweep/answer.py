@@ -9,8 +9,6 @@ from typing import TYPE_CHECKING
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
 from sengu.experiments.api.arguments import ArgumentError, attribute_errors_to
 from sengu.experiments.api.designs import Design, Profile, caption_design
-from sengu.experiments.api.latent_faults import describe_study_latent_faults
-from sengu.experiments.api.missing_operators import describe_missing_operators
 from sengu.experiments.api.planning import StudyRequest, build_varied_study, read_variations
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.compare.headline import format_statement
@@ -29,7 +27,6 @@ from sengu.experiments.commands.sweep.tables import (
 )
 from sengu.experiments.display.progress import Notes
 from sengu.experiments.display.rendering import format_notes, format_paragraph
-from sengu.experiments.estimate.analysis.assumed_rates import describe_mistakes
 from sengu.experiments.estimate.analysis.loads import (
     has_uneven_loads,
     is_load_notable,
@@ -48,9 +45,6 @@ from sengu.experiments.estimate.analysis.sweep.metrics import (
 )
 from sengu.experiments.estimate.analysis.sweep.no_effect import describe_ineffective
 from sengu.experiments.estimate.analysis.sweep.record import SweepRecord
-from sengu.experiments.estimate.conclusion.facts import describe_fatal_hosts
-from sengu.experiments.estimate.conclusion.names import Names
-from sengu.experiments.estimate.conclusion.text import word_conclusion
 from sengu.experiments.estimate.context import StudyContext
 from sengu.experiments.figures.plot_options import PlotOptions, join_metrics
 from sengu.experiments.phrases import pluralise
@@ -58,6 +52,12 @@ from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.spec.catalogue import read_path
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.plan import Study
+from sengu.experiments.text.conclusion.facts import describe_fatal_hosts
+from sengu.experiments.text.conclusion.names import Names
+from sengu.experiments.text.conclusion.text import word_conclusion
+from sengu.experiments.text.estimates.assumed_rates import describe_mistakes
+from sengu.experiments.text.estimates.latent_faults import describe_study_latent_faults
+from sengu.experiments.text.estimates.missing_operators import describe_missing_operators
 from sengu.models.base.override import parse_override
 
 if TYPE_CHECKING:

@@ -9,7 +9,6 @@ from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.experiments.api.annual_table import bound_columns
 from sengu.experiments.api.answer import ExitStatus, Rows
 from sengu.experiments.api.arguments import (
     ArgumentError,
@@ -61,10 +60,8 @@ from sengu.experiments.commands.tune.wording import (
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.base.instructions import Step
 from sengu.experiments.display.progress import emit, show_progress
-from sengu.experiments.estimate.analysis.assumed_rates import describe_mistakes, describe_rates
 from sengu.experiments.estimate.analysis.sweep.grid import read_variation
 from sengu.experiments.estimate.size_limit import refuse_large_design
-from sengu.experiments.fixes.text.report import indent_steps
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     FAILOVERS_NEEDLESS,
@@ -73,6 +70,9 @@ from sengu.experiments.results.metrics import (
     Metric,
 )
 from sengu.experiments.spec.errors import SpecError
+from sengu.experiments.text.advice.report import indent_steps
+from sengu.experiments.text.estimates.annual_table import bound_columns
+from sengu.experiments.text.estimates.assumed_rates import describe_mistakes, describe_rates
 from sengu.experiments.workers.worker_map import worker_map
 from sengu.models.base.local_shell import quote
 from sengu.models.base.spec.quantities import format_value

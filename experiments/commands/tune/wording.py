@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.annual_table import format_estimate, format_rate_range
 from sengu.experiments.commands.tune.choices import BEST, CURRENT, UnreachableRate
 from sengu.experiments.commands.tune.measuring import Measured
 from sengu.experiments.commands.tune.timeouts import TunableOption
@@ -17,6 +16,7 @@ from sengu.experiments.results.formatting import format_rate, format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, FAILOVERS_NEEDLESS, SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
+from sengu.experiments.text.estimates.annual_table import format_estimate, format_rate_range
 
 if TYPE_CHECKING:
     from rich.table import Table

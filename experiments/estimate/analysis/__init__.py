@@ -4,7 +4,6 @@ annual_estimates.py    the interface to means, risks, percentiles, differences a
 model_estimates.py     its implementation by the annual model; whole_years.py: by whole years
 year_totals.py         the annual harm of each fault in whole years
 paired_comparison.py   designs ranked by their paired differences
-comparison_table.py    rankings for the terminal and as JSON
 fault_costs.py         the annual cost of each fault
 breakdown.py           each harm by cause, and downtime by stage
 pareto.py              the designs that no other design dominates
@@ -14,7 +13,6 @@ loads.py               each instance's share of the requests, and its load after
 ranges.py              ranges of numbers or durations
 one_at_a_time.py       one-at-a-time sensitivity, as shown in a tornado chart
 global_sensitivity.py  sensitivity with all values varied at once: Morris and Sobol
-assumed_rates.py       the kind of sites and links in a design, and the dominant failure rate
 guessed_rates.py       the share of each harm that rests on guessed failure rates
 first_year.py          a first year that differs from the later years of a service life
 model_limits.py        notes on three faults at once, and on a wide bound of the risk

@@ -15,9 +15,9 @@ from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate import annual_tables
 from sengu.experiments.estimate.annual import estimator
 from sengu.experiments.estimate.annual_study import estimate_year
-from sengu.experiments.estimate.conclusion.text import word_conclusion
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.storage import read_document
+from sengu.experiments.text.conclusion.text import word_conclusion
 from tests.experiments.estimate.annual.small_cases import ALONE
 
 SHOP = {

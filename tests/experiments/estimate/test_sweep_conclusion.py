@@ -18,13 +18,13 @@ from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.analysis.paired_comparison import PAIRED_BY
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.analysis.sweep.judging import judge_sweep
-from sengu.experiments.estimate.conclusion.text import WEIGHTS
 from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.spec_json import parse_point_name
+from sengu.experiments.text.conclusion.text import WEIGHTS
 from sengu.sim.clock import YEAR_S
 from tests.support.figure_texts import read_headings
 from tests.support.given_sweeps import given_sweep, list_sentences, title_of_sweep

@@ -7,11 +7,11 @@ import pytest
 
 import sengu
 from sengu.experiments.commands.sweep.main_table import format_main_table
-from sengu.experiments.estimate.conclusion.facts import describe_total_risk
 from sengu.experiments.estimate.conclusion.judging import conclude
 from sengu.experiments.estimate.swept_parts import find_first_hosts, find_swept_stores
 from sengu.experiments.figures.alternatives import choose_default_panels
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK
+from sengu.experiments.text.conclusion.facts import describe_total_risk
 from tests.support.given_sweeps import given_sweep
 
 BASELINE = Path(__file__).parents[3] / "notebooks" / "baseline.yaml"

@@ -2,14 +2,14 @@
 
 import pytest
 
-from sengu.experiments.estimate.conclusion.facts import describe_fatal_hosts
 from sengu.experiments.estimate.conclusion.judging import conclude
-from sengu.experiments.estimate.conclusion.names import Names
 from sengu.experiments.figures.alternatives import choose_default_panels
 from sengu.experiments.figures.curve import CurveText, plot_curve
 from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.figures.size import SIZES
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK
+from sengu.experiments.text.conclusion.facts import describe_fatal_hosts
+from sengu.experiments.text.conclusion.names import Names
 from tests.support.figure_texts import read_headings, read_texts, read_title, require_readable
 from tests.support.given_sweeps import given_sweep, title_of_sweep
 

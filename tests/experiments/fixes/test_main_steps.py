@@ -9,9 +9,9 @@ from sengu.experiments.display.rendering import render_text
 from sengu.experiments.fixes.effects.credit import Credit
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.steps.step import PlanStep
-from sengu.experiments.fixes.text.brief_changes import format_advice
-from sengu.experiments.fixes.text.proposals import describe_steps
 from sengu.experiments.fmea.differences.remedy import Remedy
+from sengu.experiments.text.advice.brief_changes import format_advice
+from sengu.experiments.text.advice.proposals import describe_steps
 from sengu.models.base.system import ProposedChange
 
 

@@ -22,16 +22,16 @@ from sengu.experiments.fixes.search.incident_sample import IncidentSample
 from sengu.experiments.fixes.search.race import Finalist, choose
 from sengu.experiments.fixes.steps.details import examine_steps
 from sengu.experiments.fixes.steps.step import PlanStep, check_step
-from sengu.experiments.fixes.text.proposals import (
-    describe_steps,
-    describe_unfixed,
-)
 from sengu.experiments.fmea.differences.annual_effect import weigh_year
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.remedy import Remedy
 from sengu.experiments.fmea.differences.variants import BASELINE
 from sengu.experiments.fmea.findings.finding_builder import describe_harm
 from sengu.experiments.spec.shipped import shipped
+from sengu.experiments.text.advice.proposals import (
+    describe_steps,
+    describe_unfixed,
+)
 from sengu.models.base.stores.cause import Cause
 from sengu.models.base.system import ProposedChange
 from tests.support.paths import ROOT

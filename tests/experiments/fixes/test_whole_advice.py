@@ -19,10 +19,10 @@ from sengu.experiments.fixes.search.incident_sample import Case
 from sengu.experiments.fixes.search.race import Race
 from sengu.experiments.fixes.steps.step import PlanStep
 from sengu.experiments.fixes.steps.vetoes import Veto, select_vetoes
-from sengu.experiments.fixes.text.report import format_changes
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.remedy import Remedy
 from sengu.experiments.fmea.trials.placements import INITIAL
+from sengu.experiments.text.advice.report import format_changes
 from sengu.models.base.changes import combine
 from sengu.models.base.system import ProposedChange
 

@@ -8,13 +8,13 @@ from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.fixes.candidates.changes import proposed_changes
 from sengu.experiments.fixes.causes.finding_trials import list_moves
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.text.report import format_changes
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.screening import screen_change
 from sengu.experiments.fmea.differences.variants import BASELINE, Scenario
 from sengu.experiments.fmea.findings.finding_builder import build_finding
-from sengu.experiments.fmea.tables.findings_text import format_findings
 from sengu.experiments.fmea.verdict.verdict import design_verdict
+from sengu.experiments.text.advice.report import format_changes
+from sengu.experiments.text.outcomes.findings_text import format_findings
 from sengu.models.base.stores.cause import Cause
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import HOST_CRASHES, modes_of, rank_weaknesses, survey

@@ -10,8 +10,6 @@ from sengu.experiments.commands.review.outcomes import build_outcome_rows
 from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.figures.timeline import MAX_ROWS
 from sengu.experiments.figures.timeline_layout import select_lanes
-from sengu.experiments.fixes.text.before_after import BeforeAfter
-from sengu.experiments.fixes.text.brief_findings import format_brief_findings
 from sengu.experiments.fmea.analysis import analyse, find_weaknesses
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.finding import SHOWN
@@ -21,11 +19,13 @@ from sengu.experiments.fmea.findings.weaknesses import list_weaknesses
 from sengu.experiments.fmea.findings.worst_loss import find_worst_loss
 from sengu.experiments.fmea.incidents.annual_share import AnnualShare
 from sengu.experiments.fmea.incidents.harm_groups import HarmGroup
-from sengu.experiments.fmea.tables.source_table import list_share_rows
 from sengu.experiments.fmea.trials.placements import Placement
 from sengu.experiments.fmea.verdict.verdict import design_verdict
 from sengu.experiments.simulation.timeline.timeline import record_timeline
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
+from sengu.experiments.text.advice.before_after import BeforeAfter
+from sengu.experiments.text.advice.brief_findings import format_brief_findings
+from sengu.experiments.text.outcomes.source_table import list_share_rows
 from sengu.sim.clock import from_seconds
 from tests.support.single_faults import HOST_CRASHES, outcome_rows, survey, year_with
 

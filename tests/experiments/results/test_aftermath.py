@@ -7,13 +7,13 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.api.annual_table import remark_on_year
 from sengu.experiments.cli import main
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.results import aftermath, parquet
 from sengu.experiments.results.aftermath import MAX_QUIET_S, read_attributed_incidents
 from sengu.experiments.results.schema import AFTERMATH, TABLES
 from sengu.experiments.results.tables import Tables, table_from_rows
+from sengu.experiments.text.estimates.annual_table import remark_on_year
 from sengu.sim.clock import YEAR_S
 from tests.support.stored_tables import summarise, write_tables
 

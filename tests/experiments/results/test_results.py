@@ -14,8 +14,6 @@ import pytest
 from pyarrow import compute as pc
 from rich.console import Console
 
-from sengu.experiments.api.estimate_json import point_to_json
-from sengu.experiments.api.year_table import read_summary, year_table
 from sengu.experiments.commands.run.headline import headline
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.results.estimates import downtime_min
@@ -24,8 +22,10 @@ from sengu.experiments.results.parquet import read_tables, to_arrow
 from sengu.experiments.results.sample import Sample, read_sample
 from sengu.experiments.results.schema import TABLES, ResultsError, incident_id
 from sengu.experiments.results.summary import summarise_sample
-from sengu.experiments.results.summary_table import render_summary
 from sengu.experiments.results.tables import Tables, conform, table_from_rows
+from sengu.experiments.text.estimates.estimate_json import point_to_json
+from sengu.experiments.text.estimates.summary_table import render_summary
+from sengu.experiments.text.estimates.year_table import read_summary, year_table
 from tests.support.paths import ROOT
 from tests.support.stored_tables import summarise, write_tables
 

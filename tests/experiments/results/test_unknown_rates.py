@@ -20,8 +20,8 @@ from sengu.experiments.results.statistics.unknown_rates import (
     rate_bounds,
 )
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.results.summary_table import render_summary
 from sengu.experiments.study.rare_causes import add_uncertainty_ranges
+from sengu.experiments.text.estimates.summary_table import render_summary
 from sengu.sim.distributions import Counted, Ranged
 
 YEAR_S = 365.25 * 86_400

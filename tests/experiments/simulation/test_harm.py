@@ -12,7 +12,6 @@ from sengu.experiments.commands.inject.answer import plan_trials
 from sengu.experiments.commands.inject.remarks import list_remarks
 from sengu.experiments.commands.inject.report import TrialReport
 from sengu.experiments.fmea.findings.finding_builder import build_finding
-from sengu.experiments.fmea.tables.fault_table import row_of
 from sengu.experiments.fmea.trials.failure_modes import possible_faults
 from sengu.experiments.fmea.trials.outcomes import FaultCase
 from sengu.experiments.fmea.trials.survey import survey_faults
@@ -24,6 +23,7 @@ from sengu.experiments.simulation.trials.harm import (
     harm_of,
 )
 from sengu.experiments.simulation.trials.trial import Trial, run_trial
+from sengu.experiments.text.outcomes.fault_table import row_of
 from sengu.sim.clock import NS_PER_S
 
 CLIENT = "applications: {app: {instances: [web], stores: [shop]}}\n"

@@ -7,12 +7,12 @@ from hypothesis import strategies as st
 import sengu
 from sengu.experiments.commands.review.assumptions import list_profile_entries
 from sengu.experiments.commands.sweep.current import find_current
-from sengu.experiments.estimate.analysis.assumed_rates import describe_frequency
 from sengu.experiments.estimate.analysis.sweep.grid import Variation
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.statistics.unknown_rates import has_uncertain_rate, rate_bounds
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.serialization import from_json, to_json
+from sengu.experiments.text.estimates.assumed_rates import describe_frequency
 from sengu.sim.distributions import Weibull, distribution_from_mapping, divide_durations
 
 DESIGN = {

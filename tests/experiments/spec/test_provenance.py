@@ -6,10 +6,10 @@ import pytest
 
 import sengu
 from sengu.experiments.commands.review.assumptions import list_profile_entries
-from sengu.experiments.estimate.analysis.assumed_rates import describe_frequency, profile_site_kind
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.provenance import find_provenance
 from sengu.experiments.study.serialization import from_json
+from sengu.experiments.text.estimates.assumed_rates import describe_frequency, profile_site_kind
 from tests.support.paths import STORED_STUDIES
 
 

@@ -13,13 +13,13 @@ import sengu
 from sengu.experiments.api.planning import StudyRequest
 from sengu.experiments.cli import main
 from sengu.experiments.commands.review.plan import plan_page
-from sengu.experiments.estimate.analysis.comparison_table import describe_decisions
 from sengu.experiments.estimate.analysis.paired_comparison import rankings
 from sengu.experiments.results.formatting import format_minutes
 from sengu.experiments.results.statistics.decision import decision_distance
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.precision import GoalDistance
 from sengu.experiments.study.stopping import Look, Stopping
+from sengu.experiments.text.estimates.comparison_table import describe_decisions
 from tests.support.run_rows import figures_of, run_row
 from tests.validation.coverage.decisions import RISK, measure
 

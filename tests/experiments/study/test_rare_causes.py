@@ -10,13 +10,13 @@ from sengu.experiments.api.planning import (
     StudyRequest,
     build_study,
 )
-from sengu.experiments.api.year_table import read_year
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.results.metrics import SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
 from sengu.experiments.study.execution import run_study
 from sengu.experiments.study.rare_causes import MIN_FAULTS_PER_TARGET, rare_causes
+from sengu.experiments.text.estimates.year_table import read_year
 from tests.support.downtime_samples import downtime_samples, holds
 
 SAMPLES = 1_500

@@ -17,8 +17,8 @@ from typing import Final
 import sengu
 from sengu.experiments.fixes.steps.step import StepExample
 from sengu.experiments.fmea.findings.finding import SHOWN
-from sengu.experiments.fmea.tables import replay_commands
 from sengu.experiments.fmea.trials.placements import Placement
+from sengu.experiments.text.outcomes import replay_commands
 from sengu.models.base.changes import merge_settings
 from tests.support import claim_audit
 from tests.support.generated_designs import to_yaml

@@ -21,12 +21,12 @@ from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.fixes.effects.error_line import count_error_needs
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.text.before_after import BeforeAfter
-from sengu.experiments.fixes.text.brief_changes import format_advice
 from sengu.experiments.fmea.differences.violations import list_violations
 from sengu.experiments.fmea.findings.finding import Finding
 from sengu.experiments.fmea.incidents.harm_groups import METRIC_OF_HARM
-from sengu.experiments.fmea.tables.outcome_table import OutcomeTable
+from sengu.experiments.text.advice.before_after import BeforeAfter
+from sengu.experiments.text.advice.brief_changes import format_advice
+from sengu.experiments.text.outcomes.outcome_table import OutcomeTable
 from sengu.models.base.changes import is_voter, merge_settings
 from sengu.models.base.override import format_names
 from tests.support import claim_audit

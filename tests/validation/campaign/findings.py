@@ -15,15 +15,15 @@ from sengu.experiments.commands.board.year import describe_yearly_change
 from sengu.experiments.estimate.annual.distribution import DrawnYears
 from sengu.experiments.estimate.annual.harm import MEASURED, NEGLIGIBLE, WEIGHTS_S
 from sengu.experiments.estimate.annual_study import estimate_year
-from sengu.experiments.estimate.conclusion.names import CAN_LEAVE_DOWN
 from sengu.experiments.estimate.decisions.materiality import NOTEWORTHY
 from sengu.experiments.fmea.findings.finding import SHOWN
 from sengu.experiments.fmea.incidents.harm_groups import METRIC_OF_HARM, SEVERE, HarmGroup
-from sengu.experiments.fmea.tables.replay_commands import finding_command
-from sengu.experiments.fmea.tables.source_table import OTHERS, list_share_rows, split_by_source
 from sengu.experiments.fmea.trials.fault_row import fault_row
 from sengu.experiments.fmea.trials.trial_summary import FATAL, TrialSummary
 from sengu.experiments.results.wording import cause_label
+from sengu.experiments.text.conclusion.names import CAN_LEAVE_DOWN
+from sengu.experiments.text.outcomes.replay_commands import finding_command
+from sengu.experiments.text.outcomes.source_table import OTHERS, list_share_rows, split_by_source
 from tests.support.claim_audit import replay_command
 from tests.support.generated_designs import to_yaml
 from tests.support.generated_profiles import generate_profile

@@ -35,10 +35,10 @@ from sengu.experiments.display.stages import ProgressDisplay
 from sengu.experiments.fixes.causes.attribution import verify_options
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.variants import Scenario
-from sengu.experiments.fmea.tables.replay_commands import design_arguments
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.profile import ProfileSpec
+from sengu.experiments.text.outcomes.replay_commands import design_arguments
 from sengu.experiments.workers.worker_map import worker_map
 from sengu.sim.clock import to_seconds
 

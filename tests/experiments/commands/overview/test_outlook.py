@@ -12,16 +12,16 @@ from sengu.experiments.fixes.effects.residual import Residual, find_residual
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.steps.costs import assign_final_costs
 from sengu.experiments.fixes.steps.step import PlanStep
-from sengu.experiments.fixes.text.before_after import BeforeAfter
-from sengu.experiments.fixes.text.brief_changes import format_advice
-from sengu.experiments.fixes.text.brief_outlook import format_outlook
 from sengu.experiments.fmea.differences.remedy import Remedy
 from sengu.experiments.fmea.findings.finding_builder import describe_harm
 from sengu.experiments.fmea.findings.harm_coverage import HarmCoverage, UnexplainedSource
-from sengu.experiments.fmea.tables.outcome_summary import MAX_CELL
 from sengu.experiments.fmea.trials.placements import INITIAL, Placement
 from sengu.experiments.fmea.verdict.verdict import design_verdict
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
+from sengu.experiments.text.advice.before_after import BeforeAfter
+from sengu.experiments.text.advice.brief_changes import format_advice
+from sengu.experiments.text.advice.brief_outlook import format_outlook
+from sengu.experiments.text.outcomes.outcome_summary import MAX_CELL
 from sengu.models.base.system import ProposedChange
 from tests.support.made_up_trials import (
     DOWN,

@@ -18,9 +18,9 @@ from sengu.experiments.commands.board.simulator import Simulator
 from sengu.experiments.commands.board.state import BoardState
 from sengu.experiments.commands.review import appendix
 from sengu.experiments.fixes import cached_plan
-from sengu.experiments.fixes.text.brief_findings import name_findings
-from sengu.experiments.fmea.tables.fault_table import list_lines, select_harmful
 from sengu.experiments.fmea.trials.fault_row import fault_row
+from sengu.experiments.text.advice.brief_findings import name_findings
+from sengu.experiments.text.outcomes.fault_table import list_lines, select_harmful
 from sengu.experiments.workers.pool import InlineExecutor
 from sengu.sim.process_lock import PROCESS_LOCK
 from tests.support.claim_audit import small_design

@@ -21,7 +21,6 @@ from sengu.experiments.estimate.annual.amounts import write_downtime
 from sengu.experiments.fixes.effects.credit import Credit
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.steps.step import PlanStep
-from sengu.experiments.fixes.text.brief_changes import format_advice
 from sengu.experiments.fmea.differences.remedy import Remedy
 from sengu.experiments.fmea.trials.clauses import describe_any
 from sengu.experiments.fmea.trials.fault import Fault
@@ -31,6 +30,7 @@ from sengu.experiments.fmea.verdict.verdict import DesignVerdict, design_verdict
 from sengu.experiments.results.metrics import SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.spec.fault_names import is_named_by_user
 from sengu.experiments.spec.shipped import shipped
+from sengu.experiments.text.advice.brief_changes import format_advice
 from sengu.models.assembly.design.provenance import DECISIVE
 from sengu.models.base.system import ChangeKind, ProposedChange
 from tests.support.single_faults import make_trial, modes_of, outcome_rows, year_with

@@ -12,11 +12,6 @@ from numpy.typing import NDArray
 from scipy.stats import binomtest
 
 from sengu.experiments.display.rendering import render_text
-from sengu.experiments.estimate.analysis.comparison_table import (
-    describe_decisions,
-    describe_gaps,
-    render_rankings,
-)
 from sengu.experiments.estimate.analysis.paired_comparison import (
     RANKED,
     Ranking,
@@ -29,6 +24,11 @@ from sengu.experiments.results.statistics.interval import UNKNOWN_RATES
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.precision import GoalDistance
 from sengu.experiments.study.stopping import Look, Stopping
+from sengu.experiments.text.estimates.comparison_table import (
+    describe_decisions,
+    describe_gaps,
+    render_rankings,
+)
 from tests.support.given_years import given_years
 
 STUDIES = 20

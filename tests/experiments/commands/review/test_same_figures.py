@@ -8,7 +8,6 @@ from typing import Any
 import pytest
 
 import sengu
-from sengu.experiments.api.annual_table import format_estimate
 from sengu.experiments.cli import main
 from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.simulator import Simulator
@@ -18,11 +17,12 @@ from sengu.experiments.estimate.analysis.model_estimates import ModelEstimates
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.estimate.conclusion.judging import conclude
-from sengu.experiments.estimate.conclusion.text import write_conclusion
 from sengu.experiments.fixes.search import forward_pass
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.results.metrics import DOWNTIME, HARM, LONG_SPLIT_BRAIN_S, WRITES_LOST
 from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.text.conclusion.text import write_conclusion
+from sengu.experiments.text.estimates.annual_table import format_estimate
 from sengu.experiments.workers.pool import InlineExecutor
 from sengu.sim.process_lock import PROCESS_LOCK
 

@@ -22,9 +22,9 @@ from sengu.experiments.commands.review.sheet import decide
 from sengu.experiments.commands.run.promises import SloRequest
 from sengu.experiments.fixes.effects.credit import Credit
 from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.text.before_after import FaultEffect
 from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
 from sengu.experiments.fmea.trials.trial_summary import Harm, TrialSummary
+from sengu.experiments.text.advice.before_after import FaultEffect
 from sengu.models.base.system import ProposedChange
 from tests.support.chromium import CHROMIUM, Tab
 from tests.support.few_trials import one_trial_each

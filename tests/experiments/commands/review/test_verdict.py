@@ -21,7 +21,6 @@ from sengu.experiments.estimate.annual.estimate import REPLICATES, YearlyFault, 
 from sengu.experiments.estimate.annual.harm import coefficients_of
 from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.estimate.conclusion.judging import conclude
-from sengu.experiments.estimate.conclusion.text import WEIGHTS
 from sengu.experiments.estimate.failover_outages import FailoverOutages
 from sengu.experiments.fmea.differences.counterparts import MatchedFault
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
@@ -30,6 +29,7 @@ from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_fa
 from sengu.experiments.fmea.trials.fault_row import NO_HARM
 from sengu.experiments.fmea.verdict.verdict import DesignVerdict, design_verdict
 from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.text.conclusion.text import WEIGHTS
 
 CRASH = IncidentSource("crash", "a", 1.0)
 

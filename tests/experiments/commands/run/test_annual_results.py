@@ -14,9 +14,9 @@ import pytest
 from matplotlib.figure import Figure
 
 import sengu
-from sengu.experiments.estimate.conclusion.text import word_conclusion
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.wording import STAGES
+from sengu.experiments.text.conclusion.text import word_conclusion
 from tests.support.few_trials import one_trial_each
 from tests.support.paths import ROOT
 

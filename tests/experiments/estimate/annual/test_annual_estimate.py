@@ -8,7 +8,6 @@ from scipy.stats import poisson, weibull_min
 
 import sengu
 from sengu import SpecError
-from sengu.experiments.api.annual_table import describe_method, format_estimate
 from sengu.experiments.estimate.analysis.first_year import describe_first_year
 from sengu.experiments.estimate.annual.batches import forget_outcomes
 from sengu.experiments.estimate.annual.harm import LOST, MEASURED
@@ -18,6 +17,7 @@ from sengu.experiments.estimate.annual.setup import Setup
 from sengu.experiments.results.metrics import WRITES_LOST
 from sengu.experiments.results.statistics.markov_chain import occupancy, occupancy_gradient
 from sengu.experiments.simulation.recording import resettable
+from sengu.experiments.text.estimates.annual_table import describe_method, format_estimate
 from sengu.models.mysql.spec import THREAD_LAG
 from sengu.sim.checkpoint import SnapshotError
 from sengu.sim.clock import YEAR_S

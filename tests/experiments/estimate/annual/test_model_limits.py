@@ -5,12 +5,12 @@ import shlex
 import pytest
 
 import sengu
-from sengu.experiments.api.latent_faults import describe_study_latent_faults
 from sengu.experiments.api.planning import StudyRequest, build_study, build_varied_study
 from sengu.experiments.estimate.analysis.model_limits import (
     describe_wide_risk,
 )
 from sengu.experiments.estimate.annual import estimator
+from sengu.experiments.text.estimates.latent_faults import describe_study_latent_faults
 from tests.experiments.estimate.annual.small_cases import ALONE, estimate, fault, profile
 from tests.validation.campaign.closed_forms import REDIS
 

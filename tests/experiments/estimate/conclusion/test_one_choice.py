@@ -12,10 +12,10 @@ from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 
 from sengu.experiments.estimate.conclusion.judging import conclude
-from sengu.experiments.estimate.conclusion.plain_values import conclusion_to_json
-from sengu.experiments.estimate.conclusion.text import write_conclusion
 from sengu.experiments.estimate.decisions.materiality import weigh
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
+from sengu.experiments.text.conclusion.plain_values import conclusion_to_json
+from sengu.experiments.text.conclusion.text import write_conclusion
 from tests.support.given_sweeps import GivenEstimates, given_sweep, title_of_sweep
 
 LEVELS = {DOWNTIME: 10.0, SPLIT_BRAIN: 200.0, SPLIT_BRAIN_RISK: 0.08, WRITES_LOST: 5000.0}

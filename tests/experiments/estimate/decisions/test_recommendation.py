@@ -11,14 +11,7 @@ import pytest
 
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.conclusion.judging import conclude
-from sengu.experiments.estimate.conclusion.names import Names
 from sengu.experiments.estimate.conclusion.record import Conclusion
-from sengu.experiments.estimate.conclusion.text import (
-    WEIGHTS,
-    Statement,
-    list_details,
-    word_conclusion,
-)
 from sengu.experiments.estimate.decisions.recommendation import (
     Recommendation,
 )
@@ -33,6 +26,13 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary, Point
+from sengu.experiments.text.conclusion.names import Names
+from sengu.experiments.text.conclusion.text import (
+    WEIGHTS,
+    Statement,
+    list_details,
+    word_conclusion,
+)
 
 METRICS = (DOWNTIME, SPLIT_BRAIN, WRITES_LOST)
 MARGIN = 5.0

@@ -18,7 +18,6 @@ from sengu.experiments.fixes.effects.residual import (
 from sengu.experiments.fixes.effects.rises import find_rises
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.steps.step import PlanStep
-from sengu.experiments.fixes.text.proposals import describe_steps, describe_unfixed
 from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
 from sengu.experiments.fmea.differences.changes import is_reduced, measure_alike
 from sengu.experiments.fmea.differences.regressions import Regression
@@ -31,6 +30,7 @@ from sengu.experiments.fmea.trials.fault import Fault
 from sengu.experiments.fmea.trials.placements import INITIAL
 from sengu.experiments.fmea.verdict.failovers import Failover
 from sengu.experiments.fmea.verdict.survival import Survival, select_slowest
+from sengu.experiments.text.advice.proposals import describe_steps, describe_unfixed
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import make_outcome, year_with
 

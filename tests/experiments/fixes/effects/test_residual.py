@@ -15,10 +15,10 @@ from sengu.experiments.fixes.effects.residual import find_residual
 from sengu.experiments.fixes.plan import Plan
 from sengu.experiments.fixes.steps.costs import CLEAN_TRIALS, find_completion, replay_cost
 from sengu.experiments.fixes.steps.step import PlanStep, check_step
-from sengu.experiments.fixes.text.report import format_changes
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.remedy import Remedy
 from sengu.experiments.fmea.differences.variants import Scenario
+from sengu.experiments.text.advice.report import format_changes
 from sengu.models.base.system import ProposedChange
 from tests.support.paths import ROOT
 

@@ -21,11 +21,11 @@ from sengu.experiments.fixes.search.forward_pass import SearchHistory, StepSearc
 from sengu.experiments.fixes.search.required_steps import add_required_steps
 from sengu.experiments.fixes.steps import vetoes
 from sengu.experiments.fixes.steps.step import PlanStep
-from sengu.experiments.fixes.text.before_after import Outlook
-from sengu.experiments.fixes.text.brief_outlook import format_outlook
 from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.remedy import Remedy
+from sengu.experiments.text.advice.before_after import Outlook
+from sengu.experiments.text.advice.brief_outlook import format_outlook
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import year_with
 

@@ -16,19 +16,19 @@ from sengu.experiments.estimate.annual.incident_rows import list_incident_rows
 from sengu.experiments.estimate.annual.incidents import NotIntegrable
 from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.estimate.annual_study import estimate_year
-from sengu.experiments.fixes.text.brief_findings import format_brief_findings
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.ranking import rank_findings
 from sengu.experiments.fmea.findings.weaknesses import list_weaknesses
 from sengu.experiments.fmea.incidents.annual_share import AnnualShare
 from sengu.experiments.fmea.incidents.harm_groups import HarmGroup
-from sengu.experiments.fmea.tables.findings_text import format_findings
-from sengu.experiments.fmea.tables.replay_commands import finding_command
 from sengu.experiments.fmea.trials.clauses import hosts_of_masters
 from sengu.experiments.fmea.trials.fault import Fault
 from sengu.experiments.fmea.trials.rates import FaultRates
 from sengu.experiments.fmea.verdict.verdict import design_verdict
 from sengu.experiments.simulation.trials.trial import list_targets
+from sengu.experiments.text.advice.brief_findings import format_brief_findings
+from sengu.experiments.text.outcomes.findings_text import format_findings
+from sengu.experiments.text.outcomes.replay_commands import finding_command
 from tests.support.claim_audit import replay_command
 from tests.support.single_faults import HOST_CRASHES, analyse_under, outcome_rows, survey
 from tests.support.standard_fixes import find_fix

@@ -10,7 +10,6 @@ from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual.harm import to_vector
 from sengu.experiments.estimate.annual.incident_rows import IncidentRow
 from sengu.experiments.estimate.annual.sources import IncidentSource
-from sengu.experiments.fixes.text.brief_findings import describe_causes, format_brief_findings
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.explanation import build_explanation
 from sengu.experiments.fmea.findings.finding_builder import describe_harm
@@ -26,6 +25,7 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
 )
+from sengu.experiments.text.advice.brief_findings import describe_causes, format_brief_findings
 from sengu.models.base.stores.cause import NO_CAUSE
 from tests.support.single_faults import HOST_CRASHES, analyse_under, survey
 

@@ -7,8 +7,8 @@ from sengu.experiments.api.designs import parse_design
 from sengu.experiments.fmea.analysis import analyse, estimate_baseline
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings.finding import SHOWN
-from sengu.experiments.fmea.tables.findings_text import format_findings
-from sengu.experiments.fmea.tables.source_table import list_share_rows
+from sengu.experiments.text.outcomes.findings_text import format_findings
+from sengu.experiments.text.outcomes.source_table import list_share_rows
 from tests.support.claim_audit import replay_command
 
 pytestmark = pytest.mark.usefixtures("few_trials")

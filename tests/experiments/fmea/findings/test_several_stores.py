@@ -12,12 +12,12 @@ from sengu.experiments.fixes.candidates.tiebreakers import count_majorities, lis
 from sengu.experiments.fixes.causes.verification import verify_cause
 from sengu.experiments.fixes.search.recipe import build_recipe
 from sengu.experiments.fixes.steps.step import check_step
-from sengu.experiments.fixes.text.proposals import Proposal
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.remedy import Remedy
 from sengu.experiments.fmea.findings.finding import SHOWN, BlamedOption
 from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.experiments.fmea.findings.weaknesses import explain_inherent
+from sengu.experiments.text.advice.proposals import Proposal
 from sengu.models.base.stores.cause import Cause, Factor
 from tests.support.paths import ROOT
 from tests.support.single_faults import analyse_under, survey

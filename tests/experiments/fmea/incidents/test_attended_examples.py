@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.fmea.tables.replay_commands import finding_command
+from sengu.experiments.text.outcomes.replay_commands import finding_command
 from tests.support.claim_audit import replay_command
 from tests.support.single_faults import analyse_under
 

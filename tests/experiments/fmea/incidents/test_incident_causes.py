@@ -12,7 +12,7 @@ from sengu.experiments.estimate.annual.incidents import observe
 from sengu.experiments.estimate.annual.sources import list_sources
 from sengu.experiments.fmea.incidents.harm_groups import group_incidents
 from sengu.experiments.fmea.incidents.incident_causes import IncidentCauses, explain_incident
-from sengu.experiments.fmea.tables.findings_text import format_findings
+from sengu.experiments.text.outcomes.findings_text import format_findings
 from tests.support.single_faults import analyse_under
 from tests.validation.campaign.cases import Disagreement
 from tests.validation.campaign.negations import count_unidentified

@@ -10,10 +10,10 @@ import sengu
 from sengu.experiments.api.designs import Design
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.fmea.differences.changes import find_changes
-from sengu.experiments.fmea.tables.fault_table import describe_outcome, format_all
-from sengu.experiments.fmea.tables.headline import headline
 from sengu.experiments.fmea.trials.consequences import RETURNS, Consequences
 from sengu.experiments.fmea.trials.survey import FaultOutcome
+from sengu.experiments.text.outcomes.fault_table import describe_outcome, format_all
+from sengu.experiments.text.outcomes.headline import headline
 from tests.support.single_faults import make_outcome
 
 TABLES = 200

@@ -5,11 +5,11 @@ from dataclasses import replace
 import pytest
 
 import sengu
-from sengu.experiments.fixes.text.before_after import BeforeAfter
 from sengu.experiments.fmea.analysis import judge_design
 from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.fmea.differences.variants import BASELINE
 from sengu.experiments.fmea.verdict.evidence import extend_trials, extend_varying
+from sengu.experiments.text.advice.before_after import BeforeAfter
 from tests.support.single_faults import HOST_CRASHES, make_trial, survey
 
 OLD_SENTINEL = sengu.parse_design("""

@@ -7,11 +7,11 @@ import pytest
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.fmea.analysis import analyse
 from sengu.experiments.fmea.differences.evaluator import TRIALS, FixEvaluator
-from sengu.experiments.fmea.tables.fault_table import describe_outcome
 from sengu.experiments.fmea.verdict.outcome_wording import format_trial_share
 from sengu.experiments.simulation.trials.slow_failovers import find_slow_case
 from sengu.experiments.simulation.trials.trial import no_faults
 from sengu.experiments.simulation.trials.waits import measure_wait_s
+from sengu.experiments.text.outcomes.fault_table import describe_outcome
 from tests.support.single_faults import outcome_rows, survey
 
 SLOW_RETRY = parse_design("""

@@ -1,0 +1,253 @@
+"""The outcome table of a design without and with its recommended steps, and what they leave."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from sengu.experiments.fmea.differences.variants import Scenario
+from sengu.experiments.fmea.trials.placements import INITIAL, Placement
+from sengu.experiments.fmea.trials.trial_summary import FATAL, Harm, TrialSummary
+from sengu.experiments.fmea.verdict.loss_frequency import estimate_loss_rate
+from sengu.experiments.text.outcomes.outcome_rows import (
+    DesignTrials,
+    complete_rows,
+    list_example_cases,
+    list_rows,
+    reread_rows,
+)
+from sengu.experiments.text.outcomes.outcome_summary import summarise_outcomes
+from sengu.experiments.text.outcomes.outcome_table import (
+    CHANGED,
+    NOW,
+    OutcomeTable,
+    tabulate_outcomes,
+)
+
+if TYPE_CHECKING:
+    from sengu.experiments.fixes.plan import Plan
+    from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+    from sengu.experiments.fmea.findings.finding import Finding
+    from sengu.experiments.fmea.trials.fault import Fault
+    from sengu.experiments.fmea.verdict.verdict import DesignVerdict
+    from sengu.experiments.simulation.trials.causes import HarmKind
+    from sengu.experiments.text.outcomes.outcome_rows import Row
+    from sengu.models.assembly.design.design import DesignSpec
+
+MAX_WORSE: Final = 3
+"""Heuristic: further faults that get worse are only counted."""
+
+MAX_LOSSES: Final = 3
+"""Heuristic: the statements on fatal losses; further losses are only counted."""
+
+_HARM_KINDS: Final[Mapping[Harm | None, tuple[HarmKind, ...]]] = {
+    Harm.DATA_LOST: ("lost writes",),
+    Harm.DOWN: ("outage",),
+    Harm.TWO_MASTERS: ("split brain",),
+    Harm.SLOW: ("outage",),
+    None: ("outage", "lost writes"),
+}
+"""The harms of a step's cost that each harm of a `FaultEffect` can be."""
+
+
+class FaultEffect(NamedTuple):
+    """One harm of one fault, in one placement of the final design.
+
+    Attributes:
+        harm: None for a longer wait, or more lost writes.
+        per_year: how often a loss does this harm; 0 if that is not known.
+        before: for a fault that gets worse, its trials without the steps, if it is possible there.
+        step: the number of the step that makes it worse; 0 if that is not known.
+    """
+
+    trials: TrialSummary
+    placement: Placement
+    harm: Harm | None
+    per_year: float = 0.0
+    before: TrialSummary | None = None
+    step: int = 0
+
+    @property
+    def fault(self) -> Fault:
+        """The fault, as the final design names it."""
+        return self.trials.outcome.mode.fault
+
+
+class Outlook(NamedTuple):
+    """The summary of the outcome table, and the single faults that the final ``design`` suffers.
+
+    Attributes:
+        worse: the gravest faults that the steps make worse; ``more_worse`` counts the others.
+        fatal_losses: the losses of hosts and sites that are fatal, unless ``worse`` says so.
+        other_fatal: the further faults with a fatal trial, which nothing else names; the most
+            frequent first.
+    """
+
+    table: OutcomeTable
+    design: DesignSpec
+    worse: Sequence[FaultEffect] = ()
+    more_worse: int = 0
+    fatal_losses: Sequence[FaultEffect] = ()
+    other_fatal: Sequence[Fault] = ()
+
+
+class BeforeAfter:
+    """Tabulates a design alone, and later beside its changed form; both tables share trials."""
+
+    def __init__(
+        self, evaluator: FixEvaluator, verdict: DesignVerdict, findings: Sequence[Finding]
+    ) -> None:
+        # The search for changes must give the same steps, whether or not a table came first.
+        self._evaluator = evaluator.fork()
+        self._now = DesignTrials(self._evaluator, verdict.survival)
+        self._examples = list_example_cases(findings)
+
+    def tabulate(self, plan: Plan | None = None) -> OutcomeTable:
+        """Return the table; it has a second column if the steps of a ``plan`` are examined."""
+        with self._evaluator.reporter.phase("table"):
+            return tabulate_outcomes(self._list_columns(plan), self._examples)
+
+    def summarise(self, plan: Plan | None = None) -> Outlook:
+        """Return what the first screen shows of that table. Only that gets further trials."""
+        columns = self._list_columns(plan)
+        designs = list(columns.values())
+        final = designs[-1]
+
+        with self._evaluator.reporter.phase("table"):
+            rows = list_rows(designs, self._examples)
+            complete_rows([row for row in rows if row.gets_worse], designs)
+            fatal_losses = _find_fatal_losses(final)
+            table = summarise_outcomes(columns, rows, self._examples)
+
+            rows = reread_rows(rows, designs)
+            all_worse = [_find_grown_harm(row, final) for row in rows if row.gets_worse]
+            all_worse.sort(key=lambda effect: _rank(effect, final), reverse=True)
+            worse = all_worse[:MAX_WORSE]
+
+            stated = {(effect.fault, effect.harm) for effect in worse}
+            fatal_losses = [each for each in fatal_losses if (each.fault, each.harm) not in stated]
+            if plan and plan.residual:
+                worse = [self._blame_step(effect, plan) for effect in worse]
+                worse = [self._add_frequency(effect, plan) for effect in worse]
+                fatal_losses[:MAX_LOSSES] = [
+                    self._add_frequency(effect, plan) if effect.harm is Harm.DOWN else effect
+                    for effect in fatal_losses[:MAX_LOSSES]
+                ]
+
+        named = {effect.fault for effect in (*worse, *fatal_losses) if effect.harm in FATAL}
+        named.update(_list_fatal_lines(table))
+        others = set(_list_fatal_faults(rows, final.design)) - named
+        return Outlook(
+            table=table,
+            design=final.design,
+            worse=worse,
+            more_worse=len(all_worse) - len(worse),
+            fatal_losses=fatal_losses,
+            other_fatal=sorted(others, key=lambda fault: (-final.rates.per_year(fault), fault)),
+        )
+
+    def _list_columns(self, plan: Plan | None) -> dict[str, DesignTrials]:
+        columns = {NOW: self._now}
+        if plan and plan.residual:
+            columns[CHANGED] = DesignTrials(self._evaluator, plan.residual.survival, plan.settings)
+        return columns
+
+    def _add_frequency(self, effect: FaultEffect, plan: Plan) -> FaultEffect:
+        """Add the rate of a loss that is nearly always fatal with the masters as designed."""
+        harm = effect.harm
+        is_certain = harm in FATAL and effect.trials.is_nearly_certain(harm)
+        if not (harm and is_certain and effect.fault.is_loss and effect.placement == INITIAL):
+            return effect
+
+        per_year = estimate_loss_rate(
+            self._evaluator,
+            plan.settings,
+            effect.fault,
+            lambda outcome: TrialSummary(outcome).is_usual(harm),
+            plan.effect.after if plan.effect else None,
+        )
+        return effect._replace(per_year=per_year)
+
+    def _blame_step(self, effect: FaultEffect, plan: Plan) -> FaultEffect:
+        """Add the step with which a harm appears, or without which its placement is impossible."""
+        costs = plan.residual.costs if plan.residual else ()
+        for cost in costs:
+            is_same_fault = cost.regression.mode.fault == effect.fault
+            if is_same_fault and cost.regression.harm in _HARM_KINDS[effect.harm]:
+                return effect._replace(step=cost.step)
+
+        # Stage 0 is the unchanged design, which blames no step.
+        stages = [(), *(step.settings for step in plan.steps)]
+        for number, settings in enumerate(stages):
+            if self._evaluator.variants.build(Scenario(settings, effect.placement)):
+                return effect._replace(step=number)
+        return effect
+
+
+def _find_grown_harm(row: Row, final: DesignTrials) -> FaultEffect:
+    """Return the gravest way in which the steps make a fault worse."""
+    old, new = row.cells
+    assert new is not None
+
+    effects = []
+    for placement in new.list_worse_placements(old):
+        trials = new.trials[placement]
+        before = old.trials.get(placement, old.initial) if old else None
+        harms = trials.list_grown_harms(before) if before else trials.harms
+        effect = FaultEffect(trials, placement, harm=next(iter(harms), None), before=before)
+        effects.append(effect)
+    return max(effects, key=lambda effect: _rank(effect, final))
+
+
+def _find_fatal_losses(final: DesignTrials) -> list[FaultEffect]:
+    """Return each notable fatal harm of each loss, in the first placement that usually has it."""
+    effects = []
+    for outcome in final.table:
+        fault = outcome.mode.fault
+        if not fault.is_loss or _is_only_site(fault, final.design):
+            continue
+
+        stated = final.read(fault).stated
+        cases = final.complete([(fault, key) for key in stated if stated[key].is_fatal])
+        for harm in FATAL:
+            harmful = [case for case in cases if cases[case].is_notable(harm)]
+            usual = [case for case in harmful if cases[case].is_usual(harm)]
+            for case in (usual or harmful)[:1]:
+                _, placement = case
+                effects.append(FaultEffect(cases[case], placement, harm))
+    return sorted(effects, key=lambda effect: _rank(effect, final), reverse=True)
+
+
+def _rank(effect: FaultEffect, final: DesignTrials) -> tuple[object, ...]:
+    """Return a sort key that is greater for graver effects."""
+    is_fatal = effect.harm in FATAL
+    share = effect.trials.share_of(effect.harm) if effect.harm else 1.0
+    return (
+        is_fatal,
+        effect.harm is not None and effect.trials.is_usual(effect.harm),
+        effect.harm is Harm.DATA_LOST,
+        effect.fault.is_loss,
+        effect.placement == INITIAL,
+        share * final.rates.per_year(effect.fault),
+        share,
+    )
+
+
+def _list_fatal_faults(rows: Sequence[Row], design: DesignSpec) -> Iterator[Fault]:
+    for row in rows:
+        fault, cell = row.faults[-1], row.cells[-1]
+        if fault and cell and cell.is_fatal and not _is_only_site(fault, design):
+            yield fault
+
+
+def _list_fatal_lines(table: OutcomeTable) -> Iterator[Fault]:
+    """Yield the faults whose cell in the last column names a fatal harm."""
+    for line in table.lines:
+        trials = line.trials[-1]
+        if trials and any(map(trials.is_notable, FATAL)):
+            yield trials.outcome.mode.fault
+
+
+def _is_only_site(fault: Fault, design: DesignSpec) -> bool:
+    """Return whether a fault is the loss of a design's only site, which nothing survives."""
+    return fault.is_loss and fault.sort == "site" and len(design.sites) == 1

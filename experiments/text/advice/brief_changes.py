@@ -1,0 +1,183 @@
+"""The advice of ``sengu FILE``: each step with its reason, its purchase and its precautions."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING, Final
+
+from sengu.experiments.config_files.assembly.lint import RULES
+from sengu.experiments.config_files.base.instructions import list_precautions
+from sengu.experiments.display.fields import Field, format_fields, format_heading
+from sengu.experiments.display.rendering import Verbatim, width
+from sengu.experiments.fmea.differences.regressions import list_costs
+from sengu.experiments.fmea.verdict.survival import select_lasting_trials
+from sengu.experiments.phrases import capitalise_first, join_words, lowercase_first
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST
+from sengu.experiments.text.advice.brief_findings import name_findings
+from sengu.experiments.text.advice.proposals import (
+    Proposal,
+    count_purchases,
+    describe_steps,
+    find_open_findings,
+)
+
+if TYPE_CHECKING:
+    from sengu.experiments.fixes.plan import Plan
+    from sengu.experiments.fmea.findings.finding import Finding
+    from sengu.experiments.fmea.verdict.verdict import DesignVerdict
+    from sengu.models.base.system import ProposedChange
+
+MAIN_MARK: Final = "*"
+"""Follows the number of each of the `Plan.main_steps`."""
+
+_REASONS: Final = {
+    DOWNTIME.name: "for less downtime",
+    SPLIT_BRAIN.name: "against split brains",
+    WRITES_LOST.name: "for fewer lost writes",
+}
+"""The reason for a step, by the harm that it reduces most."""
+
+
+def format_advice(plan: Plan, verdict: DesignVerdict) -> Iterator[str]:
+    """Yield the steps, and the findings that they leave."""
+    if plan.steps:
+        yield ""
+        yield format_heading(_choose_heading(plan))
+        for step in describe_steps(plan):
+            mark = MAIN_MARK if step.is_main and len(plan.steps) > 1 else ""
+            yield from _format_proposal(step, mark, give_reason(step, plan), plan.settings)
+        if plan.before_purchase:
+            yield plan.before_purchase.text
+    elif plan.findings or plan.errors:
+        yield ""
+        yield f"No {'further change' if verdict.errors else 'change'} is recommended."
+
+    if plan.residual:
+        yield from describe_open_findings(plan)
+
+
+def _choose_heading(plan: Plan) -> str:
+    if len(plan.steps) == 1:
+        return "Change"
+    if not plan.main_steps:
+        return "Changes, in this order"
+    return f"Changes, in this order ({MAIN_MARK} main steps, given the earlier ones)"
+
+
+def list_steps_so_far(plan: Plan) -> Iterator[str]:
+    """Yield one line for each step of a draft, so that a terminal has room for the table."""
+    for step in describe_steps(plan):
+        line = f"{step.label}  {step.remedy.change.text}"
+        yield Verbatim(line if len(line) < width() else f"{line[: width() - 2]}…")
+
+
+def give_reason(step: Proposal, plan: Plan) -> str:
+    """Return what a step is for, if that is measured or needs no gain. A draft may not know."""
+    if step.findings:
+        return _name_findings_reduced(step.findings, plan)
+
+    number = int(step.label)
+    aims = plan.steps[number - 1]
+    change = step.remedy.change
+    if change.fixes_defect:
+        return ""  # The defect gets a sentence.
+    if aims.fixed_rules:
+        return f"for the error {join_words(aims.fixed_rules)}"
+    if aims.shortens_failover:
+        return "for a faster failover"
+    if aims.cures_losses:
+        return "to survive the loss of a host or site"
+    if step.harm:
+        return _REASONS[step.harm]
+
+    served = [index for index, other in enumerate(plan.steps, 1) if other.completed_by == number]
+    return f"for step {served[0]}" if served else ""
+
+
+def _name_findings_reduced(numbers: Sequence[int], plan: Plan) -> str:
+    """Return a reason such as ``for A, and partly for C``."""
+    fatal = [number for number, each in enumerate(plan.findings, 1) if _stays_fatal(each, plan)]
+    partial = [number for number in numbers if number in fatal]
+    whole = [number for number in numbers if number not in partial]
+
+    reasons = [_name_letters(whole)] if whole else []
+    if partial:
+        reasons.append(f"partly {_name_letters(partial)}")
+    return ", and ".join(reasons)
+
+
+def _stays_fatal(finding: Finding, plan: Plan) -> bool:
+    """Return whether a finding's example is a loss that usually does the same lasting harm."""
+    losses = plan.residual.survival.losses if plan.residual else ()
+    for loss in losses:
+        is_example = (loss.fault, loss.placement) == (finding.fault, finding.placement)
+        lasting = select_lasting_trials(loss.outcome).get(finding.harm)
+        if is_example and lasting and 2 * len(lasting.trials) > len(loss.outcome.trials):
+            return True
+    return False
+
+
+def _name_letters(findings: Sequence[int]) -> str:
+    """Return a reason such as ``for A and B``, which is never wrapped."""
+    reason = f"for {join_words(name_findings(findings))}" if findings else ""
+    return reason.replace(" ", "\N{NO-BREAK SPACE}")
+
+
+def _list_needs(proposal: Proposal) -> Iterator[str]:
+    """Yield what must be bought for a change, and the later step without which it does harm."""
+    remedy = proposal.remedy
+    if purchases := count_purchases(hosts=remedy.added_hosts, sites=remedy.added_sites):
+        yield purchases
+    if remedy.change.needs_power_control:
+        yield "IPMI or an API"
+    if proposal.completed_by:
+        yield f"step {proposal.completed_by}"
+
+
+def shorten_change(change: ProposedChange) -> str:
+    """Return the short form of an instruction, without a full stop."""
+    first, *others = (action.brief or action.text for action in change.actions)
+    return "; ".join([first, *map(lowercase_first, others)])
+
+
+def _format_proposal(
+    proposal: Proposal, mark: str, reason: str, made: Sequence[str]
+) -> Iterator[str]:
+    """Yield the change with its reason and its needs, and then its precautions.
+
+    ``mark`` follows its number. ``made`` are the overrides of all steps.
+    """
+    label = proposal.label
+    remedy = proposal.remedy
+    text = shorten_change(remedy.change)
+
+    remarks = [reason] if reason else []
+    if needs := list(_list_needs(proposal)):
+        remarks.append(f"needs {join_words(needs)}")
+    if remarks:
+        text += f" ({'; '.join(remarks)})"
+    field = Field(label + mark, [f"{text}."])
+    yield from format_fields([field], label_width=len(label + MAIN_MARK), gap=" ")
+
+    precautions = [*list_precautions(remedy.steps)]
+    for action in remedy.change.actions:
+        if action.precaution and action.automated_by not in made:
+            precautions.append(action.precaution)
+
+    sentences = [f"{rule.title}." for rule in RULES if rule.name == remedy.change.fixes_defect]
+    sentences += [f"{capitalise_first(precaution)}." for precaution in precautions]
+    sentences += [f"Cost: {cost}." for cost in list_costs(remedy.change, ())]
+    if sentences:
+        yield from format_fields([Field(" " * len(label), [" ".join(sentences)])])
+
+
+def describe_open_findings(plan: Plan) -> Iterator[str]:
+    """Yield the flaws that no change clearly reduces."""
+    left = find_open_findings(plan)
+    if left.reduced_partly:
+        yield f"The steps reduce {join_words(name_findings(left.reduced_partly))} only in part."
+    if not left.unfixed:
+        return
+
+    letters = join_words(name_findings(left.unfixed), "or")
+    yield f"No step {'reduces' if left.persists else 'clearly reduces'} {letters}."

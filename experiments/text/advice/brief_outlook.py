@@ -1,0 +1,204 @@
+"""The statements below the table of ``sengu FILE``: what gets worse, and what remains."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING, Final
+
+from sengu.experiments.display.fields import Field, format_fields
+from sengu.experiments.estimate.decisions.materiality import SERIOUS_WRITES, judge_trials
+from sengu.experiments.fixes.effects.error_line import count_error_needs
+from sengu.experiments.fmea.incidents.annual_share import format_share
+from sengu.experiments.fmea.trials.clauses import build_label, label_faults
+from sengu.experiments.fmea.trials.trial_summary import Harm
+from sengu.experiments.fmea.verdict.outcome_wording import (
+    describe_placement,
+    format_wait,
+    hits_moved_master,
+    identify_role,
+    name_event,
+    name_store,
+)
+from sengu.experiments.phrases import join_words, pluralise
+from sengu.experiments.results.formatting import format_rate, format_seconds, short_number
+from sengu.experiments.results.wording import cause_label
+from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
+from sengu.experiments.text.advice.before_after import MAX_LOSSES
+from sengu.models.base.spec.host_ranges import compress_names
+
+if TYPE_CHECKING:
+    from sengu.experiments.fixes.plan import Plan
+    from sengu.experiments.fmea.findings.harm_coverage import HarmCoverage
+    from sengu.experiments.fmea.trials.fault import Fault
+    from sengu.experiments.text.advice.before_after import FaultEffect, Outlook
+    from sengu.models.assembly.design.design import DesignSpec
+
+_MAX_FATAL_KINDS: Final = 2
+"""Heuristic: further kinds of fatal faults are only counted."""
+
+
+def format_outlook(outlook: Outlook, plan: Plan, coverage: Sequence[HarmCoverage]) -> Iterator[str]:
+    """Yield the labelled statements. ``coverage`` is that of the printed findings."""
+    return format_fields(list_outlook(outlook, plan, coverage))
+
+
+def list_outlook(outlook: Outlook, plan: Plan, coverage: Sequence[HarmCoverage]) -> list[Field]:
+    """Return what gets worse, and then what remains. A field may have no value."""
+    losses, other_faults = _describe_fatal_faults(outlook)
+    errors = list(count_error_needs(plan.residual.errors if plan.residual else plan.errors))
+    unexplained = [each for each in coverage if each.is_mostly_unexplained]
+    gaps = [_describe_gap(each, is_past=bool(plan.steps)) for each in unexplained]
+
+    # Unless the steps were examined, the fatal faults are those of the unchanged design.
+    fields = [Field("Worse", list(_describe_worse(outlook, plan)))]
+    if plan.residual:
+        counts = " ".join([*other_faults, *errors])
+        fields.append(Field("Remaining", [*losses, *filter(None, [counts]), *gaps]))
+    else:
+        fields.append(Field("Fatal now" if plan.steps else "Fatal", losses + other_faults))
+        fields.append(Field("Also", errors + gaps))
+    return fields
+
+
+def _describe_worse(outlook: Outlook, plan: Plan) -> Iterator[str]:
+    """Yield the faults that the steps make worse, and the annual harms and errors that they add."""
+    for effect in outlook.worse:
+        event = _describe_event([effect], outlook.design)
+        cause = f"After step {effect.step}" if effect.step else "With the changes"
+        yield f"{cause}, {_describe_harm(effect)} when {event}{_rate(effect)}."
+    if outlook.more_worse:
+        yield f"The steps make {pluralise(outlook.more_worse, 'more fault')} worse."
+
+    if plan.effect and plan.effect.cost:
+        yield f"In an average year, {plan.effect.cost}."
+    if plan.residual is None:
+        return
+
+    if plan.residual.trade_off:
+        yield plan.residual.trade_off
+    for remaining in plan.residual.errors:
+        if remaining.is_new:
+            yield f"The steps add an error: {remaining.error.text}."
+
+
+def _describe_fatal_faults(outlook: Outlook) -> tuple[list[str], list[str]]:
+    """Return the statements on fatal losses, and any that names the other fatal faults."""
+    groups = _group_losses(outlook.fatal_losses, outlook.design)[:MAX_LOSSES]
+    losses = []
+    for group in groups:
+        event = _describe_event(group, outlook.design)
+        rate = _rate(group[0]) if len(group) == 1 else ""
+        losses.append(f"When {event}, {_describe_harm(group[0])}{rate}.")
+
+    named = {effect.fault for group in groups for effect in group}
+    other_losses = [effect.fault for effect in outlook.fatal_losses if effect.fault not in named]
+    others = list(dict.fromkeys((*other_losses, *outlook.other_fatal)))
+    return losses, [_describe_other_faults(others, outlook.design)] if others else []
+
+
+def _describe_other_faults(faults: Sequence[Fault], design: DesignSpec) -> str:
+    """Name the first kinds of some fatal faults, each with its targets, and count the rest."""
+    by_kind: dict[str, list[Fault]] = {}
+    for fault in faults:
+        by_kind.setdefault(build_label(fault, design).template, []).append(fault)
+
+    kinds = list(by_kind.values())[:_MAX_FATAL_KINDS]
+    events = [f"when {_name_faults(kind, design)}" for kind in kinds]
+    if unnamed := len(faults) - sum(map(len, kinds)):
+        events.append(f"in {pluralise(unnamed, 'more fault')}")
+
+    *first, last = events
+    listed = f"{', '.join(first)}, or {last}" if first else last
+    return f"Harm can also last {listed}."
+
+
+def _name_faults(faults: Sequence[Fault], design: DesignSpec) -> str:
+    return name_event(faults[0], design) if len(faults) == 1 else label_faults(faults, design)
+
+
+def _describe_gap(coverage: HarmCoverage, *, is_past: bool) -> str:
+    """Name the largest source of a harm that the findings leave mostly unexplained."""
+    gap = coverage.largest_gap
+    assert gap is not None
+    harm = f"today's {coverage.metric.name}" if is_past else f"the {coverage.metric.name}"
+    source = f"when {gap.event}" if gap.event else f"from {cause_label(gap.cause)}"
+    return f"No finding above explains most of {harm}; {format_share(gap.share)} arises {source}."
+
+
+def _group_losses(losses: Sequence[FaultEffect], design: DesignSpec) -> list[list[FaultEffect]]:
+    """Group the losses whose statements differ only in their targets."""
+    groups: dict[object, list[FaultEffect]] = {}
+    for effect in losses:
+        role = identify_role(effect.fault, effect.placement)
+        template = build_label(effect.fault, design).template
+        key = template, role, _begins_on_return(effect), _describe_harm(effect)
+        groups.setdefault(key, []).append(effect)
+    return list(groups.values())
+
+
+def _describe_event(effects: Sequence[FaultEffect], design: DesignSpec) -> str:
+    """Name a fault, or some losses of one kind, as the clause after "when"."""
+    first = effects[0]
+    faults = [effect.fault for effect in effects]
+    placement = first.placement
+    targets = join_words(compress_names([fault.target for fault in faults]), "or")
+
+    if _begins_on_return(first):
+        event = f"{targets} returns from an outage"
+        if hits_moved_master(first.fault, placement):
+            return f"{event} that hit it as master"
+        return f"{event} that began {placement.premise}" if placement.moves else event
+
+    if not first.fault.is_loss:
+        event = name_event(first.fault, design)
+    elif first.fault.sort == "site":
+        event = f"{targets} is lost"
+    else:
+        event = label_faults(faults, design)
+    return event + describe_placement(faults, placement, design)
+
+
+def _begins_on_return(effect: FaultEffect) -> bool:
+    """Return whether a harm begins only when a lost host or site runs again."""
+    if effect.harm is Harm.DOWN:
+        return effect.fault.is_loss and effect.trials.is_down_after_repair
+    return effect.fault.is_loss and effect.harm in (Harm.TWO_MASTERS, Harm.DATA_LOST)
+
+
+def _describe_harm(effect: FaultEffect) -> str:
+    """Describe what a fault does, as a clause."""
+    trials = effect.trials
+    harm = effect.harm
+    if harm is None:
+        return _describe_growth(effect)
+
+    adverb = ""
+    if not trials.is_nearly_certain(harm):
+        adverb = "often " if trials.is_usual(harm) else "sometimes "
+
+    if harm is Harm.SLOW:
+        return f"users {adverb}wait over {format_seconds(SLOW_S)}"
+    if harm is Harm.DOWN:
+        users = "users" if trials.affects_all_users else "some users"
+        return f"{users} are {adverb}down"
+
+    store = name_store(trials, harm)
+    if harm is Harm.TWO_MASTERS:
+        return f"{store} {adverb}has two masters" if store else f"there are {adverb}two masters"
+    return f"all data of {store} is {adverb}lost" if store else f"all data is {adverb}lost"
+
+
+def _describe_growth(effect: FaultEffect) -> str:
+    """Describe a loss of more writes, or else a longer wait."""
+    trials = effect.trials
+    before = effect.before
+    assert before is not None
+    if judge_trials(before.writes_lost, trials.writes_lost, SERIOUS_WRITES) == "worse":
+        return f"{short_number(trials.writes_lost)} writes are lost"
+
+    instead = f" instead of {format_wait(before.wait_s)}" if round(before.wait_s) else ""
+    return f"users wait {format_wait(trials.wait_s)}{instead}"
+
+
+def _rate(effect: FaultEffect) -> str:
+    return f" ({format_rate(effect.per_year)})" if effect.per_year else ""

@@ -1,0 +1,11 @@
+"""Annual estimates as text and JSON.
+
+year_table.py         the table of an average year; annual_table.py: the table of faults
+estimate_json.py      the JSON of estimates
+comparison_table.py   rankings
+summary_table.py      all metrics of some summaries
+interim_means.py      the means of finished points, below the progress bar
+assumed_rates.py      the kind of sites and links in a design, and the dominant failure rate
+latent_faults.py      names the latent faults that nobody notices before a failover
+missing_operators.py  warns about a profile in which no operator is on call
+"""

@@ -1,0 +1,212 @@
+"""All rows of the table of single faults: as plain values, and in the outcome table's words.
+
+The outcome table selects a dozen rows, and has their usual outcome. A gate judges the worst trial,
+so these lists add that.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from sengu.experiments.estimate.decisions.materiality import NOTABLE_S, NOTABLE_WRITES, judge_trials
+from sengu.experiments.fmea.findings.harm_rules import harms_of
+from sengu.experiments.fmea.trials.clauses import affects_only, build_label, label_faults
+from sengu.experiments.fmea.trials.fault_row import fault_row
+from sengu.experiments.fmea.trials.outcomes import FaultCase, Outcomes
+from sengu.experiments.fmea.trials.placements import INITIAL, Placement
+from sengu.experiments.fmea.trials.trial_summary import TrialSummary
+from sengu.experiments.fmea.verdict.outcome_wording import (
+    NOT_APPLICABLE,
+    describe_placement,
+    describe_trials,
+    identify_role,
+)
+from sengu.experiments.phrases import join_words, pluralise
+from sengu.experiments.results.formatting import short_number
+from sengu.experiments.results.number_table import compact_table
+from sengu.experiments.text.outcomes.outcome_cell import Cell
+
+if TYPE_CHECKING:
+    from rich.table import Table
+
+    from sengu.experiments.fmea.differences.changes import Change
+    from sengu.experiments.fmea.trials.survey import FaultOutcome
+    from sengu.models.assembly.design.design import DesignSpec
+
+UNPROTECTED: Final = (
+    "Unprotected: there is no failover for the next failure until an operator acts."
+)
+
+_MAX_LIVE_ROWS: Final = 10
+"""Heuristic: the rows that fit a terminal of 24 lines."""
+
+
+class FaultLine(NamedTuple):
+    """Some rows that differ only in their targets, with their label and their outcome."""
+
+    label: str
+    text: str
+    cases: Sequence[FaultCase]
+
+
+def row_of(case: FaultCase) -> dict[str, object]:
+    """Return a row as plain values. Times are in seconds."""
+    outcome = case.outcome
+    harms = harms_of(outcome)
+    main_cause = outcome.cause_of(harms[0]) if harms else ""
+
+    return {
+        "fault": outcome.fault,
+        "placement": case.placement.name,
+        "trials": len(outcome.trials),
+        "down_median_s": round(outcome.down_median_s, 3),
+        "down_worst_s": round(outcome.down_worst_s, 3),
+        "split_brain_worst_s": round(outcome.split_brain_s, 3),
+        "writes_lost_worst": round(outcome.writes_lost),
+        "service_returns": outcome.service,
+        "protection_returns": outcome.protection,
+        "unserved_share": outcome.unserved.share if outcome.down_worst_s else 0.0,
+        "two_masters_of": ", ".join(outcome.two_masters_of),
+        "writes_lost_of": ", ".join(outcome.writes_lost_of),
+        "cause": main_cause,
+    }
+
+
+def select_harmful(outcomes: Outcomes) -> list[FaultCase]:
+    """Return the harmful rows as designed, and those after a failover that add a harm."""
+    by_fault = defaultdict[str, dict[Placement, "FaultOutcome"]](dict)
+    for outcome, placement in outcomes.cases:
+        by_fault[outcome.fault][placement] = outcome
+
+    harmful = []
+    for case in outcomes.cases:
+        trials = by_fault[case.outcome.fault]
+        is_stated = INITIAL not in trials or case.placement in Cell.of(trials).stated
+        if is_stated and not case.outcome.harmless:
+            harmful.append(case)
+    return harmful
+
+
+def describe_outcome(outcome: FaultOutcome) -> str:
+    """Describe a row's usual outcome, its worst trial, and what is left for an operator."""
+    trials = TrialSummary(outcome)
+    row = fault_row(outcome)
+
+    clauses = [describe_trials(trials)]
+    if extremes := list(_list_extremes(trials)):
+        clauses.append(f"at worst {join_words(extremes)}")
+    if row.returns == "by a person":
+        clauses.append("needs an operator")
+    if row.unprotected:
+        clauses.append("unprotected")
+    return "; ".join(clauses)
+
+
+def _list_extremes(trials: TrialSummary) -> Iterator[str]:
+    """Yield each harm that ends by itself, if its worst trial is notably worse than the usual."""
+    row = fault_row(trials.outcome)
+    is_longer = judge_trials(trials.wait_s, row.worst.seconds, NOTABLE_S) == "worse"
+    if row.worst.is_brief and is_longer:
+        yield row.worst.text
+
+    split = row.two_masters
+    if split.is_brief and judge_trials(trials.split_brain_s, split.seconds, NOTABLE_S) == "worse":
+        yield f"two masters for {split.text}"
+
+    stated_writes = trials.writes_lost if trials.loses_writes else 0.0
+    loses_more = judge_trials(stated_writes, row.writes_lost, NOTABLE_WRITES) == "worse"
+    if loses_more and not trials.outcome.erased:
+        yield f"{short_number(row.writes_lost)} writes lost"
+
+
+def list_lines(cases: Iterable[FaultCase], design: DesignSpec) -> list[FaultLine]:
+    """Group the rows that read the same but for their last target, and keep their order."""
+    groups = defaultdict[object, list[FaultCase]](list)
+    for case in cases:
+        *earlier, fault = case.outcome.mode.faults
+        template = build_label(fault, design).template
+        role = identify_role(fault, case.placement)
+        groups[*earlier, template, fault.sort, role, describe_outcome(case.outcome)].append(case)
+
+    return [
+        FaultLine(_label_cases(group, design), describe_outcome(group[0].outcome), group)
+        for group in groups.values()
+    ]
+
+
+def _label_cases(cases: Sequence[FaultCase], design: DesignSpec) -> str:
+    outcome, placement = cases[0]
+    earlier = [build_label(fault, design).text for fault in outcome.mode.faults[:-1]]
+    last = [case.outcome.mode.faults[-1] for case in cases]
+
+    label = ", then ".join([*earlier, label_faults(last, design)])
+    return label + describe_placement(last, placement, design)
+
+
+def format_cases(
+    heading: str, cases: Sequence[FaultCase], design: DesignSpec
+) -> Iterator[Table | str]:
+    """Yield the table of some rows. Faults of hosts that no file mentions have their own part."""
+    from sengu.experiments.results.compact_table import Section
+
+    stated: list[FaultCase] = []
+    assumed: list[FaultCase] = []
+    for case in cases:
+        is_assumed = affects_only(case.outcome, design.assumed_hosts, design)
+        (assumed if is_assumed else stated).append(case)
+
+    rows = [[line.label, line.text] for line in list_lines(stated, design)]
+    if assumed:
+        rows.append([Section("Assumed hosts, not mentioned in any file")])
+        rows += [[line.label, line.text] for line in list_lines(assumed, design)]
+
+    yield compact_table([heading, ""], *rows, text_columns=None)
+    if any(fault_row(case.outcome).unprotected for case in cases):
+        yield UNPROTECTED
+
+
+def format_all(outcomes: Outcomes) -> Iterator[Table | str]:
+    """Yield the table of every harmful row, and the number of faults that it omits."""
+    harmful = select_harmful(outcomes)
+    if harmful:
+        yield ""
+        yield from format_cases("Every harmful fault", harmful, outcomes.design)
+
+    faults = {case.outcome.fault for case in outcomes.cases}
+    count = len(faults - {case.outcome.fault for case in harmful})
+    subject = pluralise(count, "other fault" if harmful else "fault")
+    yield f"{subject} {'does' if count == 1 else 'do'} no harm."
+
+
+def format_partial(outcomes: Iterable[FaultOutcome], design: DesignSpec) -> Table | str:
+    """Return the worst faults so far, while others are still being simulated."""
+    harmful = [FaultCase(outcome) for outcome in outcomes if not outcome.harmless]
+    if not harmful:
+        return ""
+
+    worst = Outcomes.of(design, harmful).cases[:_MAX_LIVE_ROWS]
+    rows = [[line.label, line.text] for line in list_lines(worst, design)]
+    return compact_table(["The worst so far", ""], *rows, text_columns=None)
+
+
+def format_changed(
+    groups: Mapping[str, Sequence[Change]], *, before: DesignSpec, now: DesignSpec
+) -> Table:
+    """Return the table of the rows that a change affects, with a part for each title."""
+    from sengu.experiments.results.compact_table import Section
+
+    rows: list[list[str]] = []
+    for title, changes in groups.items():
+        if changes:
+            rows.append([Section(title)])
+
+        for change in changes:
+            outcome, design = (change.now, now) if change.now else (change.before, before)
+            assert outcome is not None
+            label = _label_cases([FaultCase(outcome, change.placement)], design)
+            sides = (change.before, change.now)
+            texts = [describe_outcome(side) if side else NOT_APPLICABLE for side in sides]
+            rows.append([label, *texts])
+    return compact_table(["", "before", "now"], *rows, text_columns=None)
