@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from sengu.experiments.fmea.differences.variants import Settings
+from sengu.experiments.assessment.differences.variants import Settings
 from sengu.experiments.spec.draft_location import DRAFT_NAME, suggest_directory
 from sengu.experiments.spec.overrides import is_replaced
 from sengu.experiments.spec.site_kinds import infer_site_kind
 from sengu.models.base import local_shell
 
 if TYPE_CHECKING:
+    from sengu.experiments.advice.plan import Plan
     from sengu.experiments.api.designs import Design
-    from sengu.experiments.fixes.plan import Plan
 
 
 def list_saved_settings(plan: Plan, design: Design) -> Settings:

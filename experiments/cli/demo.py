@@ -231,10 +231,10 @@ def _print_original_year(year: YearlyTotal) -> None:
 
 def _print_findings(design: Design, year: YearlyTotal | None, workers: int) -> None:
     """Print the worst findings of a design. Without a year, single faults alone rank them."""
+    from sengu.experiments.assessment.assess import assess_design
+    from sengu.experiments.assessment.differences.evaluator import FixEvaluator
     from sengu.experiments.commands.faults.answer import analyse_design
     from sengu.experiments.display.stages import ProgressDisplay
-    from sengu.experiments.fixes.assessment import assess_design
-    from sengu.experiments.fmea.differences.evaluator import FixEvaluator
     from sengu.experiments.spec.catalogue import load_profile
     from sengu.experiments.text.advice.brief_findings import format_brief_findings
     from sengu.experiments.workers.worker_map import worker_map

@@ -13,12 +13,12 @@ from typing import Final
 
 import sengu
 from sengu.experiments.api.designs import Design
-from sengu.experiments.commands.faults.answer import analyse_design
-from sengu.experiments.fmea.findings.harm_coverage import (
+from sengu.experiments.assessment.findings.harm_coverage import (
     ANNUAL_HARMS,
     HarmCoverage,
     measure_coverage,
 )
+from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.results.metrics import SPLIT_BRAIN
 
 CASES: Final = Path(__file__).with_name("advice") / "cases.json"

@@ -19,7 +19,7 @@ from sengu.experiments.commands.faults.search.experiment import WORLDS, Experime
 from sengu.experiments.commands.faults.search.explore import ChainSearch
 from sengu.experiments.commands.faults.search.goals import GOALS
 from sengu.experiments.commands.faults.search.space import VARIANTS, FaultSpace
-from sengu.experiments.fmea.trials.failure_modes import BEGINS_NS
+from sengu.experiments.outcomes.failure_modes import BEGINS_NS
 from sengu.experiments.simulation.recording.garbage import freeze_modules
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.streams import Streams

@@ -17,7 +17,7 @@ from typing import Any, Final
 
 COUNTED: Final = {
     "sengu.experiments.estimate.annual.incidents:_run_incident": "simulations",
-    "sengu.experiments.fmea.trials.survey:_run_trial": "simulations",
+    "sengu.experiments.outcomes.survey:_run_trial": "simulations",
     "sengu.experiments.simulation.world.building:build_world": "worlds",
 }
 """Each function whose calls are counted, and the name of its count."""

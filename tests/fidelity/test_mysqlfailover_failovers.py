@@ -7,7 +7,7 @@ from typing import Final
 
 import pytest
 
-from sengu.experiments.fixes.candidates.changes import proposed_changes
+from sengu.experiments.assessment.candidates.changes import proposed_changes
 from tests.support.parameters import slow_unless
 from tests.validation.real_programs.mysqlfailover_failovers import (
     SCENARIOS,

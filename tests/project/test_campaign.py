@@ -8,8 +8,8 @@ from functools import cache
 import pytest
 
 import sengu
-from sengu.experiments.fixes.effects import credit
-from sengu.experiments.fmea.trials import clauses
+from sengu.experiments.advice.effects import credit
+from sengu.experiments.outcomes import clauses
 from sengu.experiments.spec.symmetry import HostSymmetry
 from sengu.models.assembly.faults import effects
 from tests.support.generated_designs import SYSTEMS, generate_design, generate_document

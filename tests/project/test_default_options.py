@@ -26,7 +26,7 @@ os.sched_getaffinity = lambda pid: range(2)
 
 @atexit.register
 def record_work():
-    survey = sys.modules.get("sengu.experiments.fmea.trials.survey")
+    survey = sys.modules.get("sengu.experiments.outcomes.survey")
     if "--multiprocessing-fork" in sys.orig_argv and survey and survey._RUNNERS._entries:
         open(f"worker-{os.getpid()}", "w").close()
 """

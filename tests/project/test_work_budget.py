@@ -11,7 +11,7 @@ import pytest
 
 from tests.support.paths import ROOT
 
-README = "tests/experiments/fixes/designs/my-design.yaml"
+README = "tests/experiments/advice/designs/my-design.yaml"
 BASELINE = "notebooks/baseline.yaml"
 MAX_GROWTH = 1.1
 

@@ -14,12 +14,12 @@ def one_trial_each() -> Iterator[None]:
 
     The annual estimate uses its smallest sample size.
     """
+    from sengu.experiments.assessment.differences import evaluator
     from sengu.experiments.commands.compare import single_faults as comparison
     from sengu.experiments.commands.faults import answer as faults
     from sengu.experiments.commands.faults.search import preview
     from sengu.experiments.commands.review import review
     from sengu.experiments.estimate.annual import estimator
-    from sengu.experiments.fmea.differences import evaluator
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(faults, "TRIALS", 1)

@@ -1,11 +1,11 @@
 """Trials with chosen consequences, for tests of the outcome table and its summary."""
 
 import sengu
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator
-from sengu.experiments.fmea.trials.consequences import UnservedUsers
-from sengu.experiments.fmea.trials.placements import INITIAL, Placement
-from sengu.experiments.fmea.trials.survey import FaultOutcome
-from sengu.experiments.fmea.verdict.verdict import design_verdict
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.verdict.verdict import design_verdict
+from sengu.experiments.outcomes.consequences import UnservedUsers
+from sengu.experiments.outcomes.placements import INITIAL, Placement
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.models.base.stores.cause import Cause
 from tests.support.single_faults import HOST_CRASHES, make_trial, modes_of
 

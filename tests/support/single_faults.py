@@ -3,25 +3,25 @@
 from dataclasses import replace
 
 import sengu
-from sengu.experiments.estimate.annual.estimate import YearlyFault, YearlyTotal
-from sengu.experiments.estimate.annual.harm import coefficients_of
-from sengu.experiments.estimate.annual.model import random_signs
-from sengu.experiments.estimate.annual.sources import IncidentSource
-from sengu.experiments.fmea.analysis import (
+from sengu.experiments.assessment.analysis import (
     Analysis,
     analyse,
     estimate_baseline,
     find_weaknesses,
 )
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator
-from sengu.experiments.fmea.differences.variants import BASELINE
-from sengu.experiments.fmea.findings.ranking import rank_findings
-from sengu.experiments.fmea.findings.weaknesses import list_weaknesses
-from sengu.experiments.fmea.trials.consequences import Consequences
-from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, FailureMode, possible_faults
-from sengu.experiments.fmea.trials.fault import Fault
-from sengu.experiments.fmea.trials.survey import FaultOutcome, sort_worst_first, survey_faults
-from sengu.experiments.fmea.verdict.verdict import DesignVerdict
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.differences.variants import BASELINE
+from sengu.experiments.assessment.findings.ranking import rank_findings
+from sengu.experiments.assessment.findings.weaknesses import list_weaknesses
+from sengu.experiments.assessment.verdict.verdict import DesignVerdict
+from sengu.experiments.estimate.annual.estimate import YearlyFault, YearlyTotal
+from sengu.experiments.estimate.annual.harm import coefficients_of
+from sengu.experiments.estimate.annual.model import random_signs
+from sengu.experiments.estimate.annual.sources import IncidentSource
+from sengu.experiments.outcomes.consequences import Consequences
+from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, FailureMode, possible_faults
+from sengu.experiments.outcomes.fault import Fault
+from sengu.experiments.outcomes.survey import FaultOutcome, sort_worst_first, survey_faults
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.text.outcomes.outcome_rows import DesignTrials
 from sengu.experiments.text.outcomes.outcome_table import tabulate_outcomes

@@ -3,17 +3,17 @@
 from functools import reduce
 
 import sengu
+from sengu.experiments.advice.advise import plan_changes
+from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.search.recipe import build_recipe
 from sengu.experiments.api.designs import Design
+from sengu.experiments.assessment.candidates.changes import add_joint_changes, candidate_fixes
+from sengu.experiments.assessment.causes.finding_trials import reduces
+from sengu.experiments.assessment.causes.verification import verify_cause
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.findings.finding import Finding
+from sengu.experiments.assessment.findings.finding_builder import build_finding
 from sengu.experiments.commands.faults.answer import analyse_design
-from sengu.experiments.fixes.advice import plan_changes
-from sengu.experiments.fixes.candidates.changes import add_joint_changes, candidate_fixes
-from sengu.experiments.fixes.causes.finding_trials import reduces
-from sengu.experiments.fixes.causes.verification import verify_cause
-from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.search.recipe import build_recipe
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator
-from sengu.experiments.fmea.findings.finding import Finding
-from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.models.base.changes import combine
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import HOST_CRASHES, survey

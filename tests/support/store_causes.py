@@ -8,7 +8,7 @@ from functools import partial
 from typing import Final
 
 import sengu
-from sengu.experiments.fmea.findings.finding import Finding
+from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.simulation.world.world import World

@@ -11,7 +11,7 @@ from sengu.experiments.figures.drawings.drawing import draw, service_status
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.figures.drawings.scene import ProcessState, Scene, record_scenes
 from sengu.experiments.figures.style import PALETTE
-from sengu.experiments.fmea.trials.survey import AFTER_NS, load_operators
+from sengu.experiments.outcomes.survey import AFTER_NS, load_operators
 from sengu.experiments.phrases import join_first
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.simulation.trials.harm import harm_of

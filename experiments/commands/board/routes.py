@@ -9,8 +9,13 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any, Final
 
+from sengu.experiments.advice.advise import plan_changes
+from sengu.experiments.advice.plan import Plan
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.prices import read_prices
+from sengu.experiments.assessment.assess import DesignAssessment, assess_design
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.findings.finding import SHOWN
 from sengu.experiments.commands.board.edits import apply_edit
 from sengu.experiments.commands.board.playback import record_playback
 from sengu.experiments.commands.board.steps import serialise_plan
@@ -32,12 +37,7 @@ from sengu.experiments.display.stages import ProgressDisplay
 from sengu.experiments.estimate.annual.sources import list_sources
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
-from sengu.experiments.fixes.advice import plan_changes
-from sengu.experiments.fixes.assessment import DesignAssessment, assess_design
-from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator
-from sengu.experiments.fmea.findings.finding import SHOWN
-from sengu.experiments.fmea.trials.survey import survey_with
+from sengu.experiments.outcomes.survey import survey_with
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.spec.site_kinds import KINDS

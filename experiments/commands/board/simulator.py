@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 from sengu.experiments.commands.faults.answer import TRIALS
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual_study import estimate_year
-from sengu.experiments.fmea.trials.survey import TrialBatch
+from sengu.experiments.outcomes.survey import TrialBatch
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.workers.pool import (
     InlineExecutor,

@@ -14,7 +14,7 @@ from sengu.experiments.text.advice.proposals import (
 from sengu.experiments.text.outcomes.annual_rows import list_annual_rows
 
 if TYPE_CHECKING:
-    from sengu.experiments.fixes.plan import Plan
+    from sengu.experiments.advice.plan import Plan
     from sengu.experiments.text.advice.before_after import Outlook
 
 

@@ -11,28 +11,28 @@ from collections.abc import Callable, Iterator, Sequence
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
+from sengu.experiments.assessment.assess import assess_faults
+from sengu.experiments.assessment.differences.changes import Change
+from sengu.experiments.assessment.differences.counterparts import match_faults
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.differences.variants import Scenario
+from sengu.experiments.assessment.findings.finding import SHOWN, Finding
+from sengu.experiments.assessment.findings.finding_builder import build_finding
+from sengu.experiments.assessment.findings.ranking import rank_findings
+from sengu.experiments.assessment.findings.weaknesses import list_weaknesses
+from sengu.experiments.assessment.verdict.outcome_wording import describe_placement
+from sengu.experiments.assessment.verdict.verdict import DesignVerdict
 from sengu.experiments.display.stages import ProgressDisplay
-from sengu.experiments.fixes.assessment import assess_faults
-from sengu.experiments.fmea.differences.changes import Change
-from sengu.experiments.fmea.differences.counterparts import match_faults
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator
-from sengu.experiments.fmea.differences.variants import Scenario
-from sengu.experiments.fmea.findings.finding import SHOWN, Finding
-from sengu.experiments.fmea.findings.finding_builder import build_finding
-from sengu.experiments.fmea.findings.ranking import rank_findings
-from sengu.experiments.fmea.findings.weaknesses import list_weaknesses
-from sengu.experiments.fmea.trials.clauses import build_clause, hosts_of_masters
-from sengu.experiments.fmea.trials.failure_modes import (
+from sengu.experiments.outcomes.clauses import build_clause, hosts_of_masters
+from sengu.experiments.outcomes.failure_modes import (
     REPAIRED_NS,
     FailureMode,
     possible_faults,
 )
-from sengu.experiments.fmea.trials.fault import lose_host
-from sengu.experiments.fmea.trials.fault_row import fault_row
-from sengu.experiments.fmea.trials.placements import INITIAL, Placement
-from sengu.experiments.fmea.trials.survey import FaultOutcome, sort_worst_first, survey_with
-from sengu.experiments.fmea.verdict.outcome_wording import describe_placement
-from sengu.experiments.fmea.verdict.verdict import DesignVerdict
+from sengu.experiments.outcomes.fault import lose_host
+from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.outcomes.placements import INITIAL, Placement
+from sengu.experiments.outcomes.survey import FaultOutcome, sort_worst_first, survey_with
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.text.outcomes.fault_table import select_harmful
 

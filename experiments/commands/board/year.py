@@ -9,10 +9,10 @@ from collections import defaultdict
 from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING, Any, Final
 
+from sengu.experiments.advice.steps.step import list_paid_hosts
 from sengu.experiments.estimate.analysis.model_estimates import ModelEstimates
 from sengu.experiments.estimate.annual.amounts import write_mean
 from sengu.experiments.estimate.decisions.recommendation import recommend
-from sengu.experiments.fixes.steps.step import list_paid_hosts
 from sengu.experiments.results.estimate_text import write_probability
 from sengu.experiments.results.formatting import (
     format_seconds,

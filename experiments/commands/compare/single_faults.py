@@ -6,13 +6,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
+from sengu.experiments.assessment.assess import assess_faults
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.display.progress import emit, show_phase
 from sengu.experiments.display.stages import ProgressDisplay
 from sengu.experiments.estimate.losses import Losses
-from sengu.experiments.fixes.assessment import assess_faults
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.text.outcomes.comparison import list_differing_lines, warn_of_threshold
 from sengu.experiments.text.outcomes.outcome_rows import DesignTrials
 from sengu.experiments.text.outcomes.outcome_table import tabulate_outcomes
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from rich.table import Table
 
     from sengu.experiments.api.designs import Design
-    from sengu.experiments.fmea.verdict.survival import Survival
+    from sengu.experiments.assessment.verdict.survival import Survival
     from sengu.experiments.study.execution import Execution
     from sengu.experiments.study.plan import Study
 

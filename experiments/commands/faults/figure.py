@@ -19,8 +19,8 @@ from sengu.experiments.figures.palette import (
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style
-from sengu.experiments.fmea.trials.consequences import LONG_S
-from sengu.experiments.fmea.trials.fault_row import (
+from sengu.experiments.outcomes.consequences import LONG_S
+from sengu.experiments.outcomes.fault_row import (
     NO_TIME,
     PERSON,
     REPAIR,
@@ -28,8 +28,8 @@ from sengu.experiments.fmea.trials.fault_row import (
     FaultRow,
     fault_row,
 )
-from sengu.experiments.fmea.trials.outcomes import FaultCase
-from sengu.experiments.fmea.trials.survey import FaultOutcome
+from sengu.experiments.outcomes.outcomes import FaultCase
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.text.outcomes.headline import headline
 
 if TYPE_CHECKING:

@@ -7,13 +7,13 @@ from collections.abc import Collection, Iterable, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.api.answer import ExitStatus
-from sengu.experiments.fmea.differences.changes import OUTAGE
-from sengu.experiments.fmea.trials.outcomes import FaultCase, Outcomes
-from sengu.experiments.fmea.trials.placements import INITIAL
+from sengu.experiments.assessment.differences.changes import OUTAGE
+from sengu.experiments.outcomes.outcomes import FaultCase, Outcomes
+from sengu.experiments.outcomes.placements import INITIAL
 from sengu.experiments.phrases import join_first
 
 if TYPE_CHECKING:
-    from sengu.experiments.fmea.differences.changes import Change
+    from sengu.experiments.assessment.differences.changes import Change
 
 
 class Limit(NamedTuple):

@@ -13,10 +13,10 @@ from dataclasses import dataclass, field
 from math import log
 from typing import Final, NamedTuple
 
-from sengu.experiments.fmea.trials.consequences import Consequences
-from sengu.experiments.fmea.trials.failure_modes import BEGINS_NS, FailureMode
-from sengu.experiments.fmea.trials.fault import Fault
-from sengu.experiments.fmea.trials.survey import survey_faults
+from sengu.experiments.outcomes.consequences import Consequences
+from sengu.experiments.outcomes.failure_modes import BEGINS_NS, FailureMode
+from sengu.experiments.outcomes.fault import Fault
+from sengu.experiments.outcomes.survey import survey_faults
 from sengu.experiments.simulation.trials.fault_script import FaultCommand
 from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.simulation.world.faults import resolve_targets

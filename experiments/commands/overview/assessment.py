@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.saving import list_saved_settings
+from sengu.experiments.assessment.differences.violations import list_violations
 from sengu.experiments.commands.overview.estimate import estimate_quietly
 from sengu.experiments.commands.overview.export import (
     export_error,
@@ -16,7 +17,6 @@ from sengu.experiments.commands.overview.export import (
     export_outlook,
     export_step,
 )
-from sengu.experiments.fmea.differences.violations import list_violations
 from sengu.experiments.study.plan import DEFAULT_YEARS
 from sengu.experiments.text.advice.proposals import describe_steps
 

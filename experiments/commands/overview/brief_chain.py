@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from sengu.experiments.display.fields import Field, format_fields, format_heading
-from sengu.experiments.fmea.trials.clauses import describe_fault
+from sengu.experiments.outcomes.clauses import describe_fault
 from sengu.experiments.results.formatting import format_seconds
 from sengu.sim.clock import to_seconds
 

@@ -9,9 +9,9 @@ from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.text.outcomes.replay_commands import finding_command
 
 if TYPE_CHECKING:
+    from sengu.experiments.advice.plan import Plan
+    from sengu.experiments.assessment.findings.finding import Finding
     from sengu.experiments.config_files.base.findings import Finding as Violation
-    from sengu.experiments.fixes.plan import Plan
-    from sengu.experiments.fmea.findings.finding import Finding
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.text.advice.proposals import Proposal
 

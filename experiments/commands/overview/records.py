@@ -5,6 +5,13 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
+from sengu.experiments.advice.cached_plan import PLAN_RECORDS, restore_effect
+from sengu.experiments.advice.plan import Plan
+from sengu.experiments.assessment.findings.finding import BlamedOption, Finding
+from sengu.experiments.assessment.incidents.annual_share import AnnualShare
+from sengu.experiments.assessment.incidents.harm_groups import Extent, HarmGroup
+from sengu.experiments.assessment.incidents.incident_causes import IncidentCause
+from sengu.experiments.assessment.verdict.verdict import DesignVerdict
 from sengu.experiments.commands.faults.search.preview import Preview
 from sengu.experiments.config_files.base.instructions import Step
 from sengu.experiments.config_files.blocking_errors import BlockingError
@@ -12,13 +19,6 @@ from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual.incident_rows import FaultPair, IncidentRow
 from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.estimate.annual_study import estimate_year
-from sengu.experiments.fixes.cached_plan import PLAN_RECORDS, restore_effect
-from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fmea.findings.finding import BlamedOption, Finding
-from sengu.experiments.fmea.incidents.annual_share import AnnualShare
-from sengu.experiments.fmea.incidents.harm_groups import Extent, HarmGroup
-from sengu.experiments.fmea.incidents.incident_causes import IncidentCause
-from sengu.experiments.fmea.verdict.verdict import DesignVerdict
 from sengu.experiments.text.advice.before_after import FaultEffect, Outlook
 from sengu.experiments.text.outcomes.outcome_table import OutcomeTable
 from sengu.sim.distributions import (
@@ -36,8 +36,8 @@ from sengu.sim.distributions import (
 )
 
 if TYPE_CHECKING:
-    from sengu.experiments.fmea.differences.evaluator import FixEvaluator
-    from sengu.experiments.fmea.verdict.survival import Survival
+    from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+    from sengu.experiments.assessment.verdict.survival import Survival
     from sengu.models.assembly.design.design import DesignSpec
 
 _DISTRIBUTIONS: Final = (

@@ -9,6 +9,8 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.planning import StudyRequest, build_study, describe_unmodelled
 from sengu.experiments.api.saving import format_command
+from sengu.experiments.assessment.findings.finding import SHOWN
+from sengu.experiments.assessment.findings.harm_coverage import measure_coverage
 from sengu.experiments.commands.overview import brief_remarks
 from sengu.experiments.commands.overview.brief_chain import format_chain
 from sengu.experiments.commands.overview.violations import format_headlines
@@ -16,8 +18,6 @@ from sengu.experiments.display.fields import Field, format_fields
 from sengu.experiments.display.rendering import Verbatim, format_notes
 from sengu.experiments.estimate.analysis.guessed_rates import describe_guessed_rates
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
-from sengu.experiments.fmea.findings.finding import SHOWN
-from sengu.experiments.fmea.findings.harm_coverage import measure_coverage
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.text.advice.before_after import Outlook
 from sengu.experiments.text.advice.brief_changes import format_advice
@@ -39,15 +39,15 @@ from sengu.experiments.text.outcomes.findings_text import format_findings
 from sengu.experiments.text.outcomes.source_table import format_sources
 
 if TYPE_CHECKING:
+    from sengu.experiments.advice.plan import Plan
     from sengu.experiments.api.designs import Design, Profile
+    from sengu.experiments.assessment.findings.finding import Finding
+    from sengu.experiments.assessment.verdict.verdict import DesignVerdict
     from sengu.experiments.commands.faults.search.preview import Preview
     from sengu.experiments.commands.overview.records import RatedAssessment
     from sengu.experiments.config_files.base.findings import Finding as Violation
     from sengu.experiments.display.progress import Part
     from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.fixes.plan import Plan
-    from sengu.experiments.fmea.findings.finding import Finding
-    from sengu.experiments.fmea.verdict.verdict import DesignVerdict
     from sengu.experiments.text.advice.before_after import BeforeAfter
 
 CAPACITY: Final = "Not simulated: whether the remaining hosts can carry the load."

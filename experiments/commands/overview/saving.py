@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.api.arguments import ArgumentError
 
 if TYPE_CHECKING:
-    from sengu.experiments.fixes.plan import Plan
+    from sengu.experiments.advice.plan import Plan
 
 _COMMENT_COLUMNS: Final = 96
 

@@ -9,12 +9,16 @@ from functools import cached_property, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.advice.advise import add_details, plan_changes
+from sengu.experiments.advice.plan import SEARCH_STAGES, Plan
 from sengu.experiments.api.answer import ExitStatus
 from sengu.experiments.api.arguments import read_workers, report_write_errors
 from sengu.experiments.api.cache_keys import describe_arguments
 from sengu.experiments.api.edited_file import save_design
 from sengu.experiments.api.profile_choice import choose_profile
 from sengu.experiments.api.saving import choose_file, list_saved_settings
+from sengu.experiments.assessment.assess import DesignAssessment, assess_design
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.cache.codec import Decoder, Uncacheable
 from sengu.experiments.cache.memoize import Shelf
 from sengu.experiments.cache.session import find_session
@@ -52,10 +56,6 @@ from sengu.experiments.display.stages import ProgressDisplay
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.estimate.size_limit import refuse_large_design
-from sengu.experiments.fixes.advice import add_details, plan_changes
-from sengu.experiments.fixes.assessment import DesignAssessment, assess_design
-from sengu.experiments.fixes.plan import SEARCH_STAGES, Plan
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.text.advice.before_after import BeforeAfter, Outlook
 from sengu.experiments.text.advice.brief_changes import list_steps_so_far

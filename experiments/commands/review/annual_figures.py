@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.fmea.differences.annual_effect import measure_year
-from sengu.experiments.fmea.differences.changes import FEW_WRITES
+from sengu.experiments.assessment.differences.annual_effect import measure_year
+from sengu.experiments.assessment.differences.changes import FEW_WRITES
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import write_amount, write_estimate
 from sengu.experiments.results.formatting import format_percent, format_seconds

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.assessment.differences.changes import FEW_WRITES
 from sengu.experiments.commands.review.avoided_findings import list_avoided_findings
 from sengu.experiments.estimate.analysis.first_year import (
     describe_data_loss,
@@ -13,9 +14,8 @@ from sengu.experiments.estimate.analysis.first_year import (
 )
 from sengu.experiments.estimate.analysis.model_limits import describe_wide_risk
 from sengu.experiments.estimate.decisions.materiality import MANY_WRITES
-from sengu.experiments.fmea.differences.changes import FEW_WRITES
-from sengu.experiments.fmea.trials.clauses import describe_effect, describe_fault
-from sengu.experiments.fmea.trials.rates import FaultRates
+from sengu.experiments.outcomes.clauses import describe_effect, describe_fault
+from sengu.experiments.outcomes.rates import FaultRates
 from sengu.experiments.phrases import capitalise_first, join_words, pluralise
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.formatting import (
@@ -42,7 +42,7 @@ from sengu.sim.clock import YEAR_S
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
     from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.fmea.trials.survey import FaultOutcome
+    from sengu.experiments.outcomes.survey import FaultOutcome
     from sengu.experiments.spec.profile import FaultSpec, PeopleSpec, ProfileSpec
     from sengu.sim.distributions import Distribution
 

@@ -6,14 +6,14 @@ from collections.abc import Sequence
 from itertools import product
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.fmea.differences.counterparts import match_faults
-from sengu.experiments.fmea.findings.finding import Finding
-from sengu.experiments.fmea.trials.fault_row import fault_row
+from sengu.experiments.assessment.differences.counterparts import match_faults
+from sengu.experiments.assessment.findings.finding import Finding
+from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.phrases import QUOTED
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
-    from sengu.experiments.fmea.trials.survey import FaultOutcome
+    from sengu.experiments.outcomes.survey import FaultOutcome
 
 
 class AvoidedFinding(NamedTuple):

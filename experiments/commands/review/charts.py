@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
+from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.figures.palette import DESIGNS
 from sengu.experiments.figures.ticks import log_tick_values
-from sengu.experiments.fmea.findings.finding import Finding
 from sengu.experiments.results.formatting import (
     format_percent,
     format_seconds,

@@ -6,6 +6,7 @@ import math
 from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.advice.steps.step import list_paid_hosts
 from sengu.experiments.commands.review.annual_figures import (
     HeadlineNumber,
     build_bad_year,
@@ -16,7 +17,6 @@ from sengu.experiments.commands.review.annual_figures import (
 )
 from sengu.experiments.estimate.analysis.promise import format_exact_percent
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
-from sengu.experiments.fixes.steps.step import list_paid_hosts
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     SPLIT_BRAIN_RISK,

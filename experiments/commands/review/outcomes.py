@@ -6,11 +6,11 @@ from collections.abc import Iterator
 from itertools import zip_longest
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.fmea.trials.trial_summary import Harm, TrialSummary
+from sengu.experiments.outcomes.trial_summary import Harm, TrialSummary
 from sengu.experiments.text.outcomes.fault_table import list_lines, select_harmful
 
 if TYPE_CHECKING:
-    from sengu.experiments.fmea.verdict.verdict import DesignVerdict
+    from sengu.experiments.assessment.verdict.verdict import DesignVerdict
     from sengu.experiments.text.outcomes.outcome_table import OutcomeTable
 
 

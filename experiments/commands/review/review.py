@@ -10,9 +10,17 @@ from itertools import product
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
-from sengu.experiments.api.added_targets import extend_profile
+from sengu.experiments.advice.advise import add_details, plan_changes
+from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.search.confirmation import estimate_effect
 from sengu.experiments.api.designs import Design, get_display_title
 from sengu.experiments.api.studies import simulate_study
+from sengu.experiments.assessment.assess import assess_design, assess_faults
+from sengu.experiments.assessment.differences.added_targets import extend_profile
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.findings.finding import SHOWN, Finding
+from sengu.experiments.assessment.verdict.survival import Survival
+from sengu.experiments.assessment.verdict.verdict import DesignVerdict
 from sengu.experiments.commands.compare.single_faults import read_losses
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.faults.search.preview import Preview, preview
@@ -30,15 +38,7 @@ from sengu.experiments.estimate.decisions.recommendation import Recommendation
 from sengu.experiments.estimate.failover_outages import FailoverOutages
 from sengu.experiments.estimate.profile_targets import fit_profile
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
-from sengu.experiments.fixes.advice import add_details, plan_changes
-from sengu.experiments.fixes.assessment import assess_design, assess_faults
-from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.search.confirmation import estimate_effect
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator
-from sengu.experiments.fmea.findings.finding import SHOWN, Finding
-from sengu.experiments.fmea.trials.survey import load_operators
-from sengu.experiments.fmea.verdict.survival import Survival
-from sengu.experiments.fmea.verdict.verdict import DesignVerdict
+from sengu.experiments.outcomes.survey import load_operators
 from sengu.experiments.results.metrics import WEIGHTED_HARM
 from sengu.experiments.simulation.maps import map_nested
 from sengu.experiments.simulation.trials.trial import TrialConfig
@@ -54,7 +54,7 @@ if TYPE_CHECKING:
     from sengu.experiments.commands.review.plan import PagePlan
     from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.estimate.result import StudyResult
-    from sengu.experiments.fmea.trials.survey import FaultOutcome
+    from sengu.experiments.outcomes.survey import FaultOutcome
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.simulation.maps import MapInOrder
     from sengu.experiments.simulation.world.service_state import AvailabilityClass

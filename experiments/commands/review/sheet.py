@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from markupsafe import Markup
 
+from sengu.experiments.advice.effects.before_purchase import SHOWN_HARMS
 from sengu.experiments.commands.review.gains import AnnualChange, list_annual_changes
 from sengu.experiments.commands.review.step_table import name_steps
 from sengu.experiments.commands.review.verdict import describe_slo, summarise_design
@@ -19,7 +20,6 @@ from sengu.experiments.figures.drawings.drawing import (
     build_host_shapes,
     build_initial_scene,
 )
-from sengu.experiments.fixes.effects.before_purchase import SHOWN_HARMS
 from sengu.experiments.phrases import capitalise_first, join_first, join_words, pluralise
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
@@ -28,9 +28,9 @@ from sengu.experiments.text.advice.brief_outlook import list_outlook
 from sengu.experiments.text.advice.proposals import POWER_CONTROL, count_purchases, describe_price
 
 if TYPE_CHECKING:
+    from sengu.experiments.advice.plan import Plan
     from sengu.experiments.commands.review.review import Review
     from sengu.experiments.figures.drawings.scene import Scene
-    from sengu.experiments.fixes.plan import Plan
 
 UNFINISHED: Final = (
     "This page was written before any change was simulated. "

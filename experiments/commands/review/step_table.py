@@ -6,9 +6,9 @@ from collections.abc import Iterator, Sequence
 from itertools import groupby
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
+from sengu.experiments.assessment.differences.regressions import list_costs
 from sengu.experiments.commands.review.gains import AnnualChange, list_annual_changes
-from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
-from sengu.experiments.fmea.differences.regressions import list_costs
 from sengu.experiments.phrases import capitalise_first, join_first, join_words
 from sengu.experiments.text.advice.brief_changes import give_reason, shorten_change
 from sengu.experiments.text.advice.proposals import Proposal, describe_steps, list_needs

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.assessment.verdict.survival_wording import MAX_NAMED
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.estimate.analysis.first_year import list_erased_stores
 from sengu.experiments.estimate.analysis.promise import error_budget_s, format_exact_percent
 from sengu.experiments.estimate.annual.amounts import format_mean, write_downtime
 from sengu.experiments.estimate.decisions.materiality import MANY_WRITES
-from sengu.experiments.fmea.verdict.survival_wording import MAX_NAMED
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import (
     format_elapsed,

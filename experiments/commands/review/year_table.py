@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
+from sengu.experiments.advice.effects.before_purchase import SHOWN_HARMS, judge_change
+from sengu.experiments.advice.steps.step import list_paid_hosts
+from sengu.experiments.assessment.differences.annual_effect import AnnualEffect, measure_year
 from sengu.experiments.commands.review.annual_figures import build_bad_year, describe_yearly_cost
 from sengu.experiments.estimate.analysis.guessed_rates import qualify_rates
 from sengu.experiments.estimate.annual.harm import NEGLIGIBLE
-from sengu.experiments.fixes.effects.before_purchase import SHOWN_HARMS, judge_change
-from sengu.experiments.fixes.steps.step import list_paid_hosts
-from sengu.experiments.fmea.differences.annual_effect import AnnualEffect, measure_year
 from sengu.experiments.results.estimate_text import EstimateText
 from sengu.experiments.results.formatting import format_availability, format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WORST_YEAR

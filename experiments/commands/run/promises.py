@@ -7,6 +7,7 @@ from numbers import Real
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 from sengu.experiments.api.arguments import ArgumentError, ArgumentTypeError
+from sengu.experiments.assessment.findings.finding_builder import build_finding
 from sengu.experiments.commands.run.data_frames import SweptValues, add_swept_columns
 from sengu.experiments.display.rendering import Renderable
 from sengu.experiments.estimate.analysis.promise import (
@@ -14,10 +15,9 @@ from sengu.experiments.estimate.analysis.promise import (
     error_budget_s,
     format_exact_percent,
 )
-from sengu.experiments.fmea.findings.finding_builder import build_finding
-from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.trials.fault_row import fault_row
-from sengu.experiments.fmea.trials.survey import survey_faults
+from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.outcomes.survey import survey_faults
 from sengu.experiments.results.formatting import format_elapsed
 
 if TYPE_CHECKING:

@@ -1,7 +1,7 @@
 """Root causes: why a trial had an outage, a split brain or lost writes, from the models' state.
 
 A `Cause` states what the trial showed. It may name an option that the model suspects; commands
-print that only after they have simulated another value (``fixes/causes/attribution.py``).
+print that only after they have simulated another value (``assessment/causes/attribution.py``).
 """
 
 from __future__ import annotations

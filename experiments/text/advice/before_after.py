@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.differences.variants import Scenario
-from sengu.experiments.fmea.trials.placements import INITIAL, Placement
-from sengu.experiments.fmea.trials.trial_summary import FATAL, Harm, TrialSummary
-from sengu.experiments.fmea.verdict.loss_frequency import estimate_loss_rate
+from sengu.experiments.assessment.differences.variants import Scenario
+from sengu.experiments.assessment.verdict.loss_frequency import estimate_loss_rate
+from sengu.experiments.outcomes.placements import INITIAL, Placement
+from sengu.experiments.outcomes.trial_summary import FATAL, Harm, TrialSummary
 from sengu.experiments.text.outcomes.outcome_rows import (
     DesignTrials,
     complete_rows,
@@ -25,11 +25,11 @@ from sengu.experiments.text.outcomes.outcome_table import (
 )
 
 if TYPE_CHECKING:
-    from sengu.experiments.fixes.plan import Plan
-    from sengu.experiments.fmea.differences.evaluator import FixEvaluator
-    from sengu.experiments.fmea.findings.finding import Finding
-    from sengu.experiments.fmea.trials.fault import Fault
-    from sengu.experiments.fmea.verdict.verdict import DesignVerdict
+    from sengu.experiments.advice.plan import Plan
+    from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+    from sengu.experiments.assessment.findings.finding import Finding
+    from sengu.experiments.assessment.verdict.verdict import DesignVerdict
+    from sengu.experiments.outcomes.fault import Fault
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.experiments.text.outcomes.outcome_rows import Row
     from sengu.models.assembly.design.design import DesignSpec

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.assessment.differences.regressions import list_costs
+from sengu.experiments.assessment.verdict.survival import select_lasting_trials
 from sengu.experiments.config_files.assembly.lint import RULES
 from sengu.experiments.config_files.base.instructions import list_precautions
 from sengu.experiments.display.fields import Field, format_fields, format_heading
 from sengu.experiments.display.rendering import Verbatim, width
-from sengu.experiments.fmea.differences.regressions import list_costs
-from sengu.experiments.fmea.verdict.survival import select_lasting_trials
 from sengu.experiments.phrases import capitalise_first, join_words, lowercase_first
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.text.advice.brief_findings import name_findings
@@ -22,9 +22,9 @@ from sengu.experiments.text.advice.proposals import (
 )
 
 if TYPE_CHECKING:
-    from sengu.experiments.fixes.plan import Plan
-    from sengu.experiments.fmea.findings.finding import Finding
-    from sengu.experiments.fmea.verdict.verdict import DesignVerdict
+    from sengu.experiments.advice.plan import Plan
+    from sengu.experiments.assessment.findings.finding import Finding
+    from sengu.experiments.assessment.verdict.verdict import DesignVerdict
     from sengu.models.base.system import ProposedChange
 
 MAIN_MARK: Final = "*"

@@ -6,18 +6,22 @@ from collections.abc import Iterable, Iterator, Sequence
 from string import ascii_uppercase
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.assessment.findings.finding_wording import (
+    IDLE_SPLIT,
+    list_store_causes,
+    name_harm,
+)
+from sengu.experiments.assessment.incidents.annual_share import combine_shares, describe_main_share
+from sengu.experiments.assessment.verdict.outcome_wording import name_event
 from sengu.experiments.display.fields import Field, format_fields
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
-from sengu.experiments.fmea.findings.finding_wording import IDLE_SPLIT, list_store_causes, name_harm
-from sengu.experiments.fmea.incidents.annual_share import combine_shares, describe_main_share
-from sengu.experiments.fmea.trials.clauses import describe_fault
-from sengu.experiments.fmea.trials.placements import INITIAL
-from sengu.experiments.fmea.verdict.outcome_wording import name_event
+from sengu.experiments.outcomes.clauses import describe_fault
+from sengu.experiments.outcomes.placements import INITIAL
 from sengu.experiments.spec.fault_names import is_named_by_user
 
 if TYPE_CHECKING:
-    from sengu.experiments.fmea.findings.finding import Finding
-    from sengu.experiments.fmea.incidents.annual_share import AnnualShare
+    from sengu.experiments.assessment.findings.finding import Finding
+    from sengu.experiments.assessment.incidents.annual_share import AnnualShare
     from sengu.models.assembly.design.design import DesignSpec
 
 _MAX_CAUSES: Final = 3

@@ -5,13 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.display.fields import Field, format_fields
-from sengu.experiments.estimate.decisions.materiality import SERIOUS_WRITES, judge_trials
-from sengu.experiments.fixes.effects.error_line import count_error_needs
-from sengu.experiments.fmea.incidents.annual_share import format_share
-from sengu.experiments.fmea.trials.clauses import build_label, label_faults
-from sengu.experiments.fmea.trials.trial_summary import Harm
-from sengu.experiments.fmea.verdict.outcome_wording import (
+from sengu.experiments.advice.effects.error_line import count_error_needs
+from sengu.experiments.assessment.incidents.annual_share import format_share
+from sengu.experiments.assessment.verdict.outcome_wording import (
     describe_placement,
     format_wait,
     hits_moved_master,
@@ -19,6 +15,10 @@ from sengu.experiments.fmea.verdict.outcome_wording import (
     name_event,
     name_store,
 )
+from sengu.experiments.display.fields import Field, format_fields
+from sengu.experiments.estimate.decisions.materiality import SERIOUS_WRITES, judge_trials
+from sengu.experiments.outcomes.clauses import build_label, label_faults
+from sengu.experiments.outcomes.trial_summary import Harm
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import format_rate, format_seconds, short_number
 from sengu.experiments.results.wording import cause_label
@@ -27,9 +27,9 @@ from sengu.experiments.text.advice.before_after import MAX_LOSSES
 from sengu.models.base.spec.host_ranges import compress_names
 
 if TYPE_CHECKING:
-    from sengu.experiments.fixes.plan import Plan
-    from sengu.experiments.fmea.findings.harm_coverage import HarmCoverage
-    from sengu.experiments.fmea.trials.fault import Fault
+    from sengu.experiments.advice.plan import Plan
+    from sengu.experiments.assessment.findings.harm_coverage import HarmCoverage
+    from sengu.experiments.outcomes.fault import Fault
     from sengu.experiments.text.advice.before_after import FaultEffect, Outlook
     from sengu.models.assembly.design.design import DesignSpec
 

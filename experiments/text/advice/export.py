@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Sequence
 
-from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.search.confirmation import estimate_effect
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.search.confirmation import estimate_effect
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 
 ByFault = defaultdict[str, list[object]]
 

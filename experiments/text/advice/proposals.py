@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.advice.effects.error_line import describe_errors
+from sengu.experiments.assessment.differences.annual_effect import OBJECTIONS
+from sengu.experiments.assessment.differences.regressions import list_costs
+from sengu.experiments.assessment.differences.variants import Settings
 from sengu.experiments.estimate.annual.amounts import write_downtime
-from sengu.experiments.fixes.effects.error_line import describe_errors
-from sengu.experiments.fmea.differences.annual_effect import OBJECTIONS
-from sengu.experiments.fmea.differences.regressions import list_costs
-from sengu.experiments.fmea.differences.variants import Settings
 from sengu.experiments.phrases import join_words, pluralise
 
 if TYPE_CHECKING:
-    from sengu.experiments.fixes.plan import Plan
-    from sengu.experiments.fixes.steps.alternative import Alternative
-    from sengu.experiments.fixes.steps.step import PlanStep
-    from sengu.experiments.fmea.differences.remedy import Remedy
+    from sengu.experiments.advice.plan import Plan
+    from sengu.experiments.advice.steps.alternative import Alternative
+    from sengu.experiments.advice.steps.step import PlanStep
+    from sengu.experiments.assessment.differences.remedy import Remedy
 
 POWER_CONTROL: Final = "power control that survives a partition"
 

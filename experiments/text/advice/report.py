@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
+from sengu.experiments.advice.plan import Plan
+from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.config_files.base.instructions import Step, format_steps
 from sengu.experiments.display.rendering import Verbatim
-from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.number_table import compact_table
 from sengu.experiments.text.advice.proposals import (
@@ -26,7 +26,7 @@ from sengu.experiments.text.outcomes.outcome_table import CHANGED, NOW
 if TYPE_CHECKING:
     from rich.table import Table
 
-    from sengu.experiments.fixes.steps.alternative import Alternative
+    from sengu.experiments.advice.steps.alternative import Alternative
 
 
 def format_changes(

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.assessment.incidents.harm_groups import count_total_losses
 from sengu.experiments.estimate.analysis.first_year import list_erased_stores
 from sengu.experiments.estimate.annual.amounts import choose_unit, write_downtime, write_mean
 from sengu.experiments.estimate.decisions.materiality import NOTEWORTHY
-from sengu.experiments.fmea.incidents.harm_groups import count_total_losses
 from sengu.experiments.phrases import join_first
 from sengu.experiments.results.estimate_text import write_probability
 from sengu.experiments.results.formatting import format_rate, short_number

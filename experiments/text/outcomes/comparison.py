@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.fmea.trials.fault_row import fault_row
+from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.phrases import QUOTED, join_words
 
 if TYPE_CHECKING:
-    from sengu.experiments.fmea.trials.survey import FaultOutcome
+    from sengu.experiments.outcomes.survey import FaultOutcome
     from sengu.experiments.text.outcomes.outcome_table import OutcomeTable
 
 SMALL_SHARE: Final = 0.2

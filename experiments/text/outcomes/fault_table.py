@@ -10,19 +10,19 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.estimate.decisions.materiality import NOTABLE_S, NOTABLE_WRITES, judge_trials
-from sengu.experiments.fmea.findings.harm_rules import harms_of
-from sengu.experiments.fmea.trials.clauses import affects_only, build_label, label_faults
-from sengu.experiments.fmea.trials.fault_row import fault_row
-from sengu.experiments.fmea.trials.outcomes import FaultCase, Outcomes
-from sengu.experiments.fmea.trials.placements import INITIAL, Placement
-from sengu.experiments.fmea.trials.trial_summary import TrialSummary
-from sengu.experiments.fmea.verdict.outcome_wording import (
+from sengu.experiments.assessment.findings.harm_rules import harms_of
+from sengu.experiments.assessment.verdict.outcome_wording import (
     NOT_APPLICABLE,
     describe_placement,
     describe_trials,
     identify_role,
 )
+from sengu.experiments.estimate.decisions.materiality import NOTABLE_S, NOTABLE_WRITES, judge_trials
+from sengu.experiments.outcomes.clauses import affects_only, build_label, label_faults
+from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.outcomes.outcomes import FaultCase, Outcomes
+from sengu.experiments.outcomes.placements import INITIAL, Placement
+from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.number_table import compact_table
@@ -31,8 +31,8 @@ from sengu.experiments.text.outcomes.outcome_cell import Cell
 if TYPE_CHECKING:
     from rich.table import Table
 
-    from sengu.experiments.fmea.differences.changes import Change
-    from sengu.experiments.fmea.trials.survey import FaultOutcome
+    from sengu.experiments.assessment.differences.changes import Change
+    from sengu.experiments.outcomes.survey import FaultOutcome
     from sengu.models.assembly.design.design import DesignSpec
 
 UNPROTECTED: Final = (

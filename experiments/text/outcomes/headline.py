@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from sengu.experiments.fmea.trials.fault_row import NO_TIME, FaultRow, fault_row
-from sengu.experiments.fmea.trials.survey import FaultOutcome
+from sengu.experiments.outcomes.fault_row import NO_TIME, FaultRow, fault_row
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.phrases import pluralise
 
 

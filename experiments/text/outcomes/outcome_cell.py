@@ -6,11 +6,11 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.estimate.decisions.materiality import NOTABLE_S, judge_trials
-from sengu.experiments.fmea.trials.placements import INITIAL, Placement
-from sengu.experiments.fmea.trials.trial_summary import FATAL, Harm, TrialSummary
+from sengu.experiments.outcomes.placements import INITIAL, Placement
+from sengu.experiments.outcomes.trial_summary import FATAL, Harm, TrialSummary
 
 if TYPE_CHECKING:
-    from sengu.experiments.fmea.trials.survey import FaultOutcome
+    from sengu.experiments.outcomes.survey import FaultOutcome
 
 
 class Cell(NamedTuple):

@@ -7,22 +7,22 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import permutations
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.differences.counterparts import match_faults
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator
-from sengu.experiments.fmea.differences.variants import Scenario, Settings
-from sengu.experiments.fmea.findings.finding import SHOWN, Finding
-from sengu.experiments.fmea.trials.clauses import list_stores_by_master
-from sengu.experiments.fmea.trials.fault import Fault
-from sengu.experiments.fmea.trials.placements import INITIAL, Placement
-from sengu.experiments.fmea.trials.rates import FaultRates
-from sengu.experiments.fmea.trials.trial_summary import FATAL, Harm, TrialSummary
-from sengu.experiments.fmea.verdict.evidence import extend_trials, extend_varying
+from sengu.experiments.assessment.differences.counterparts import match_faults
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.differences.variants import Scenario, Settings
+from sengu.experiments.assessment.findings.finding import SHOWN, Finding
+from sengu.experiments.assessment.verdict.evidence import extend_trials, extend_varying
+from sengu.experiments.outcomes.clauses import list_stores_by_master
+from sengu.experiments.outcomes.fault import Fault
+from sengu.experiments.outcomes.placements import INITIAL, Placement
+from sengu.experiments.outcomes.rates import FaultRates
+from sengu.experiments.outcomes.trial_summary import FATAL, Harm, TrialSummary
 from sengu.experiments.results.wording import MAX_STORES
 from sengu.experiments.text.outcomes.outcome_cell import Cell
 
 if TYPE_CHECKING:
-    from sengu.experiments.fmea.trials.survey import FaultOutcome
-    from sengu.experiments.fmea.verdict.survival import Survival
+    from sengu.experiments.assessment.verdict.survival import Survival
+    from sengu.experiments.outcomes.survey import FaultOutcome
 
 _MAX_WORSE: Final = 3
 """Heuristic: so many faults that get worse precede the losses; the others follow them."""

@@ -8,21 +8,21 @@ from __future__ import annotations
 from collections.abc import Collection, Container, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.trials.clauses import (
-    build_label,
-    hosts_of_masters,
-    list_stores_by_master,
-)
-from sengu.experiments.fmea.trials.fault import Fault, lose_host
-from sengu.experiments.fmea.trials.placements import INITIAL, Placement
-from sengu.experiments.fmea.trials.trial_summary import FATAL, Harm, TrialSummary
-from sengu.experiments.fmea.verdict.outcome_wording import (
+from sengu.experiments.assessment.verdict.outcome_wording import (
     IN_ORDER_OF_TIME,
     NOT_APPLICABLE,
     format_wait,
     has_wait,
     name_harm,
 )
+from sengu.experiments.outcomes.clauses import (
+    build_label,
+    hosts_of_masters,
+    list_stores_by_master,
+)
+from sengu.experiments.outcomes.fault import Fault, lose_host
+from sengu.experiments.outcomes.placements import INITIAL, Placement
+from sengu.experiments.outcomes.trial_summary import FATAL, Harm, TrialSummary
 from sengu.experiments.phrases import join_first, join_words
 from sengu.experiments.results.wording import MAX_STORES
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S

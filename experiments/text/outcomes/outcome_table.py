@@ -10,12 +10,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.trials.clauses import build_label, label_faults, list_stores_by_master
-from sengu.experiments.fmea.trials.consequences import LONG_S
-from sengu.experiments.fmea.trials.fault import lose_host
-from sengu.experiments.fmea.trials.placements import Placement, host_signature
-from sengu.experiments.fmea.trials.trial_summary import TrialSummary
-from sengu.experiments.fmea.verdict.outcome_wording import (
+from sengu.experiments.assessment.verdict.outcome_wording import (
     NO_OUTAGE,
     NOT_APPLICABLE,
     describe_placement,
@@ -23,6 +18,11 @@ from sengu.experiments.fmea.verdict.outcome_wording import (
     hits_moved_master,
     identify_role,
 )
+from sengu.experiments.outcomes.clauses import build_label, label_faults, list_stores_by_master
+from sengu.experiments.outcomes.consequences import LONG_S
+from sengu.experiments.outcomes.fault import lose_host
+from sengu.experiments.outcomes.placements import Placement, host_signature
+from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.number_table import compact_table
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
@@ -40,7 +40,7 @@ from sengu.sim.clock import to_seconds
 if TYPE_CHECKING:
     from rich.table import Table
 
-    from sengu.experiments.fmea.trials.fault import Fault
+    from sengu.experiments.outcomes.fault import Fault
     from sengu.models.assembly.design.design import DesignSpec
 
 NOW: Final = "now"

@@ -9,9 +9,9 @@ from sengu.models.base import local_shell
 from sengu.models.script.code import available_files, format_script_args
 
 if TYPE_CHECKING:
-    from sengu.experiments.fmea.findings.finding import Finding
-    from sengu.experiments.fmea.trials.outcomes import FaultCase
-    from sengu.experiments.fmea.trials.survey import FaultOutcome
+    from sengu.experiments.assessment.findings.finding import Finding
+    from sengu.experiments.outcomes.outcomes import FaultCase
+    from sengu.experiments.outcomes.survey import FaultOutcome
     from sengu.models.assembly.design.design import DesignSpec
 
 

@@ -16,8 +16,8 @@ from sengu.experiments.text.estimates.assumed_rates import describe_frequency
 if TYPE_CHECKING:
     from rich.table import Table
 
+    from sengu.experiments.assessment.findings.finding import Finding
     from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.fmea.findings.finding import Finding
     from sengu.experiments.spec.profile import ProfileSpec
 
 MAIN_SOURCES: Final = 4

@@ -19,15 +19,15 @@ from tempfile import TemporaryDirectory
 from typing import Any, Final, NamedTuple
 
 import sengu
+from sengu.experiments.advice.steps.step import list_paid_hosts
 from sengu.experiments.api.designs import Design
+from sengu.experiments.assessment.differences.annual_effect import weigh_year
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.differences.variants import Scenario
+from sengu.experiments.assessment.findings.weaknesses import MAX_PLACEMENTS
+from sengu.experiments.assessment.verdict.survival import judge_losses
 from sengu.experiments.estimate.annual_study import estimate_year
-from sengu.experiments.fixes.steps.step import list_paid_hosts
-from sengu.experiments.fmea.differences.annual_effect import weigh_year
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator
-from sengu.experiments.fmea.differences.variants import Scenario
-from sengu.experiments.fmea.findings.weaknesses import MAX_PLACEMENTS
-from sengu.experiments.fmea.trials.placements import INITIAL, reached_placements
-from sengu.experiments.fmea.verdict.survival import judge_losses
+from sengu.experiments.outcomes.placements import INITIAL, reached_placements
 from sengu.experiments.spec.catalogue import read_path
 from sengu.models.base.changes import merge_settings
 from tests.benchmarks.earlier import measure, unpack

@@ -16,8 +16,8 @@ from sengu.experiments.estimate.annual.incidents import History, Incident, simul
 from sengu.experiments.estimate.annual.sampling import Injection
 from sengu.experiments.estimate.annual.setup import Setup
 from sengu.experiments.estimate.annual.sources import list_sources
-from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.trials.survey import TrialBatch, run_batch
+from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.outcomes.survey import TrialBatch, run_batch
 from sengu.experiments.simulation.recording.resettable import Resettable
 from sengu.experiments.simulation.trials import trial
 from sengu.experiments.simulation.trials.waits import find_master_hosts, measure_waits_s

@@ -15,8 +15,8 @@ from sengu.experiments.cache.memoize import cached
 from sengu.experiments.cache.session import flush_cache
 from sengu.experiments.cache.settings import disable_cache
 from sengu.experiments.cli import main
-from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.trials.survey import TrialBatch, run_batch
+from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.outcomes.survey import TrialBatch, run_batch
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.simulation.trials.runner import TrialRunner
 from sengu.experiments.workers.pool import map_in_order, process_pool

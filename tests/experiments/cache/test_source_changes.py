@@ -53,7 +53,7 @@ def test_an_edit_or_an_upgrade_is_a_miss(number: Path) -> None:
     number.write_text("2")
     os.utime(number, ns=(status.st_atime_ns, status.st_mtime_ns))
     assert run() == "miss 2"
-    with open("experiments/fmea/trials/consequences.py", "a") as source:
+    with open("experiments/outcomes/consequences.py", "a") as source:
         source.write("\n")
     assert run() == "miss 2"
     assert run(before="import numpy; numpy.__version__ += '+other'") == "miss 2"

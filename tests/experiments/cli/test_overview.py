@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
+from sengu.experiments.advice import plan
 from sengu.experiments.cli import main
-from sengu.experiments.fixes import plan
 
 SENTINEL = """\
 port 26379

@@ -36,9 +36,9 @@ from sengu.experiments.figures.sample_text import SampleText
 from sengu.experiments.figures.size import em, parse_size
 from sengu.experiments.figures.style import figure_style
 from sengu.experiments.figures.tornado import plot_tornado
-from sengu.experiments.fmea.trials.consequences import Consequences
-from sengu.experiments.fmea.trials.outcomes import FaultCase
-from sengu.experiments.fmea.trials.survey import FaultOutcome
+from sengu.experiments.outcomes.consequences import Consequences
+from sengu.experiments.outcomes.outcomes import FaultCase
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
 from sengu.experiments.results.schema import INCIDENTS, RUNS
 from sengu.experiments.results.statistics.interval import KNOWN_LONGEST, Interval

@@ -8,13 +8,13 @@ from pathlib import Path
 import pytest
 
 import sengu
+from sengu.experiments.assessment.findings.finding_builder import build_finding
 from sengu.experiments.commands.inject.answer import plan_trials
 from sengu.experiments.commands.inject.remarks import list_remarks
 from sengu.experiments.commands.inject.report import TrialReport
-from sengu.experiments.fmea.findings.finding_builder import build_finding
-from sengu.experiments.fmea.trials.failure_modes import possible_faults
-from sengu.experiments.fmea.trials.outcomes import FaultCase
-from sengu.experiments.fmea.trials.survey import survey_faults
+from sengu.experiments.outcomes.failure_modes import possible_faults
+from sengu.experiments.outcomes.outcomes import FaultCase
+from sengu.experiments.outcomes.survey import survey_faults
 from sengu.experiments.simulation.timeline.timeline import record_timeline
 from sengu.experiments.simulation.trials.harm import (
     AffectedApplications,

@@ -6,9 +6,9 @@ A model that polls through a long fault makes every estimate slow: some sampled 
 import pytest
 
 import sengu
-from sengu.experiments.fmea.trials.failure_modes import possible_faults
-from sengu.experiments.fmea.trials.survey import load_operators
-from sengu.experiments.fmea.trials.symmetry import equivalence_key
+from sengu.experiments.outcomes.failure_modes import possible_faults
+from sengu.experiments.outcomes.survey import load_operators
+from sengu.experiments.outcomes.symmetry import equivalence_key
 from sengu.experiments.simulation.recording.driven_world import RunConfig, build_run
 from sengu.experiments.simulation.recording.garbage import collect_after_trial
 from sengu.experiments.simulation.recording.incident_shortcuts import enable_shortcuts

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 import sengu
-from sengu.experiments.fmea.findings.finding_builder import build_finding
-from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.trials.survey import survey_faults
+from sengu.experiments.assessment.findings.finding_builder import build_finding
+from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.outcomes.survey import survey_faults
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.sim.clock import from_seconds
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 import sengu
+from sengu.experiments.advice.advise import plan_changes
 from sengu.experiments.cli import main
-from sengu.experiments.fixes.advice import plan_changes
 from sengu.experiments.simulation.trials.quiet_minute import (
     failure_without_faults,
     splits_without_faults,

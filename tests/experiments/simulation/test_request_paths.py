@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from sengu.experiments.commands.inject.remarks import list_remarks
-from sengu.experiments.fmea.trials.failure_modes import possible_faults
-from sengu.experiments.fmea.trials.symmetry import FaultScopes
+from sengu.experiments.outcomes.failure_modes import possible_faults
+from sengu.experiments.outcomes.symmetry import FaultScopes
 from tests.support.short_trials import PROXIED_REDIS, downtime_s, parse_design, run_faults
 
 BALANCED = """

@@ -6,7 +6,7 @@ from unittest.mock import patch
 
 import pytest
 
-from sengu.experiments.fixes.candidates.changes import proposed_changes
+from sengu.experiments.assessment.candidates.changes import proposed_changes
 from sengu.experiments.spec import load
 from sengu.experiments.spec.errors import SpecError
 from sengu.models.assembly.design.design import DesignSpec

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from sengu.experiments.estimate.annual.sources import list_sources
-from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.trials.rates import FaultRates
+from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.outcomes.rates import FaultRates
 from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import ProfileSpec

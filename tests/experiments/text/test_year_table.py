@@ -5,9 +5,9 @@ import re
 import pytest
 
 import sengu
+from sengu.experiments.assessment.verdict.verdict import design_verdict
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.annual_study import estimate_year
-from sengu.experiments.fmea.verdict.verdict import design_verdict
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     HARM,

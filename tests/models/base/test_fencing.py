@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from sengu.experiments.fixes.candidates.changes import proposed_changes
+from sengu.experiments.assessment.candidates.changes import proposed_changes
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.load import parse_spec

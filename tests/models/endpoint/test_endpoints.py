@@ -8,7 +8,7 @@ import pytest
 
 import sengu
 from sengu.experiments.commands.inject.answer import plan_trials
-from sengu.experiments.fmea.trials.consequences import simulate_consequences
+from sengu.experiments.outcomes.consequences import simulate_consequences
 
 HOSTS = {"zone1": ["a", "web"], "zone2": ["b"]}
 LOST = "down a at 60s for 30min"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.fixes.candidates.changes import candidate_fixes
+from sengu.experiments.assessment.candidates.changes import candidate_fixes
 from sengu.experiments.simulation.trials.trial import Trial
 from sengu.models.application import pool
 from tests.support.short_trials import downtime_s, parse_design, run_faults

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.fixes.candidates.changes import proposed_changes
-from sengu.experiments.fixes.candidates.tiebreakers import list_monitor_moves
+from sengu.experiments.assessment.candidates.changes import proposed_changes
+from sengu.experiments.assessment.candidates.tiebreakers import list_monitor_moves
 from sengu.experiments.simulation.trials.trial import Trial
 from sengu.experiments.study.serialization import from_json, to_json
 from sengu.models.assembly.design.design import DesignSpec

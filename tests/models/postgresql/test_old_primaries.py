@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sengu
 from sengu.experiments.commands.inject.remarks import list_remarks
-from sengu.experiments.fmea.trials.consequences import simulate_consequences
+from sengu.experiments.outcomes.consequences import simulate_consequences
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.sim.clock import NS_PER_S
 from tests.support.patroni_trials import PatroniTrial

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import sengu
-from sengu.experiments.fmea.trials.failure_modes import possible_faults
+from sengu.experiments.outcomes.failure_modes import possible_faults
 from sengu.experiments.simulation.trials.runner import TrialRunner
 from sengu.experiments.simulation.trials.trial import TrialConfig, run_trial
 from sengu.experiments.simulation.world.building import build_world

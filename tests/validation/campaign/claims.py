@@ -15,9 +15,9 @@ from tempfile import TemporaryDirectory
 from typing import Final
 
 import sengu
-from sengu.experiments.fixes.steps.step import StepExample
-from sengu.experiments.fmea.findings.finding import SHOWN
-from sengu.experiments.fmea.trials.placements import Placement
+from sengu.experiments.advice.steps.step import StepExample
+from sengu.experiments.assessment.findings.finding import SHOWN
+from sengu.experiments.outcomes.placements import Placement
 from sengu.experiments.text.outcomes import replay_commands
 from sengu.models.base.changes import merge_settings
 from tests.support import claim_audit

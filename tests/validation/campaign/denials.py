@@ -15,15 +15,15 @@ from string import ascii_uppercase
 from typing import Final
 
 import sengu
+from sengu.experiments.advice.effects.error_line import count_error_needs
+from sengu.experiments.advice.plan import Plan
+from sengu.experiments.assessment.differences.violations import list_violations
+from sengu.experiments.assessment.findings.finding import Finding
+from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
 from sengu.experiments.commands.faults.answer import Faults
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual_study import estimate_year
-from sengu.experiments.fixes.effects.error_line import count_error_needs
-from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fmea.differences.violations import list_violations
-from sengu.experiments.fmea.findings.finding import Finding
-from sengu.experiments.fmea.incidents.harm_groups import METRIC_OF_HARM
 from sengu.experiments.text.advice.before_after import BeforeAfter
 from sengu.experiments.text.advice.brief_changes import format_advice
 from sengu.experiments.text.outcomes.outcome_table import OutcomeTable

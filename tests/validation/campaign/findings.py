@@ -11,15 +11,15 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 
 import sengu
+from sengu.experiments.assessment.findings.finding import SHOWN
+from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM, SEVERE, HarmGroup
 from sengu.experiments.commands.board.year import describe_yearly_change
 from sengu.experiments.estimate.annual.distribution import DrawnYears
 from sengu.experiments.estimate.annual.harm import MEASURED, NEGLIGIBLE, WEIGHTS_S
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.estimate.decisions.materiality import NOTEWORTHY
-from sengu.experiments.fmea.findings.finding import SHOWN
-from sengu.experiments.fmea.incidents.harm_groups import METRIC_OF_HARM, SEVERE, HarmGroup
-from sengu.experiments.fmea.trials.fault_row import fault_row
-from sengu.experiments.fmea.trials.trial_summary import FATAL, TrialSummary
+from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.outcomes.trial_summary import FATAL, TrialSummary
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.text.conclusion.names import CAN_LEAVE_DOWN
 from sengu.experiments.text.outcomes.replay_commands import finding_command
@@ -34,10 +34,10 @@ from tests.validation.campaign.negations import check_negations, count_unidentif
 from tests.validation.campaign.paired import choose_alternative
 
 if TYPE_CHECKING:
+    from sengu.experiments.assessment.analysis import Analysis
+    from sengu.experiments.assessment.findings.finding import Finding
     from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.fmea.analysis import Analysis
-    from sengu.experiments.fmea.findings.finding import Finding
-    from sengu.experiments.fmea.trials.survey import FaultOutcome
+    from sengu.experiments.outcomes.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
 
 _MAJOR: Final = 0.4

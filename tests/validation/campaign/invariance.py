@@ -9,8 +9,8 @@ import pandas as pd
 
 import sengu
 from sengu.experiments.commands.faults.answer import analyse_design
-from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.trials.survey import survey_faults
+from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.outcomes.survey import survey_faults
 from tests.validation.campaign.cases import (
     Case,
     Disagreement,

@@ -10,18 +10,18 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 import sengu
+from sengu.experiments.assessment.findings.finding import SHOWN
 from sengu.experiments.estimate.annual.distribution import DrawnYears
-from sengu.experiments.fmea.findings.finding import SHOWN
-from sengu.experiments.fmea.trials.trial_summary import Harm, TrialSummary
+from sengu.experiments.outcomes.trial_summary import Harm, TrialSummary
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.sim.clock import NS_PER_S, parse_duration
 from tests.validation.campaign.cases import Disagreement
 
 if TYPE_CHECKING:
+    from sengu.experiments.assessment.analysis import Analysis
+    from sengu.experiments.assessment.findings.finding import Finding
     from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.fmea.analysis import Analysis
-    from sengu.experiments.fmea.findings.finding import Finding
     from sengu.models.assembly.design.design import DesignSpec
 
 _LARGE: Final = 0.05

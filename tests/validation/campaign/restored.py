@@ -8,8 +8,8 @@ from functools import partial
 from itertools import zip_longest
 from typing import Final, TypeVar
 
-from sengu.experiments.fmea.trials.consequences import ConsequenceRecorder
-from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, FailureMode, possible_faults
+from sengu.experiments.outcomes.consequences import ConsequenceRecorder
+from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, FailureMode, possible_faults
 from sengu.experiments.simulation.recording.driven_world import (
     DrivenWorld,
     RunConfig,

@@ -6,10 +6,10 @@ from collections import defaultdict
 from collections.abc import Sequence
 from copy import deepcopy
 
-from sengu.experiments.fmea.trials.consequences import Consequences, simulate_consequences
-from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, FailureMode, possible_faults
-from sengu.experiments.fmea.trials.survey import AFTER_NS, survey_faults
-from sengu.experiments.fmea.trials.symmetry import equivalence_key
+from sengu.experiments.outcomes.consequences import Consequences, simulate_consequences
+from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, FailureMode, possible_faults
+from sengu.experiments.outcomes.survey import AFTER_NS, survey_faults
+from sengu.experiments.outcomes.symmetry import equivalence_key
 from sengu.experiments.simulation.trials.trial import TrialConfig
 from sengu.experiments.spec.symmetry import MANY_SHARDS, HostSymmetry
 from sengu.models.assembly.design.design import DesignSpec

@@ -14,11 +14,11 @@ from typing import Any, Final, NamedTuple, get_args
 from ruamel.yaml import YAML
 
 from sengu import Design, SpecError
+from sengu.experiments.assessment.candidates.options import OptionBlock, list_option_blocks
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.instructions import PACKAGES, list_steps
 from sengu.experiments.config_files.base.instructions import AFTERWARDS, Step
 from sengu.experiments.config_files.inputs.drafts.build import draft_yaml
-from sengu.experiments.fixes.candidates.options import OptionBlock, list_option_blocks
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.spec.quantities import file_key
 from sengu.models.base.spec.shapes import get_shape

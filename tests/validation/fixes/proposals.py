@@ -7,15 +7,15 @@ from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from sengu import Design, SpecError
-from sengu.experiments.fixes.candidates.changed_design import merge_changes
-from sengu.experiments.fixes.candidates.changes import (
+from sengu.experiments.advice.search.recipe import build_recipe
+from sengu.experiments.assessment.candidates.changed_design import merge_changes
+from sengu.experiments.assessment.candidates.changes import (
     candidate_fixes,
     guessed_fixes,
     proposed_changes,
 )
-from sengu.experiments.fixes.candidates.tiebreakers import list_monitor_moves
-from sengu.experiments.fixes.search.recipe import build_recipe
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.candidates.tiebreakers import list_monitor_moves
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.models.assembly.design.design import DesignSpec
 from tests.support.paths import ROOT
 

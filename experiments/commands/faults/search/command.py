@@ -17,6 +17,9 @@ from sengu.experiments.api.arguments import (
 )
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.profile_choice import choose_profile
+from sengu.experiments.assessment.causes.attribution import verify_options
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.commands.faults.search.answer import (
     ChainFinding,
     FaultChains,
@@ -32,9 +35,6 @@ from sengu.experiments.commands.faults.search.story import cause_of
 from sengu.experiments.commands.faults.search.window import find_window
 from sengu.experiments.display.progress import emit, print_status, show_progress
 from sengu.experiments.display.stages import ProgressDisplay
-from sengu.experiments.fixes.causes.attribution import verify_options
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator
-from sengu.experiments.fmea.differences.variants import Scenario
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.profile import ProfileSpec

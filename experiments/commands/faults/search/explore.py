@@ -21,7 +21,7 @@ from sengu.experiments.commands.faults.search.experiment import Experiment, Run
 from sengu.experiments.commands.faults.search.frontier import Frontier
 from sengu.experiments.commands.faults.search.shrinking import drop_faults, subsumes
 from sengu.experiments.commands.faults.search.space import FaultSpace
-from sengu.experiments.fmea.trials.failure_modes import BEGINS_NS, REPAIRED_NS
+from sengu.experiments.outcomes.failure_modes import BEGINS_NS, REPAIRED_NS
 from sengu.experiments.simulation.maps import MapInOrder
 
 MAX_MECHANISMS: Final = 5

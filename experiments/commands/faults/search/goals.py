@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final, NamedTuple
 
-from sengu.experiments.fmea.trials.survey import AFTER_NS
+from sengu.experiments.outcomes.survey import AFTER_NS
 from sengu.experiments.results.formatting import format_elapsed
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.simulation.trials.harm import harm_of

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.assessment.findings.finding import Finding
+from sengu.experiments.assessment.findings.finding_builder import build_finding
 from sengu.experiments.commands.faults.search.answer import replay_command, scope_text
 from sengu.experiments.commands.faults.search.chain import Chain
 from sengu.experiments.commands.faults.search.experiment import Experiment, release_worlds
@@ -12,12 +14,10 @@ from sengu.experiments.commands.faults.search.explore import ChainSearch
 from sengu.experiments.commands.faults.search.goals import ANY_HARM, GOALS, Goal
 from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.commands.faults.search.story import StoryEvent, build_story
-from sengu.experiments.fmea.findings.finding import Finding
-from sengu.experiments.fmea.findings.finding_builder import build_finding
-from sengu.experiments.fmea.trials.consequences import simulate_consequences
-from sengu.experiments.fmea.trials.failure_modes import FailureMode
-from sengu.experiments.fmea.trials.fault import Fault
-from sengu.experiments.fmea.trials.survey import FaultOutcome
+from sengu.experiments.outcomes.consequences import simulate_consequences
+from sengu.experiments.outcomes.failure_modes import FailureMode
+from sengu.experiments.outcomes.fault import Fault
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.models.base import local_shell

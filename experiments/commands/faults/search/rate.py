@@ -23,7 +23,7 @@ from sengu.experiments.commands.faults.search.chain import (
 from sengu.experiments.commands.faults.search.experiment import Experiment
 from sengu.experiments.commands.faults.search.shrinking import drop_faults
 from sengu.experiments.commands.faults.search.space import FaultSpace
-from sengu.experiments.fmea.trials.failure_modes import BEGINS_NS
+from sengu.experiments.outcomes.failure_modes import BEGINS_NS
 from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
 from sengu.experiments.simulation.trials.fault_script import format_options
 from sengu.experiments.simulation.world.faults import resolve_targets

@@ -8,7 +8,7 @@ from itertools import chain, combinations, islice
 from typing import Final, NamedTuple
 
 from sengu.experiments.commands.faults.search.chain import Candidate, round_to_seconds
-from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS
+from sengu.experiments.outcomes.failure_modes import REPAIRED_NS
 from sengu.experiments.simulation.trials.trial import no_faults
 from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.simulation.world.world import World

@@ -8,23 +8,23 @@ import shlex
 import pytest
 
 import sengu
-from sengu.experiments.cli import main
-from sengu.experiments.commands.faults import answer
-from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fmea.differences.changes import (
+from sengu.experiments.advice.plan import Plan
+from sengu.experiments.assessment.differences.changes import (
     LOST,
     OUTAGE,
     TWO_MASTERS,
     Change,
     find_changes,
 )
-from sengu.experiments.fmea.trials.consequences import Consequences, Return
-from sengu.experiments.fmea.trials.failure_modes import (
+from sengu.experiments.cli import main
+from sengu.experiments.commands.faults import answer
+from sengu.experiments.outcomes.consequences import Consequences, Return
+from sengu.experiments.outcomes.failure_modes import (
     REPAIRED_NS,
     possible_faults,
     possible_pairs,
 )
-from sengu.experiments.fmea.trials.survey import FaultOutcome, survey_faults
+from sengu.experiments.outcomes.survey import FaultOutcome, survey_faults
 from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.spec.catalogue import load_design
 from tests.support.single_faults import make_outcome as outcome_with

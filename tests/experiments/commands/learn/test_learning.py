@@ -37,7 +37,7 @@ from sengu.experiments.commands.learn.significance import (
     describe_trend,
 )
 from sengu.experiments.commands.learn.yearly_counts import FaultCount
-from sengu.experiments.fmea.trials.consequences import Consequences
+from sengu.experiments.outcomes.consequences import Consequences
 from sengu.experiments.results.statistics.rates import poisson_rate
 from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.simulation import simulate

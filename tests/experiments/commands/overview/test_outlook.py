@@ -6,17 +6,17 @@ from types import SimpleNamespace
 import pytest
 
 import sengu
-from sengu.experiments.fixes.effects.credit import Credit
-from sengu.experiments.fixes.effects.final_survival import find_final_survival
-from sengu.experiments.fixes.effects.residual import Residual, find_residual
-from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.steps.costs import assign_final_costs
-from sengu.experiments.fixes.steps.step import PlanStep
-from sengu.experiments.fmea.differences.remedy import Remedy
-from sengu.experiments.fmea.findings.finding_builder import describe_harm
-from sengu.experiments.fmea.findings.harm_coverage import HarmCoverage, UnexplainedSource
-from sengu.experiments.fmea.trials.placements import INITIAL, Placement
-from sengu.experiments.fmea.verdict.verdict import design_verdict
+from sengu.experiments.advice.effects.credit import Credit
+from sengu.experiments.advice.effects.final_survival import find_final_survival
+from sengu.experiments.advice.effects.residual import Residual, find_residual
+from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.steps.costs import assign_final_costs
+from sengu.experiments.advice.steps.step import PlanStep
+from sengu.experiments.assessment.differences.remedy import Remedy
+from sengu.experiments.assessment.findings.finding_builder import describe_harm
+from sengu.experiments.assessment.findings.harm_coverage import HarmCoverage, UnexplainedSource
+from sengu.experiments.assessment.verdict.verdict import design_verdict
+from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.text.advice.before_after import BeforeAfter
 from sengu.experiments.text.advice.brief_changes import format_advice

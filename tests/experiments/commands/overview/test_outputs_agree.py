@@ -12,13 +12,13 @@ import pytest
 from markupsafe import Markup
 
 import sengu
+from sengu.experiments.advice import cached_plan
 from sengu.experiments.cli import main
 from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.simulator import Simulator
 from sengu.experiments.commands.board.state import BoardState
 from sengu.experiments.commands.review import appendix
-from sengu.experiments.fixes import cached_plan
-from sengu.experiments.fmea.trials.fault_row import fault_row
+from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.text.advice.brief_findings import name_findings
 from sengu.experiments.text.outcomes.fault_table import list_lines, select_harmful
 from sengu.experiments.workers.pool import InlineExecutor

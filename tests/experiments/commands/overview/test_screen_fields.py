@@ -6,6 +6,12 @@ from dataclasses import replace
 import pytest
 
 import sengu
+from sengu.experiments.advice.effects.credit import Credit
+from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.steps.step import PlanStep
+from sengu.experiments.assessment.differences.remedy import Remedy
+from sengu.experiments.assessment.verdict.survival import Survival
+from sengu.experiments.assessment.verdict.verdict import DesignVerdict, design_verdict
 from sengu.experiments.cli.output import show
 from sengu.experiments.commands.overview.brief_remarks import (
     describe_blocking_errors,
@@ -18,15 +24,9 @@ from sengu.experiments.config_files.blocking_errors import BlockingError
 from sengu.experiments.display.fields import Field, format_fields
 from sengu.experiments.display.rendering import Verbatim, render_text
 from sengu.experiments.estimate.annual.amounts import write_downtime
-from sengu.experiments.fixes.effects.credit import Credit
-from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.steps.step import PlanStep
-from sengu.experiments.fmea.differences.remedy import Remedy
-from sengu.experiments.fmea.trials.clauses import describe_any
-from sengu.experiments.fmea.trials.fault import Fault
-from sengu.experiments.fmea.trials.survey import FaultOutcome
-from sengu.experiments.fmea.verdict.survival import Survival
-from sengu.experiments.fmea.verdict.verdict import DesignVerdict, design_verdict
+from sengu.experiments.outcomes.clauses import describe_any
+from sengu.experiments.outcomes.fault import Fault
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.results.metrics import SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.spec.fault_names import is_named_by_user
 from sengu.experiments.spec.shipped import shipped

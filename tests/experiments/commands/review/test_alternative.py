@@ -6,9 +6,9 @@ from types import SimpleNamespace
 import pytest
 
 import sengu
+from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.steps.alternative import Alternative
 from sengu.experiments.commands.review import review
-from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.steps.alternative import Alternative
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import year_with
 

@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 import sengu
+from sengu.experiments.advice.search import forward_pass
 from sengu.experiments.cli import main
 from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.simulator import Simulator
@@ -17,7 +18,6 @@ from sengu.experiments.estimate.analysis.model_estimates import ModelEstimates
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.estimate.conclusion.judging import conclude
-from sengu.experiments.fixes.search import forward_pass
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.results.metrics import DOWNTIME, HARM, LONG_SPLIT_BRAIN_S, WRITES_LOST
 from sengu.experiments.results.summary import DesignSummary

@@ -10,9 +10,12 @@ import pytest
 from markupsafe import Markup
 
 import sengu
+from sengu.experiments.advice.effects.credit import Credit
+from sengu.experiments.advice.plan import Plan
 from sengu.experiments.api.planning import StudyRequest
 from sengu.experiments.api.prices import Prices
 from sengu.experiments.api.studies import build_execution
+from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.commands.review import review as review_module
 from sengu.experiments.commands.review.gains import select_milestones
 from sengu.experiments.commands.review.page import render_page
@@ -20,10 +23,7 @@ from sengu.experiments.commands.review.plan import plan_page
 from sengu.experiments.commands.review.review import Review, add_changes, run_review
 from sengu.experiments.commands.review.sheet import decide
 from sengu.experiments.commands.run.promises import SloRequest
-from sengu.experiments.fixes.effects.credit import Credit
-from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
-from sengu.experiments.fmea.trials.trial_summary import Harm, TrialSummary
+from sengu.experiments.outcomes.trial_summary import Harm, TrialSummary
 from sengu.experiments.text.advice.before_after import FaultEffect
 from sengu.models.base.system import ProposedChange
 from tests.support.chromium import CHROMIUM, Tab

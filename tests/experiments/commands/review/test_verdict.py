@@ -10,6 +10,10 @@ import numpy as np
 import pytest
 
 import sengu
+from sengu.experiments.assessment.differences.counterparts import MatchedFault
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.differences.variants import Scenario
+from sengu.experiments.assessment.verdict.verdict import DesignVerdict, design_verdict
 from sengu.experiments.commands.review import avoided_findings
 from sengu.experiments.commands.review.choice import choose_design
 from sengu.experiments.commands.review.design_table import build_rows, is_best
@@ -22,12 +26,8 @@ from sengu.experiments.estimate.annual.harm import coefficients_of
 from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.estimate.conclusion.judging import conclude
 from sengu.experiments.estimate.failover_outages import FailoverOutages
-from sengu.experiments.fmea.differences.counterparts import MatchedFault
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator
-from sengu.experiments.fmea.differences.variants import Scenario
-from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.trials.fault_row import NO_HARM
-from sengu.experiments.fmea.verdict.verdict import DesignVerdict, design_verdict
+from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.outcomes.fault_row import NO_HARM
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.text.conclusion.text import WEIGHTS
 

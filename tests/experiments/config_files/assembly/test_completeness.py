@@ -8,10 +8,10 @@ import pytest
 
 import sengu
 from sengu import Design
+from sengu.experiments.assessment.candidates.changes import proposed_changes
 from sengu.experiments.config_files.assembly import server_lists
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.base.instructions import Step, format_steps
-from sengu.experiments.fixes.candidates.changes import proposed_changes
 from sengu.models.assembly.design.design import DesignSpec
 from tests.support.generated_designs import generate_design
 from tests.validation.fixes.completeness import find_omissions

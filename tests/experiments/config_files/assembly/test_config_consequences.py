@@ -9,12 +9,12 @@ import pytest
 
 import sengu
 from sengu.experiments.api.configs import check_configs, check_design
+from sengu.experiments.assessment.verdict.verdict import design_verdict
 from sengu.experiments.commands.inject.answer import plan_trials
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.lint import RULES
 from sengu.experiments.config_files.base.findings import Breach, Rule
 from sengu.experiments.config_files.inputs.drafts.build import draft_yaml
-from sengu.experiments.fmea.verdict.verdict import design_verdict
 from sengu.experiments.simulation.trials.trial import run_trial
 from sengu.experiments.simulation.trials.waits import find_master_hosts
 from tests.support.config_advice_cases import (

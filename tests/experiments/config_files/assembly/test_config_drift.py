@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 import sengu
+from sengu.experiments.assessment.verdict.verdict import design_verdict
 from sengu.experiments.config_files.base.findings import Finding
 from sengu.experiments.config_files.inputs.file_set import list_input_files
-from sengu.experiments.fmea.verdict.verdict import design_verdict
 from tests.support.deployments import design_of, write
 from tests.support.paths import TESTS
 

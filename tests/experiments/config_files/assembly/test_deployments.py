@@ -20,7 +20,7 @@ from sengu.experiments.config_files.inputs.drafts.build import (
     list_not_simulated,
     summarise,
 )
-from sengu.experiments.fmea.trials.clauses import hosts_of_masters
+from sengu.experiments.outcomes.clauses import hosts_of_masters
 from sengu.experiments.results.assumed_parts import assumed_targets
 from sengu.models.application.system import APPLICATION
 from tests.support.deployments import design_of, programs, rules, without_lookup_guess, write

@@ -13,6 +13,7 @@ import pytest
 
 from sengu import Design
 from sengu.experiments.api.designs import draft_document
+from sengu.experiments.assessment.candidates.options import list_option_blocks
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.instructions import (
     NO_TEXT,
@@ -22,7 +23,6 @@ from sengu.experiments.config_files.assembly.instructions import (
     spell_option,
 )
 from sengu.experiments.config_files.base.instructions import Step, describe_risks, format_steps
-from sengu.experiments.fixes.candidates.options import list_option_blocks
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.system import ProposedChange
 from tests.support.paths import ROOT

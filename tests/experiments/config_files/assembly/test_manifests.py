@@ -13,7 +13,7 @@ from sengu.experiments.commands.plan.command_rewriter import CommandRewriter
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import parse_configs
 from sengu.experiments.config_files.inputs.drafts.build import draft_yaml, list_not_simulated
-from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_faults
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.patroni.system import PATRONI, propose_default_lease

@@ -8,7 +8,7 @@ import pytest
 
 import sengu
 from sengu.experiments.api.configs import check_design
-from sengu.experiments.fixes.candidates.changes import proposed_changes
+from sengu.experiments.assessment.candidates.changes import proposed_changes
 
 COMMON = {"hosts": ["a", "b", "c", "l1", "l2", "w"], "applications": {"app": ["w"]}}
 PROXIED = {**COMMON, "haproxy": {"lb": ["l1", "l2"]}, "keepalived": {"vip": ["l1", "l2"]}}

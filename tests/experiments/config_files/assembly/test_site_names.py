@@ -8,7 +8,7 @@ import pytest
 
 import sengu
 from sengu.experiments.api.configs import check_design
-from sengu.experiments.fmea.differences.violations import count_violations
+from sengu.experiments.assessment.differences.violations import count_violations
 from tests.support.deployments import write
 
 RULE = "site-spelled-twice"

@@ -16,8 +16,8 @@ from sengu.experiments.estimate.annual.sampling import Injection
 from sengu.experiments.estimate.annual.setup import Setup
 from sengu.experiments.estimate.annual.sources import list_sources
 from sengu.experiments.estimate.annual.weighting import find_weighting
-from sengu.experiments.fmea.trials import survey
-from sengu.experiments.fmea.trials.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.outcomes import survey
+from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.spec.fleet import find_fleet
 from sengu.experiments.spec.symmetry import HostSymmetry
 from tests.experiments.estimate.annual.small_cases import fault, profile

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 import sengu
+from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.commands.board.year import describe_yearly_change
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.estimate.decisions.materiality import (
@@ -14,7 +15,6 @@ from sengu.experiments.estimate.decisions.materiality import (
     may_gain,
     weigh,
 )
-from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WORST_YEAR, WRITES_LOST
 from tests.support.single_faults import year_with
 

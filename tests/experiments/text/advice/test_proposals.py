@@ -4,21 +4,21 @@ import shlex
 
 import pytest
 
+from sengu.experiments.advice.effects.credit import Credit
+from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.search.recipe import build_recipe
+from sengu.experiments.advice.steps.step import PlanStep
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.api.saving import format_command
+from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.differences.remedy import Remedy
+from sengu.experiments.assessment.differences.variants import Scenario
+from sengu.experiments.assessment.differences.violations import count_violations
+from sengu.experiments.assessment.findings.finding_builder import build_finding
 from sengu.experiments.cli import main
 from sengu.experiments.config_files.base.instructions import Step, warn
 from sengu.experiments.display.rendering import render_text
-from sengu.experiments.fixes.effects.credit import Credit
-from sengu.experiments.fixes.plan import Plan
-from sengu.experiments.fixes.search.recipe import build_recipe
-from sengu.experiments.fixes.steps.step import PlanStep
-from sengu.experiments.fmea.differences.annual_effect import AnnualEffect
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator
-from sengu.experiments.fmea.differences.remedy import Remedy
-from sengu.experiments.fmea.differences.variants import Scenario
-from sengu.experiments.fmea.differences.violations import count_violations
-from sengu.experiments.fmea.findings.finding_builder import build_finding
 from sengu.experiments.text.advice.proposals import Proposal, describe_steps
 from sengu.experiments.text.advice.report import format_changes
 from sengu.experiments.text.outcomes.replay_commands import design_arguments

@@ -3,8 +3,8 @@
 import pytest
 
 import sengu
-from sengu.experiments.fmea.analysis import find_weaknesses, judge_design
-from sengu.experiments.fmea.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.analysis import find_weaknesses, judge_design
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.text.outcomes.comparison import list_differing_lines, warn_of_threshold
 from sengu.experiments.text.outcomes.outcome_rows import DesignTrials
 from sengu.experiments.text.outcomes.outcome_table import OutcomeTable, tabulate_outcomes

@@ -5,11 +5,11 @@ import pickle
 import pytest
 
 import sengu
+from sengu.experiments.assessment.verdict.outcome_wording import format_trial_share
+from sengu.experiments.assessment.verdict.verdict import design_verdict
 from sengu.experiments.commands.compare.single_faults import read_losses
 from sengu.experiments.display.rendering import render_text
-from sengu.experiments.fmea.trials.placements import INITIAL
-from sengu.experiments.fmea.verdict.outcome_wording import format_trial_share
-from sengu.experiments.fmea.verdict.verdict import design_verdict
+from sengu.experiments.outcomes.placements import INITIAL
 from sengu.experiments.text.outcomes import outcome_table
 from sengu.experiments.text.outcomes.outcome_rows import DesignTrials
 from sengu.experiments.text.outcomes.outcome_table import tabulate_outcomes

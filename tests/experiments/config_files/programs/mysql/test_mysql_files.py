@@ -10,13 +10,13 @@ import pytest
 
 import sengu
 from sengu.experiments.api.configs import check_configs
+from sengu.experiments.assessment.candidates.changes import proposed_changes
 from sengu.experiments.cli import main
 from sengu.experiments.commands.tune.patch import apply_edits, find_timeout_edits
 from sengu.experiments.config_files.assembly.config import Config
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import parse_configs, read_configs
 from sengu.experiments.config_files.inputs.drafts.build import draft_yaml, list_not_simulated
-from sengu.experiments.fixes.candidates.changes import proposed_changes
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import from_seconds

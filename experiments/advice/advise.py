@@ -1,0 +1,45 @@
+"""The advice: the steps, the findings that they reduce, and what remains."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+
+from sengu.experiments.advice.cached_plan import recall_alternative, recall_examples, recall_plan
+from sengu.experiments.advice.plan import Plan
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.findings.finding import SHOWN, Finding
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
+
+
+def plan_changes(
+    evaluator: FixEvaluator,
+    findings: Sequence[Finding],
+    year: YearlyTotal | None,
+    on_plan: Callable[[Plan], object] = lambda plan: None,
+    *,
+    with_details: bool = True,
+) -> Plan:
+    """Return the recommended changes. ``on_plan`` gets each draft, so that Ctrl-C loses none.
+
+    ``with_details`` adds each step's costs and example, and the alternative.
+    """
+    plan = replace(recall_plan(evaluator, findings, year, on_plan), findings=findings[:SHOWN])
+    return add_details(evaluator, findings, year, plan) if with_details else plan
+
+
+def add_details(
+    evaluator: FixEvaluator,
+    findings: Sequence[Finding],
+    year: YearlyTotal | None,
+    plan: Plan,
+    *,
+    with_examples: bool = True,
+) -> Plan:
+    """Add the alternative to a plan, and each step's own costs and example. Both are slow."""
+    if year is None:
+        return plan
+
+    if with_examples:
+        plan = recall_examples(evaluator, findings, year, plan)
+    return recall_alternative(evaluator, findings, year, plan)

@@ -1,0 +1,105 @@
+"""The annual effect of the steps before the first purchase."""
+
+from __future__ import annotations
+
+from itertools import takewhile
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from sengu.experiments.advice.search.confirmation import estimate_effect
+from sengu.experiments.advice.steps.step import PlanSteps, get_settings
+from sengu.experiments.estimate.annual.amounts import format_mean, write_downtime
+from sengu.experiments.estimate.decisions.materiality import judge_harm
+from sengu.experiments.phrases import join_words
+from sengu.experiments.results.estimate_text import is_unseen, write_probability
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    LONG_SPLIT_BRAIN_S,
+    SPLIT_BRAIN_RISK,
+    WRITES_LOST,
+    Metric,
+)
+
+if TYPE_CHECKING:
+    from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
+    from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+    from sengu.experiments.estimate.annual.estimate import YearlyTotal
+
+SHOWN_HARMS: Final = (DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST)
+"""The annual rows of the outcome table, which have the present figures."""
+
+
+class BeforePurchase(NamedTuple):
+    """The harms that the steps before the first purchase clearly change.
+
+    Attributes:
+        step_count: the number of those steps.
+        falls, rises: each harm with its new figure, such as "the downtime to 63 s".
+    """
+
+    step_count: int
+    falls: tuple[str, ...]
+    rises: tuple[str, ...] = ()
+
+    @property
+    def text(self) -> str:
+        """The steps and their effect, as a sentence."""
+        if self.step_count == 1:
+            subject = "Step 1 needs"
+            cut, raise_ = "cuts", "raises"
+        else:
+            subject = f"Steps 1 {'and' if self.step_count == 2 else 'to'} {self.step_count} need"
+            cut, raise_ = "cut", "raise"
+
+        text = f"{subject} no purchase, and {cut} {join_words(self.falls)}"
+        if self.rises:
+            text += f", but {raise_} {join_words(self.rises)}"
+        return f"{text}."
+
+
+def estimate_before_purchase(evaluator: FixEvaluator, steps: PlanSteps) -> BeforePurchase | None:
+    """Estimate a year with the steps before the first purchase; None if no harm clearly falls."""
+    free_steps = tuple(takewhile(lambda step: step.purchases <= 0, steps))
+    if not free_steps or free_steps == steps:
+        return None
+
+    effect = estimate_effect(evaluator, get_settings(free_steps))
+    return describe_effect(effect, len(free_steps))
+
+
+def describe_effect(effect: AnnualEffect, step_count: int) -> BeforePurchase | None:
+    """Return the clear changes that ``step_count`` steps make; None if no harm falls."""
+    falls = []
+    rises = []
+    for harm in SHOWN_HARMS:
+        judgement = judge_change(harm, effect)
+        figure = f"the {harm.name} to {format_harm(effect.after, harm)}"
+        if judgement == "better":
+            falls.append(figure)
+        elif judgement == "worse":
+            rises.append(figure)
+
+    if not falls:
+        return None
+    return BeforePurchase(step_count=step_count, falls=tuple(falls), rises=tuple(rises))
+
+
+def judge_change(harm: Metric, effect: AnnualEffect) -> str:
+    """Return "better" or "worse" if a harm clearly changes; otherwise another word."""
+    if harm != SPLIT_BRAIN_RISK:
+        return judge_harm(harm, effect.before, effect.after)
+    if harm in effect.better:
+        return "better"
+    return "worse" if harm in effect.worse else "unknown"
+
+
+def format_harm(year: YearlyTotal, harm: Metric, long_s: float = LONG_SPLIT_BRAIN_S) -> str:
+    """Format an annual figure without its interval; a risk that was never seen as its bound."""
+    if harm == DOWNTIME:
+        return write_downtime(year).estimate
+    if harm == SPLIT_BRAIN_RISK:
+        risk = year.risk(long_s)
+        text = write_probability(risk)
+        return text.remark if is_unseen(risk) and text.remark else text.estimate
+    if not year.mean_of(harm):
+        return "none in the sample"
+    return format_mean(year, harm)

@@ -1,0 +1,241 @@
+"""The search for steps: prune the textbook design, and then improve it by forward passes.
+
+A *pass* adds and drops steps on one sample of incidents. Method: Pudil, Ferri, Novovičová and
+Kittler, "Floating search methods for feature selection with nonmonotonic criterion functions",
+1994. Only an annual estimate confirms steps.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import reduce
+from typing import Final
+
+from sengu.experiments.advice.effects.before_purchase import BeforePurchase
+from sengu.experiments.advice.effects.credit import Credit, sets_blamed_option
+from sengu.experiments.advice.effects.residual import Residual
+from sengu.experiments.advice.search.attempts import run_pass
+from sengu.experiments.advice.search.companions import list_joint_steps
+from sengu.experiments.advice.search.confirmation import confirm_first, estimate_effect
+from sengu.experiments.advice.search.dropping import find_reduced_harm
+from sengu.experiments.advice.search.fault_sample import FaultSample, draw_sample
+from sengu.experiments.advice.search.forward_pass import SearchHistory, StepSearch
+from sengu.experiments.advice.search.recipe import (
+    build_recipe,
+)
+from sengu.experiments.advice.search.recipe_estimates import choose_site, sample_recipe
+from sengu.experiments.advice.search.recipe_pruning import (
+    prune_options,
+    prune_recipe,
+)
+from sengu.experiments.advice.search.required_steps import add_required_steps, end_constant_split
+from sengu.experiments.advice.search.sample import Sample
+from sengu.experiments.advice.steps.alternative import Alternative, AlternativeParts
+from sengu.experiments.advice.steps.dependencies import mark_dependencies
+from sengu.experiments.advice.steps.ordering import sort_steps
+from sengu.experiments.advice.steps.step import PlanSteps, get_settings
+from sengu.experiments.advice.steps.vetoes import Veto, select_vetoes
+from sengu.experiments.assessment.candidates.errors import RemainingError
+from sengu.experiments.assessment.differences.annual_effect import AnnualEffect, weigh_year
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.differences.variants import Settings
+from sengu.experiments.assessment.findings.finding import Finding
+from sengu.models.base.changes import combine
+from sengu.models.base.system import ProposedChange
+
+TRYING: Final = "trying all usual changes together"
+PRUNING: Final = "removing the changes that do not pay"
+CHECKING: Final = "simulating a year and each fault with the rest"
+IMPROVING: Final = "looking for further changes"
+CLOSING: Final = "finding what remains and what gets worse"
+
+SEARCH_STAGES: Final = (TRYING, PRUNING, CHECKING, IMPROVING, CLOSING)
+"""The stages as the status shows them."""
+
+
+@dataclass(frozen=True)
+class Plan:
+    """The recommended changes.
+
+    Attributes:
+        steps: each is made on top of those before it.
+        effect: the annual estimates without and with all steps; None until they are confirmed.
+        findings: the first findings.
+        credits: what the steps do to each finding, by its number from 1.
+        residual: what can still go wrong after all steps; None until they are confirmed.
+        errors: the errors of `sengu check` if there is no step; otherwise ``residual`` has them.
+        vetoes: the changes that were ranked first, but failed the check against single faults.
+        before_purchase: what the steps before the first purchase achieve, if a harm falls.
+        alternative: other changes that survive the loss of a site, if the steps do not. Like the
+            steps' examples, it is only in a plan with details; it is built from ``spare_parts``.
+    """
+
+    steps: PlanSteps = ()
+    effect: AnnualEffect | None = None
+    findings: Sequence[Finding] = ()
+    credits: Mapping[int, Credit] = field(default_factory=dict)
+    residual: Residual | None = None
+    errors: tuple[RemainingError, ...] = ()
+    vetoes: tuple[Veto, ...] = ()
+    before_purchase: BeforePurchase | None = None
+    alternative: Alternative | None = None
+    spare_parts: AlternativeParts = field(default_factory=AlternativeParts)
+
+    @property
+    def reduced_by(self) -> dict[int, int]:
+        """For each finding that the steps reduce, the step that gains most, or else the last."""
+        last_step = len(self.steps)
+        step_of_finding = {}
+        for number, credit in self.credits.items():
+            if credit.is_reduced:
+                step_of_finding[number] = credit.steps[0] if credit.steps else last_step
+        return step_of_finding
+
+    @property
+    def main_steps(self) -> tuple[int, ...]:
+        """The numbers of the steps that reduce a finding, and of those that they need.
+
+        The samples' gains would mislead: a step's harm is missing from the samples after it.
+        """
+        numbers = range(1, len(self.steps) + 1)
+        waiting = [number for number in numbers if self.list_reduced_findings(number)]
+
+        main = set()
+        while waiting:
+            number = waiting.pop()
+            main.add(number)
+            waiting += [other for other in self._list_needed_steps(number) if other not in main]
+        return tuple(sorted(main))
+
+    def _list_needed_steps(self, step_number: int) -> Iterator[int]:
+        """Yield the later step without which one does harm, and its companions."""
+        step = self.steps[step_number - 1]
+        for number, other in enumerate(self.steps, 1):
+            is_companion = bool(step.joint_fix) and other.joint_fix == step.joint_fix
+            if is_companion or number == step.completed_by:
+                yield number
+
+    @property
+    def settings(self) -> Settings:
+        """The overrides of all steps."""
+        return get_settings(self.steps)
+
+    @property
+    def purchases(self) -> tuple[int, int]:
+        """The sites and the hosts that the steps add."""
+        sites = sum(step.remedy.added_sites for step in self.steps)
+        hosts = sum(step.remedy.added_hosts for step in self.steps)
+        return sites, hosts
+
+    def list_reduced_findings(self, step_number: int) -> tuple[int, ...]:
+        """Return the reduced findings for which a step gains much, or sets the blamed option."""
+        change = self.steps[step_number - 1].remedy.change
+        findings = dict(enumerate(self.findings, 1))
+
+        reduced = []
+        for number, credit in self.credits.items():
+            sets_option = number in findings and sets_blamed_option(change, findings[number])
+            if step_number in credit.steps or (credit.is_reduced and sets_option):
+                reduced.append(number)
+        return tuple(reduced)
+
+    def merge(self, count: int) -> ProposedChange:
+        """Return the first steps as one change."""
+        steps = self.steps[:count]
+        merged = reduce(combine, (step.remedy.change for step in steps))
+        return merged._replace(settings=get_settings(steps))
+
+
+def search_plan(
+    evaluator: FixEvaluator,
+    findings: Sequence[Finding],
+    sample: Sample,
+    on_plan: Callable[[Plan], object],
+) -> Plan:
+    """Return the confirmed steps, sorted and marked.
+
+    ``findings`` and ``sample`` are those of the unchanged design. ``on_plan`` gets each confirmed
+    plan, and before the first of them, the steps so far.
+    """
+
+    def show_draft(steps: PlanSteps) -> None:
+        on_plan(Plan(_arrange(evaluator, steps)))
+
+    history = SearchHistory(original_s=weigh_year(sample.year), samples=[sample])
+    first = StepSearch(evaluator, sample, findings, history, on_step=show_draft)
+
+    with evaluator.reporter.stage(TRYING):
+        recipe = build_recipe(evaluator)
+        sampled_recipe = sample_recipe(first, recipe)
+
+    with evaluator.reporter.stage(PRUNING):
+        spread_recipe = prune_options(first, sampled_recipe)
+        pruned_recipe = prune_recipe(first, spread_recipe)
+
+    with evaluator.reporter.stage(CHECKING):
+        recipe_steps = choose_site(first, pruned_recipe)
+        steps = confirm_first(first, start=(), attempts=[recipe_steps], is_site_judged=True)
+        if not steps:
+            history.forget_later_samples()
+
+    # Run forward passes until one changes nothing.
+    with evaluator.reporter.stage(IMPROVING):
+        revised: PlanSteps | None = steps
+        while revised is not None:
+            plan = _make_plan(evaluator, revised)
+            on_plan(plan)
+            search = _start_pass(first, plan.settings) if plan.steps else first
+            revised = run_pass(search, plan.steps)
+
+        return replace(
+            plan,
+            steps=_add_reasons(search, plan.steps),
+            vetoes=select_vetoes(history.vetoes, plan.settings),
+            spare_parts=AlternativeParts(changes=spread_recipe.changes, options=recipe.options),
+        )
+
+
+def search_unconfirmed(
+    evaluator: FixEvaluator, findings: Sequence[Finding], on_plan: Callable[[Plan], object]
+) -> Plan:
+    """Return the steps for a design without an annual estimate; only single faults judge them."""
+    sample = FaultSample(evaluator, year=None)
+    history = SearchHistory(original_s=float(sample.measure(()).sum()), samples=[sample])
+    search = StepSearch(evaluator, sample, findings, history, lambda steps: on_plan(Plan(steps)))
+
+    with evaluator.reporter.stage(IMPROVING):
+        steps = add_required_steps(search, search.add_steps(end_constant_split(search)))
+        while joint_step := next(list_joint_steps(search, steps), None):
+            steps = add_required_steps(search, (*steps, joint_step))
+        return Plan(_add_reasons(search, _arrange(evaluator, steps)))
+
+
+def _arrange(evaluator: FixEvaluator, steps: PlanSteps) -> PlanSteps:
+    """Sort some steps, and mark those that need a later one."""
+    return mark_dependencies(evaluator, sort_steps(evaluator, steps))
+
+
+def _make_plan(evaluator: FixEvaluator, steps: PlanSteps) -> Plan:
+    if not steps:
+        return Plan()
+
+    effect = estimate_effect(evaluator, get_settings(steps))
+    return Plan(steps=_arrange(evaluator, steps), effect=effect)
+
+
+def _add_reasons(search: StepSearch, steps: PlanSteps) -> PlanSteps:
+    """Name the harm that each step reduces most. A required step has its own reason."""
+    explained = []
+    for index, step in enumerate(steps):
+        harm = "" if step.is_required else find_reduced_harm(search, steps, index)
+        explained.append(step._replace(reduced_harm=harm or step.reduced_harm))
+    return tuple(explained)
+
+
+def _start_pass(first: StepSearch, settings: Settings) -> StepSearch:
+    """Take a sample from the year of the design with some overrides, and add it to the history."""
+    year = estimate_effect(first.evaluator, settings).after
+    sample = draw_sample(first.evaluator, year, settings)
+    first.history.samples.append(sample)
+    return StepSearch(first.evaluator, sample, first.findings, first.history)

@@ -1,0 +1,83 @@
+"""The attempts of one pass: the sets of steps that annual estimates judge, the boldest first."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from sengu.experiments.advice.search.companions import list_joint_steps
+from sengu.experiments.advice.search.confirmation import confirm_first
+from sengu.experiments.advice.search.doubtful_steps import drop_doubtful_step
+from sengu.experiments.advice.search.dropping import drop_step
+from sengu.experiments.advice.search.forward_pass import StepSearch
+from sengu.experiments.advice.search.recipe import Recipe
+from sengu.experiments.advice.search.recipe_pruning import check_recipe
+from sengu.experiments.advice.search.required_steps import add_required_steps
+from sengu.experiments.advice.steps.step import PlanSteps, list_new_steps, make_steps
+from sengu.experiments.assessment.candidates.first_failover import (
+    find_first_failovers,
+    list_likely_fatal_losses,
+)
+
+
+def run_pass(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
+    """Return the steps after one pass; None if it changes nothing."""
+    fewer_steps = drop_doubtful_step(search, steps)
+    if fewer_steps is not None:
+        return fewer_steps
+
+    attempts = _list_attempts(search, steps)
+    return confirm_first(search, start=steps, attempts=attempts) or None
+
+
+def _improve(search: StepSearch, steps: PlanSteps, *, start: PlanSteps) -> PlanSteps:
+    """Add steps while one qualifies, and drop those that they overtake, until neither happens."""
+    steps = search.add_steps(steps)
+    while steps != start:
+        steps = add_required_steps(search, steps)
+        fewer_steps = drop_step(search, steps)
+        if fewer_steps is None:
+            break
+        steps = search.add_steps(fewer_steps)
+    return steps
+
+
+def _list_attempts(search: StepSearch, start: PlanSteps) -> Iterator[PlanSteps]:
+    """Yield the result of a pass, and then more modest ones, in case the estimate rejects it."""
+    if search.sample.cases:
+        steps = _improve(search, start, start=start)
+        yield from _shorten(search, steps, start=start)
+
+    if search.sample.cases and not start:
+        yield _cure_fatal_losses(search)
+
+    yield add_required_steps(search, start)
+
+    # These come last, so that no gain of an unrelated change is left to pay for them.
+    for joint_step in list_joint_steps(search, start):
+        yield _improve(search, (*start, joint_step), start=start)
+
+
+def _cure_fatal_losses(search: StepSearch) -> PlanSteps:
+    """Return changes that end a fatal loss only together, with the safeguards that they need.
+
+    A race ranks single changes, and the recipe has only the usual ones.
+    """
+    evaluator = search.evaluator
+    cures = find_first_failovers(evaluator, list_likely_fatal_losses(evaluator))
+    if not cures:
+        return ()
+
+    steps = search.add_steps(make_steps(evaluator, cures))
+    recipe = Recipe(spread=tuple(step.remedy.change for step in steps))
+    return add_required_steps(search, check_recipe(search, recipe))
+
+
+def _shorten(search: StepSearch, steps: PlanSteps, *, start: PlanSteps) -> Iterator[PlanSteps]:
+    """Yield some steps, and then ever fewer, as long as they differ from ``start`` by choice."""
+    dropped = list_new_steps(start, earlier=steps)
+    if any(not step.is_required for step in dropped):
+        yield steps
+
+    while any(not step.is_required for step in list_new_steps(steps, earlier=start)):
+        yield add_required_steps(search, steps)
+        steps = steps[:-1]

@@ -1,0 +1,89 @@
+"""Steps that must show their gain in annual estimates, since a sample is too small to judge them.
+
+One kind makes the loss of a host or site fatal. The other is a timer that seems to do harm in the
+changed design: faster detection can turn the brief faults of a new site into failovers.
+"""
+
+from __future__ import annotations
+
+from sengu.experiments.advice.search.confirmation import estimate_effect
+from sengu.experiments.advice.search.forward_pass import StepSearch
+from sengu.experiments.advice.search.race import MIN_GAIN_S
+from sengu.experiments.advice.steps.dependencies import list_lasting_harms, list_new_fatal_losses
+from sengu.experiments.advice.steps.omission import omit_step
+from sengu.experiments.advice.steps.step import PlanStep, PlanSteps, append_restated
+from sengu.experiments.advice.steps.vetoes import Veto
+from sengu.experiments.assessment.differences.annual_effect import (
+    HOST_GAIN_S,
+    AnnualEffect,
+    Objection,
+)
+from sengu.experiments.assessment.differences.variants import Settings
+from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
+from sengu.models.base.system import ChangeKind
+
+
+def drop_doubtful_step(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
+    """Return the steps without the first doubtful one that does not pay; None if all do.
+
+    The sample of ``search`` must be from the design with all ``steps``.
+    """
+    history = search.history
+    for index, step in enumerate(steps):
+        change = step.remedy.change
+        if change.settings in history.proven:
+            continue
+
+        fatal_losses = set(list_new_fatal_losses(search.evaluator, steps, index))
+        if not fatal_losses and change.kind != ChangeKind.TIMER:
+            continue
+
+        remainder = omit_step(search.evaluator, steps, index)
+        if remainder is None:
+            continue
+
+        without = remainder.settings
+        if fatal_losses:
+            fatal_losses.difference_update(list_lasting_harms(search.evaluator, without))
+        if not fatal_losses and not _seems_harmful(search, without):
+            continue
+
+        objection = _find_objection(search, step, without)
+        if not objection:
+            history.proven.add(change.settings)
+            continue
+
+        history.disproven.add(change.settings)
+        history.vetoes.append(Veto(change, objection=objection))
+        return append_restated(
+            search.evaluator, steps[:index], steps[index + 1 :], remainder.changes
+        )
+    return None
+
+
+def _seems_harmful(search: StepSearch, without: Settings) -> bool:
+    """Return whether the sample has materially less harm ``without`` a step."""
+    sample = search.sample
+    with_step_s = float(sample.measure(sample.settings, sample.settings).sum())
+    without_s = float(sample.measure(without, sample.settings).sum())
+    return with_step_s - without_s > max(MIN_GAIN_S, ANNUAL_SHARE * with_step_s)
+
+
+def _find_objection(search: StepSearch, step: PlanStep, without: Settings) -> Objection:
+    """Judge a step by the years without and with it. A rough estimate can show a large gain."""
+    year = search.sample.year
+    required_s = max(MIN_GAIN_S, step.purchases * search.history.host_price_s)
+    large_gain_s = required_s + HOST_GAIN_S
+
+    (rough_year,) = search.evaluator.years.estimate(without, rough=True)
+    effect = AnnualEffect(before=rough_year, after=year)
+    if effect.better and effect.net_gain_s >= large_gain_s:
+        return ""
+
+    # An estimate from whole years may be too imprecise to make even a large gain significant.
+    effect = AnnualEffect(before=estimate_effect(search.evaluator, without).after, after=year)
+    if effect.net_gain_s >= (required_s if effect.better else large_gain_s):
+        return ""
+    if effect.net_gain_s <= -MIN_GAIN_S:
+        return "harmful"
+    return "costly" if effect.better and step.purchases else "negligible"

@@ -1,0 +1,284 @@
+"""Steps that need no annual gain: against an error, a slow failover, a defect, or a fatal loss.
+
+Such a step buys no host or site, raises no harm in the sample, and passes the single faults.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from itertools import islice
+from statistics import median_high
+from typing import Final
+
+from sengu.experiments.advice.search.forward_pass import MAX_CHECKS, StepSearch
+from sengu.experiments.advice.search.race import MIN_GAIN_S, NEARLY
+from sengu.experiments.advice.steps.costs import CLEAN_TRIALS
+from sengu.experiments.advice.steps.fatal_losses import is_cured, replay_losses
+from sengu.experiments.advice.steps.step import PlanStep, PlanSteps, check_step
+from sengu.experiments.advice.steps.unused_programs import drop_unused_steps
+from sengu.experiments.advice.steps.vetoes import find_veto
+from sengu.experiments.assessment.candidates.changed_design import ChangedEvaluator
+from sengu.experiments.assessment.candidates.changes import (
+    add_joint_changes,
+    candidate_fixes,
+    guessed_fixes,
+    proposed_changes,
+    select_involved,
+)
+from sengu.experiments.assessment.candidates.errors import (
+    CheckError,
+    adds_error,
+    count_removed_errors,
+    list_error_fixes,
+)
+from sengu.experiments.assessment.differences.annual_effect import HOST_GAIN_S
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.differences.variants import Scenario, Settings
+from sengu.experiments.assessment.verdict.failovers import Failover, list_failovers
+from sengu.experiments.estimate.annual.harm import NEGLIGIBLE, WEIGHTS_S
+from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE, Margin
+from sengu.experiments.outcomes.clauses import hosts_of_masters
+from sengu.experiments.outcomes.failure_modes import FailureMode
+from sengu.experiments.outcomes.fault import lose_host, lose_site
+from sengu.experiments.results.metrics import SPLIT_BRAIN, Metric
+from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
+from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
+from sengu.models.base.system import ProposedChange
+
+MAX_FAILOVER_S: Final = 60.0
+"""Heuristic: a longer median failover gets a step, if a setting halves it."""
+
+_RARER: Final = 4
+"""Heuristic: an upgrade gets a step if it makes the slow trials of a loss this many times rarer."""
+
+
+def add_required_steps(search: StepSearch, steps: PlanSteps) -> PlanSteps:
+    """Add a step for each of those weaknesses that a harmless change removes.
+
+    Steps for programs that no client uses any more are dropped.
+    """
+    failures = Counter[CheckError]()
+    while step := _find_error_step(search, steps, failures):
+        steps = (*steps, step)
+
+    while step := _find_failover_step(search, steps):
+        steps = (*steps, step)
+
+    while step := _find_upgrade_step(search, steps):
+        steps = (*steps, step)
+
+    if step := _find_survival_step(search, steps):
+        steps = (*steps, step)
+    return drop_unused_steps(search.evaluator, steps)
+
+
+def end_constant_split(search: StepSearch) -> PlanSteps:
+    """Return a first step that ends the split brains that occur without any fault, if one does."""
+    evaluator = search.apply(())
+    design = evaluator.design.spec
+    for change in (*candidate_fixes(design, ("split brain",)), *guessed_fixes(design)):
+        changed = (
+            None if change.changes_topology else evaluator.variants.build(Scenario(change.settings))
+        )
+        if changed is None or splits_without_faults(changed):
+            continue
+
+        step = check_step(evaluator, change, search.findings)
+        if not find_veto(search.evaluator, step, HOST_GAIN_S):
+            return (step._replace(reduced_harm=SPLIT_BRAIN.name),)
+    return ()
+
+
+def is_needed(evaluator: FixEvaluator, settings: Settings, *, without: Settings) -> bool:
+    """Return whether a design has one more error, or a far slower failover, ``without`` a step."""
+    design = evaluator.variants.require(Scenario(settings))
+    smaller = evaluator.variants.require(Scenario(without))
+    if count_removed_errors(evaluator.design.spec, before=smaller, after=design):
+        return True
+
+    slow_failovers = _list_slow_failovers(evaluator, without)
+    return any(_is_halved(evaluator, failover, settings) for failover in slow_failovers)
+
+
+def _find_error_step(
+    search: StepSearch, steps: PlanSteps, failures: Counter[CheckError]
+) -> PlanStep | None:
+    evaluator = search.apply(steps)
+    for fix in list_error_fixes(search.evaluator, evaluator.settings):
+        is_given_up = all(failures[error] >= MAX_CHECKS for error in fix.errors)
+        if is_given_up or not fix.is_free or evaluator.is_undone_by(fix.change):
+            continue
+
+        step = _check_harmless(search, evaluator, fix.change)
+        if step:
+            rules = dict.fromkeys(error.rule for error in fix.errors)
+            return step._replace(fixed_rules=tuple(rules))
+        failures.update(fix.errors)
+    return None
+
+
+def _find_failover_step(search: StepSearch, steps: PlanSteps) -> PlanStep | None:
+    evaluator = search.apply(steps)
+    for failover in _list_slow_failovers(evaluator, ()):
+        for change in islice(_list_shortening(evaluator, failover), MAX_CHECKS):
+            step = _check_harmless(search, evaluator, change)
+            if step:
+                return step._replace(shortens_failover=True)
+    return None
+
+
+def _find_upgrade_step(search: StepSearch, steps: PlanSteps) -> PlanStep | None:
+    evaluator = search.apply(steps)
+    for change in proposed_changes(evaluator.design.spec, only_for_errors=True):
+        if change.fixes_defect and _removes_slow_trials(evaluator, change):
+            step = _check_harmless(search, evaluator, change)
+            if step:
+                return step._replace(fixed_rules=(change.fixes_defect,))
+    return None
+
+
+def _find_survival_step(search: StepSearch, steps: PlanSteps) -> PlanStep | None:
+    """Return a mere setting after which no loss of a host or site is fatal, if one is so far."""
+    evaluator = search.apply(steps)
+    losses = replay_losses(evaluator, ()).losses
+    if not losses:
+        return None
+
+    for change in _select_free(evaluator, proposed_changes(evaluator.design.spec)):
+        cures_all = all(is_cured(evaluator, change.settings, loss) for loss in losses)
+        if not cures_all or replay_losses(evaluator, change.settings).losses:
+            continue
+
+        if adds_error(evaluator, change):
+            continue
+
+        # It is judged like a step with a large gain, which a few more lost writes do not outweigh.
+        step = _check_harmless(
+            search, evaluator, change, min_gain_s=HOST_GAIN_S, tolerance_s=MIN_GAIN_S
+        )
+        if step:
+            return step._replace(cures_losses=True)
+    return None
+
+
+def _removes_slow_trials(evaluator: ChangedEvaluator, upgrade: ProposedChange) -> bool:
+    """Return whether an upgrade cures the loss of a host that it is meant for, or of its site."""
+    hosts = evaluator.design.spec.hosts
+    losses = [lose_host(host) for host in upgrade.struck]
+    losses += [lose_site(hosts[host].site) for host in upgrade.struck]
+
+    modes = evaluator.variants.faults(Scenario())
+    for mode in filter(None, map(modes.get, losses)):
+        slow_trials = _count_slow_trials(evaluator, (), mode)
+        if (
+            slow_trials
+            and _RARER * _count_slow_trials(evaluator, upgrade.settings, mode) < slow_trials
+        ):
+            return True
+    return False
+
+
+def _count_slow_trials(evaluator: FixEvaluator, settings: Settings, loss: FailureMode) -> int:
+    """Count the slow or fatal trials of a loss, among enough to show a rare defect."""
+    seeds = range(evaluator.seeds.start, evaluator.seeds.start + CLEAN_TRIALS)
+    outcome = evaluator.trials.replay_one(Scenario(settings), loss, seeds)
+    if outcome is None:
+        return CLEAN_TRIALS
+    return sum(trial.before_repair_s > SLOW_S for trial in outcome.trials)
+
+
+def _list_slow_failovers(evaluator: FixEvaluator, settings: Settings) -> list[Failover]:
+    scenario = Scenario(settings)
+    design = evaluator.variants.require(scenario)
+    deaths = {lose_host(host) for host in hosts_of_masters(design)}
+    modes = [mode for fault, mode in evaluator.variants.faults(scenario).items() if fault in deaths]
+
+    failovers = list_failovers(design, evaluator.trials.replay(scenario, modes).values())
+    return [failover for failover in failovers if failover.typical.seconds > MAX_FAILOVER_S]
+
+
+def _list_shortening(evaluator: ChangedEvaluator, failover: Failover) -> Iterator[ProposedChange]:
+    """Yield the settings that halve a failover, the most effective in its median trial first."""
+    outcome = failover.outcome
+    outages_s = [trial.before_repair_s for trial in outcome.trials]
+    median_s = median_high(outages_s)
+    seed = outcome.seeds[outages_s.index(median_s)]
+    seeds = range(seed, seed + 1)
+
+    changes = _list_settings(evaluator, failover.fault.target)
+    evaluator.trials.prefetch(
+        [Scenario(change.settings) for change in changes], outcome.mode, seeds
+    )
+
+    shorter_s = {}
+    for change in changes:
+        after = evaluator.trials.replay_one(Scenario(change.settings), outcome.mode, seeds)
+        if after and after.trials[0].before_repair_s < NEARLY * median_s:
+            shorter_s[change] = after.trials[0].before_repair_s
+
+    for change in sorted(shorter_s, key=lambda change: shorter_s[change]):
+        if _is_halved(evaluator, failover, change.settings) and not adds_error(evaluator, change):
+            yield change
+
+
+def _list_settings(evaluator: ChangedEvaluator, host: str) -> list[ProposedChange]:
+    """Return the changes of mere settings that may concern the data stores on a host."""
+    design = evaluator.design.spec
+    programs = [program for program in design.programs() if program.host == host]
+    stores = {program.group for program in programs if program.system.stores_data}
+    involved = select_involved(design, candidate_fixes(design, ()), stores)
+
+    free = _select_free(evaluator, add_joint_changes(involved))
+    return [change for change in free if change.against == "outage"]
+
+
+def _select_free(
+    evaluator: ChangedEvaluator, changes: Iterable[ProposedChange]
+) -> Iterator[ProposedChange]:
+    """Yield the changes of mere settings that take back no step."""
+    for change in changes:
+        has_price = change.changes_topology or change.needs_power_control or change.price
+        if not has_price and not evaluator.is_undone_by(change):
+            yield change
+
+
+def _is_halved(evaluator: FixEvaluator, failover: Failover, settings: Settings) -> bool:
+    after = evaluator.trials.replay_one(Scenario(settings), failover.outcome.mode)
+    if after is None:
+        return False
+
+    typical = Failover(after).typical
+    return typical.is_brief and typical.seconds <= failover.typical.seconds / 2
+
+
+def _check_harmless(
+    search: StepSearch,
+    evaluator: ChangedEvaluator,
+    change: ProposedChange,
+    min_gain_s: float = 0.0,
+    tolerance_s: float = 0.0,
+) -> PlanStep | None:
+    """Return a change as a step, unless it raises a harm or has an unacceptable cost.
+
+    A weighted harm of the sample may rise by ``tolerance_s`` a year.
+    """
+    if change.settings in search.history.disproven:
+        return None
+
+    sample = search.sample
+    before_s = sample.measure(evaluator.settings, sample.settings).sum(axis=0)
+    after_s = sample.measure(evaluator.add(change.settings), evaluator.settings).sum(axis=0)
+    for harm, old_s, new_s in zip(WEIGHTS_S, before_s, after_s, strict=True):
+        if new_s - old_s > tolerance_s and _rises_materially(harm, old_s, new_s):
+            return None
+
+    step = check_step(evaluator, change, search.findings)
+    gain_s = max(min_gain_s, float(before_s.sum() - after_s.sum()))
+    return None if find_veto(search.evaluator, step, gain_s) else step
+
+
+def _rises_materially(harm: Metric, before_s: float, after_s: float) -> bool:
+    """Return whether a weighted annual harm rises by enough to matter."""
+    margin = Margin(ANNUAL_SHARE, WEIGHTS_S[harm] * NEGLIGIBLE[harm])
+    return margin.is_exceeded(after_s - before_s, after_s)

@@ -1,0 +1,159 @@
+"""The costs of the steps: those that the final design has, and those that a later step removes.
+
+A *cost* is a `Regression`: a fault whose outcome a change makes worse.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+from typing import Final
+
+from sengu.experiments.advice.steps.step import PlanStep, PlanSteps, get_settings
+from sengu.experiments.assessment.differences.changes import is_reduced, worsened_harm
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.differences.regressions import Regression, find_regression
+from sengu.experiments.assessment.differences.screening import list_worse_faults
+from sengu.experiments.assessment.differences.variants import Scenario, Settings
+from sengu.experiments.outcomes.failure_modes import FailureMode
+from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.outcomes.placements import Placement
+from sengu.experiments.outcomes.rates import FaultRates
+from sengu.experiments.outcomes.survey import BATCH_SEEDS, FaultOutcome
+
+CLEAN_TRIALS: Final = 60
+"""After so many trials without a harm, its probability is below 5 % (the rule of three)."""
+
+
+def list_final_costs(
+    evaluator: FixEvaluator, settings: Settings, placements: Iterable[Placement]
+) -> list[Regression]:
+    """Return the single faults that are worse with some overrides than without; the worst first."""
+    costs: list[Regression] = []
+    for placement in placements:
+        costs += list_worse_faults(evaluator.trials, settings, (), placement)
+
+    by_fault: dict[FailureMode, Regression] = {}
+    for cost in sorted(costs, key=lambda cost: cost.priority):
+        by_fault.setdefault(cost.mode, cost)
+    return list(by_fault.values())
+
+
+def assign_final_costs(
+    evaluator: FixEvaluator, steps: PlanSteps, placements: Iterable[Placement]
+) -> PlanSteps:
+    """Check the design with all steps, and give each cost to the step from which on it appears."""
+    costs_by_index = defaultdict[int, list[Regression]](list)
+    for cost in list_final_costs(evaluator, get_settings(steps), placements):
+        costs_by_index[_find_origin(evaluator, steps, cost)].append(cost)
+
+    checked = []
+    for index, step in enumerate(steps):
+        costs = tuple(costs_by_index[index])
+        remedy = step.remedy._replace(regressions=costs, worst_cost=costs[0] if costs else None)
+        checked.append(step._replace(remedy=remedy, has_final_costs=True))
+    return tuple(checked)
+
+
+def _find_origin(evaluator: FixEvaluator, steps: PlanSteps, cost: Regression) -> int:
+    """Return the index of a step with which a cost appears, by bisection."""
+    needs_all_seeds = _is_intermittent(cost) or _is_brief_outage(cost)
+    seeds = evaluator.seeds if needs_all_seeds else evaluator.seeds[:1]
+
+    def has_cost(step: PlanStep) -> bool:
+        outcome = evaluator.trials.replay_one(
+            Scenario(step.settings, cost.placement), cost.mode, seeds
+        )
+        return outcome is not None and _appears_in(cost, outcome)
+
+    return bisect_left(steps, True, hi=len(steps) - 1, key=has_cost)
+
+
+def replay_cost(
+    evaluator: FixEvaluator, settings: Settings, cost: Regression
+) -> FaultOutcome | None:
+    """Simulate the fault of a cost with other overrides; None if they remove its target.
+
+    An intermittent cost is tried until it appears, at most `CLEAN_TRIALS` times.
+    """
+    scenario = Scenario(settings, cost.placement)
+    outcome = evaluator.trials.replay_one(scenario, cost.mode)
+    if outcome is None or not _is_intermittent(cost):
+        return outcome
+
+    while len(outcome.trials) < CLEAN_TRIALS and not _appears_in(cost, outcome):
+        unused_seeds = range(outcome.seeds.stop, outcome.first_seed + CLEAN_TRIALS)
+        batch = evaluator.trials.replay(scenario, [cost.mode], unused_seeds[:BATCH_SEEDS])[
+            cost.mode
+        ]
+        all_trials = outcome.trials + batch.trials
+        outcome = replace(batch, first_seed=outcome.first_seed, trials=all_trials)
+    return outcome
+
+
+def removes_cost(evaluator: FixEvaluator, settings: Settings, cost: Regression) -> bool:
+    """Return whether a design is valid with some overrides, and then does not have a cost."""
+    after = replay_cost(evaluator, settings, cost)
+    return after is not None and not _appears_in(cost, after)
+
+
+def replay_costs(
+    evaluator: FixEvaluator, step: PlanStep, settings: Settings, rates: FaultRates
+) -> Iterator[Regression]:
+    """Yield the costs of a step that the design with ``settings`` still has."""
+    for cost in step.remedy.regressions:
+        scenario = Scenario(settings, cost.placement)
+        if cost in step.remedy.main_costs:
+            after = replay_cost(evaluator, settings, cost)
+        else:
+            after = evaluator.trials.replay_one(scenario, cost.mode)
+        if after is None:
+            continue
+
+        design = evaluator.variants.require(scenario)
+        remaining = find_regression(cost.before, after, cost.placement, design, rates)
+        if remaining:
+            yield remaining
+
+
+def find_completion(
+    evaluator: FixEvaluator, steps: PlanSteps, index: int, cost: Regression | None
+) -> int:
+    """Return the number of the first step that removes a cost of the step at ``index``, or 0."""
+    if cost is None or _is_brief_outage(cost):
+        return 0
+    if not _is_removed(evaluator, steps[-1], cost):
+        return 0  # The final design still has it.
+
+    for number, later_step in enumerate(steps[index + 1 :], index + 2):
+        if _is_removed(evaluator, later_step, cost):
+            return number
+    return 0
+
+
+def _is_removed(evaluator: FixEvaluator, step: PlanStep, cost: Regression) -> bool:
+    after = replay_cost(evaluator, step.settings, cost)
+    if after is None or not fault_row(after).duration_of(cost.harm).is_brief:
+        return False
+    return is_reduced(cost.outcome, after, cost.harm) and not _appears_in(cost, after)
+
+
+def _is_brief_outage(cost: Regression) -> bool:
+    return cost.harm == "outage" and fault_row(cost.outcome).worst.is_brief
+
+
+def _is_intermittent(cost: Regression) -> bool:
+    """Return whether a cost appears in only some of its trials."""
+    if _is_brief_outage(cost):
+        return False  # It is judged by its median, not by single trials.
+
+    single_trials = (replace(cost.outcome, trials=(trial,)) for trial in cost.outcome.trials)
+    return not all(_appears_in(cost, outcome) for outcome in single_trials)
+
+
+def _appears_in(cost: Regression, outcome: FaultOutcome) -> bool:
+    if cost.harm == "lost redundancy":
+        return fault_row(outcome).requires_operator
+    return worsened_harm(cost.before, outcome) == cost.harm

@@ -1,0 +1,59 @@
+"""A change with its costs and its configuration lines. The package ``fixes`` searches for it."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+from sengu.experiments.assessment.differences.regressions import Regression, list_costs
+from sengu.experiments.config_files.base.instructions import Step, describe_risks
+
+if TYPE_CHECKING:
+    from sengu.experiments.assessment.differences.annual_effect import Objection
+    from sengu.models.base.system import ProposedChange
+
+
+class Remedy(NamedTuple):
+    """A change that was simulated against all single faults.
+
+    Attributes:
+        change: the instruction, and its ``--set`` arguments.
+        regressions: the faults that the change makes worse, the most serious first.
+        steps: the lines and commands that apply the change to the real programs.
+        objection: why the change is not worth making; empty if it is.
+        worst_cost: the single fault that gets worst.
+        added_hosts, added_sites: the further hosts and sites that it needs.
+    """
+
+    change: ProposedChange
+    regressions: tuple[Regression, ...] = ()
+    steps: tuple[Step, ...] = ()
+    objection: Objection = ""
+    worst_cost: Regression | None = None
+    added_hosts: int = 0
+    added_sites: int = 0
+
+    @property
+    def costs(self) -> tuple[str, ...]:
+        """Everything that gets worse, each as a clause."""
+        return list_costs(self.change, self.regressions)
+
+    @property
+    def main_costs(self) -> list[Regression]:
+        """The fault that gets worst, a newly serious loss of a host or site, a slower failover."""
+        costs = [self.worst_cost] if self.worst_cost else []
+
+        if not any(cost.mode.fault.is_loss for cost in costs):
+            serious_losses = [
+                cost for cost in self.regressions if cost.is_serious and cost.mode.fault.is_loss
+            ]
+            costs += serious_losses[:1]
+
+        if not any(cost.is_slower_failover for cost in costs):
+            slower_failovers = [cost for cost in self.regressions if cost.is_slower_failover]
+            costs += slower_failovers[:1]
+        return costs
+
+    @property
+    def warning(self) -> str:
+        """The warnings that must be printed with the change, as sentences."""
+        return describe_risks(self.steps)

@@ -1,1 +1,0 @@
-"""The single faults of one design: their trials, consequences and rates."""

@@ -1,0 +1,26 @@
+"""The faults that are compared after a failover."""
+
+import sengu
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.differences.screening import list_worse_faults
+from sengu.experiments.outcomes.placements import Placement, list_exposed_masters
+
+DESIGN = sengu.parse_design("""
+hosts: [h1, h2, h3, h4]
+mysql: {db: {master: h1, slaves: [h2, h3], gtid-mode: yes, read-only: yes}}
+orchestrator: {db: {hosts: [h4]}}
+applications: {web: {instances: [h2], stores: [db]}}
+""")
+FENCING = ("orchestrator.db.pre-failover-processes=power-off-old-master",)
+
+
+def test_only_a_master_that_shares_its_host_is_exposed():
+    """Every placement would repeat the faults of its master."""
+    assert list_exposed_masters(DESIGN.spec, Placement("db", "h2")) == {"mysql@h2"}
+    assert list_exposed_masters(DESIGN.spec, Placement("db", "h3")) == set()
+
+
+def test_fencing_a_crashed_master_can_take_down_the_application():
+    """The advice would omit that a crash of mysqld now stops the only web server."""
+    costs = list_worse_faults(FixEvaluator(DESIGN, map).trials, FENCING, (), Placement("db", "h2"))
+    assert "kill mysql@h2" in {cost.fault for cost in costs if cost.is_serious}
