@@ -1,6 +1,6 @@
 """The `sengu` command line: parses arguments, calls the public functions, prints their answers.
 
-Most commands are generated from questions (`api/question.py`). Each command imports its
+Most commands are generated from questions (`commands/base/question.py`). Each command imports its
 dependencies only when it runs, so ``--help`` never waits for pandas. A user error prints one line
 on stderr and exits with code 2. Exit code 1 means that the command ran and found a problem. Any
 other exception is a bug.
@@ -17,7 +17,6 @@ from typing import Annotated, Final
 
 import typer
 
-from sengu.experiments.api.question import FILES
 from sengu.experiments.cli import demo, design_commands, questions
 from sengu.experiments.cli.command_group import Command, CommandGroup
 from sengu.experiments.cli.errors import (
@@ -27,6 +26,7 @@ from sengu.experiments.cli.errors import (
     report_error,
     report_os_error,
 )
+from sengu.experiments.commands.base.question import FILES
 from sengu.experiments.simulation.recording.garbage import collect_between_runs
 from sengu.models.base.local_shell import expand_wildcards
 

@@ -42,7 +42,7 @@ def add_execution_options(command: Callable[..., None]) -> Callable[..., None]:
 
     def run_with_execution(*, on_error: str, chunk_runs: int | None, **options: Any) -> None:
         from sengu.experiments.api.arguments import read_choice
-        from sengu.experiments.api.planning import ADVANCED_OPTIONS
+        from sengu.experiments.commands.base.planning import ADVANCED_OPTIONS
         from sengu.experiments.study.execution import OnError
 
         policy = read_choice("on_error", on_error, get_args(OnError))
@@ -61,7 +61,7 @@ def add_engine_option(command: Callable[..., None]) -> Callable[..., None]:
 
     def run_with_engine(*, engine: str, **options: Any) -> None:
         from sengu.experiments.api.arguments import read_choice
-        from sengu.experiments.api.planning import ADVANCED_OPTIONS
+        from sengu.experiments.commands.base.planning import ADVANCED_OPTIONS
         from sengu.sim.engine import Engine
 
         name = read_choice("engine", engine, get_args(Engine))

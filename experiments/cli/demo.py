@@ -110,8 +110,12 @@ def demo(
     Example: `sengu demo`
     """
     from sengu.experiments.api.designs import parse_design
-    from sengu.experiments.api.planning import StudyRequest, build_study
-    from sengu.experiments.api.studies import build_execution, derive_exit_status, simulate_study
+    from sengu.experiments.commands.base.planning import StudyRequest, build_study
+    from sengu.experiments.commands.base.studies import (
+        build_execution,
+        derive_exit_status,
+        simulate_study,
+    )
     from sengu.experiments.commands.inject.question import inject
     from sengu.experiments.commands.run.answer import Results
     from sengu.experiments.study.claiming import claim_directory
@@ -159,7 +163,7 @@ def demo(
 
 def _require_own_files(out: Path) -> None:
     """Raise ArgumentError if the demo would replace a file that the user wrote or edited."""
-    from sengu.experiments.api.default_outputs import require_own_file
+    from sengu.experiments.commands.base.default_outputs import require_own_file
 
     advice = "move it, or choose another directory"
     for name, text in _DESIGNS.items():
@@ -196,7 +200,7 @@ def _estimate_in_order(study: Study, execution: Execution, out: Path) -> StudyRe
     All workers share one design at a time, so that the original does not wait for the fixed one.
     As in ``sengu FILE``, the fixed one is estimated at the original's absolute precision.
     """
-    from sengu.experiments.api.studies import finish_study
+    from sengu.experiments.commands.base.studies import finish_study
     from sengu.experiments.estimate.annual_study import read_levels
     from sengu.experiments.estimate.annual_tables import TableMaps, TableTask, estimate_study
     from sengu.experiments.estimate.context import StudyContext

@@ -12,17 +12,17 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from sengu.experiments.api.edited_file import (
-    edit_design,
-    format_full_design,
-    has_byte_order_mark,
-    relocate,
-)
 from sengu.experiments.cli import output
 from sengu.experiments.cli.completion import complete_design
 from sengu.experiments.cli.errors import UsageError
 from sengu.experiments.cli.options import Overrides, Profile, refuse_repeated_paths
 from sengu.experiments.cli.output import show_json, use_utf_8_if_redirected
+from sengu.experiments.commands.base.edited_file import (
+    edit_design,
+    format_full_design,
+    has_byte_order_mark,
+    relocate,
+)
 
 if TYPE_CHECKING:
     from sengu.experiments.spec.catalogue import Document

@@ -15,7 +15,7 @@ from contextlib import suppress
 from io import TextIOWrapper
 from typing import Any, Final, TextIO, cast
 
-from sengu.experiments.api.question import get_usage
+from sengu.experiments.commands.base.question import get_usage
 from sengu.experiments.display.terminal import print_to_stderr
 from sengu.models.base import local_shell
 from sengu.models.base.errors import SenguError

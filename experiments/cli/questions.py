@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, Annotated, Any, Final, get_args
 import typer
 
 from sengu.experiments.api.argument_types import Output, Role
-from sengu.experiments.api.question import Argument, FileOption, Question, ViewOption, get_usage
 from sengu.experiments.cli.advanced_options import add_engine_option, add_execution_options
 from sengu.experiments.cli.cache_option import add_cache_option
 from sengu.experiments.cli.completion import complete_design, complete_profile
@@ -39,6 +38,13 @@ from sengu.experiments.cli.output_files import report_cancelled_files, reserve_s
 from sengu.experiments.cli.reporting import print_note, stream_output
 from sengu.experiments.cli.scripts import add_script_option
 from sengu.experiments.cli.shared_options import REQUIRED_COMPANIONS, SHARED
+from sengu.experiments.commands.base.question import (
+    Argument,
+    FileOption,
+    Question,
+    ViewOption,
+    get_usage,
+)
 from sengu.experiments.commands.board.question import board
 from sengu.experiments.commands.check.question import check
 from sengu.experiments.commands.draft.question import design
@@ -167,8 +173,8 @@ def _build_command(question: Question) -> Callable[..., None]:
 
 def _load_design(files: list[str], config_options: Mapping[str, list[str]]) -> object:
     """Return the name of a design, or a design drafted from configuration files."""
-    from sengu.experiments.api.design_input import DesignInput
     from sengu.experiments.api.designs import Design, draft_document
+    from sengu.experiments.commands.base.design_input import DesignInput
     from sengu.experiments.spec.draft_location import suggest_directory
 
     argv = [*files]
@@ -285,7 +291,7 @@ def _check_file_option(file: FileOption, inputs: Any) -> None:
     """Raise UsageError if a file option does not apply to these inputs."""
     if file.of_files:
         from sengu.experiments.api.arguments import as_list
-        from sengu.experiments.api.design_input import is_design
+        from sengu.experiments.commands.base.design_input import is_design
 
         sources = as_list(inputs)
         if not Path(sources[0]).is_dir() and is_design(sources):
@@ -301,7 +307,7 @@ def _list_own_outputs(question: Question, values: Mapping[str, Any]) -> list[Pat
 
 
 def _guard_files(outputs: Mapping[FileOption, Path]) -> AbstractContextManager[None]:
-    from sengu.experiments.api.outputs import guard_outputs
+    from sengu.experiments.commands.base.outputs import guard_outputs
 
     return guard_outputs([(file.name, path, file.kind) for file, path in outputs.items()])
 

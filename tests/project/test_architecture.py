@@ -4,8 +4,8 @@ import re
 from importlib import import_module
 
 import sengu
-from sengu.experiments.api.question import Question
 from sengu.experiments.cli.questions import QUESTIONS
+from sengu.experiments.commands.base.question import Question
 from sengu.experiments.simulation.world.kinds import CLUSTERS, FRONTS, MANAGERS, STORES
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Price
-from sengu.experiments.api.question import question
+from sengu.experiments.commands.base.question import question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
@@ -53,7 +53,7 @@ def board(
 
     Raises SpecError if the design cannot be read, and ValueError if another argument is invalid.
     """
-    from sengu.experiments.api.prices import read_prices
+    from sengu.experiments.commands.base.prices import read_prices
     from sengu.experiments.commands.board.server import open_board, serve
 
     prices = read_prices(host_costs, minute_costs)

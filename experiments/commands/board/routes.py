@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING, Any, Final
 from sengu.experiments.advice.advise import plan_changes
 from sengu.experiments.advice.plan import Plan
 from sengu.experiments.api.designs import Design, Profile
-from sengu.experiments.api.prices import read_prices
 from sengu.experiments.assessment.assess import DesignAssessment, assess_design
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.findings.finding import SHOWN
+from sengu.experiments.commands.base.prices import read_prices
 from sengu.experiments.commands.board.edits import apply_edit
 from sengu.experiments.commands.board.playback import record_playback
 from sengu.experiments.commands.board.steps import serialise_plan

@@ -23,8 +23,8 @@ from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import parse_qs, urlsplit
 
 from sengu.experiments.api.arguments import ArgumentError, read_integer
-from sengu.experiments.api.design_input import DesignInput
 from sengu.experiments.api.designs import Design, Profile
+from sengu.experiments.commands.base.design_input import DesignInput
 from sengu.experiments.commands.board.answer import Board
 from sengu.experiments.commands.board.routes import ROUTES, Route
 from sengu.experiments.commands.board.simulator import OutdatedError
@@ -40,7 +40,7 @@ from sengu.sim.process_lock import PROCESS_LOCK, suspend_lock
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
-    from sengu.experiments.api.prices import Prices
+    from sengu.experiments.commands.base.prices import Prices
 
 LOOPBACK: Final = "127.0.0.1"
 NEW_FILE: Final = Path("my-design.yaml")

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.designs import Design, Profile, parse_design
-from sengu.experiments.api.prices import NO_PRICES, Prices
+from sengu.experiments.commands.base.prices import NO_PRICES, Prices
 from sengu.experiments.commands.board.simulator import Simulator
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.spec.site_kinds import KINDS, infer_site_kind

@@ -36,7 +36,7 @@ from sengu.experiments.text.estimates.assumed_rates import (
 from sengu.sim.clock import parse_duration, to_seconds
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.prices import Prices
+    from sengu.experiments.commands.base.prices import Prices
     from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec

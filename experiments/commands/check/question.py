@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.question import ViewOption, question
+from sengu.experiments.commands.base.question import ViewOption, question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.question import question
+from sengu.experiments.commands.base.question import question
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.draft.answer import Drafted

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output, Share
-from sengu.experiments.api.question import FileOption, ViewOption, question
+from sengu.experiments.commands.base.question import FileOption, ViewOption, question
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.incidents.answer import Incidents
@@ -61,7 +61,7 @@ def incidents(
     Raises IncidentError if there is no finished study, or a name does not occur in it.
     """
     from sengu.experiments.api.arguments import read_duration, read_integer
-    from sengu.experiments.api.studies import provide_tables
+    from sengu.experiments.commands.base.studies import provide_tables
     from sengu.experiments.commands.incidents.answer import Incidents
     from sengu.experiments.commands.incidents.listing import find_worst_incidents
     from sengu.sim.clock import to_seconds
@@ -112,7 +112,7 @@ def replay(directory: Path | str, identity: str) -> Replay:
     occurs at that time any more. If the replay differs from the stored incident, the replay is
     reported, and `Replay.difference` describes the difference.
     """
-    from sengu.experiments.api.studies import provide_tables
+    from sengu.experiments.commands.base.studies import provide_tables
     from sengu.experiments.commands.incidents.replaying import replay_incident
 
     with provide_tables(directory) as tables:
@@ -150,7 +150,7 @@ def shrink(
     fraction is invalid. Raises NotReproduced as :func:`replay` does, and also if all recorded
     faults together do not cause the incident.
     """
-    from sengu.experiments.api.studies import provide_tables
+    from sengu.experiments.commands.base.studies import provide_tables
     from sengu.experiments.commands.incidents.shrinking import shrink_incident
 
     with provide_tables(directory) as tables:

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output
-from sengu.experiments.api.question import FileOption, ViewOption, question
+from sengu.experiments.commands.base.question import FileOption, ViewOption, question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike

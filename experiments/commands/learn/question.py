@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.question import question
+from sengu.experiments.commands.base.question import question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, Pairs, ProfileLike, RecordsLike

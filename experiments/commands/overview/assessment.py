@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.designs import Design, Profile
-from sengu.experiments.api.saving import list_saved_settings
 from sengu.experiments.assessment.differences.violations import list_violations
+from sengu.experiments.commands.base.saving import list_saved_settings
 from sengu.experiments.commands.overview.estimate import estimate_quietly
 from sengu.experiments.commands.overview.export import (
     export_error,

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output, Share
-from sengu.experiments.api.question import question
+from sengu.experiments.commands.base.question import question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
@@ -102,7 +102,7 @@ def assess(
     Raises SpecError for an invalid design, and ValueError for any other invalid argument.
     """
     from sengu.experiments.api.arguments import as_list
-    from sengu.experiments.api.design_input import DesignInput
+    from sengu.experiments.commands.base.design_input import DesignInput
     from sengu.experiments.commands.overview.simulation import FirstLook
 
     loaded = DesignInput.of(as_list(design), sites, versions, (), clients, places=places).design

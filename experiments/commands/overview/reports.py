@@ -7,10 +7,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.planning import StudyRequest, build_study, describe_unmodelled
-from sengu.experiments.api.saving import format_command
 from sengu.experiments.assessment.findings.finding import SHOWN
 from sengu.experiments.assessment.findings.harm_coverage import measure_coverage
+from sengu.experiments.commands.base.planning import StudyRequest, build_study, describe_unmodelled
+from sengu.experiments.commands.base.saving import format_command
 from sengu.experiments.commands.overview import brief_remarks
 from sengu.experiments.commands.overview.brief_chain import format_chain
 from sengu.experiments.commands.overview.violations import format_headlines

@@ -13,15 +13,15 @@ from sengu.experiments.advice.advise import add_details, plan_changes
 from sengu.experiments.advice.plan import SEARCH_STAGES, Plan
 from sengu.experiments.api.answer import ExitStatus
 from sengu.experiments.api.arguments import read_workers, report_write_errors
-from sengu.experiments.api.cache_keys import describe_arguments
-from sengu.experiments.api.edited_file import save_design
-from sengu.experiments.api.profile_choice import choose_profile
-from sengu.experiments.api.saving import choose_file, list_saved_settings
 from sengu.experiments.assessment.assess import DesignAssessment, assess_design
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.cache.codec import Decoder, Uncacheable
 from sengu.experiments.cache.memoize import Shelf
 from sengu.experiments.cache.session import find_session
+from sengu.experiments.commands.base.cache_keys import describe_arguments
+from sengu.experiments.commands.base.edited_file import save_design
+from sengu.experiments.commands.base.profile_choice import choose_profile
+from sengu.experiments.commands.base.saving import choose_file, list_saved_settings
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
 from sengu.experiments.commands.faults.search.preview import preview
 from sengu.experiments.commands.overview.assessment import Assessment
@@ -122,7 +122,7 @@ class FirstLook:
         ``violations`` are the warnings and notices of the design that are not printed yet.
         ``can_save`` says whether the same command would accept ``--save``.
         """
-        from sengu.experiments.api.planning import StudyRequest, build_study
+        from sengu.experiments.commands.base.planning import StudyRequest, build_study
         from sengu.experiments.estimate.frequent_faults import describe_frequent_faults
 
         refuse_large_design(self._design.name, self._design.spec)

@@ -10,8 +10,8 @@ from typing import Final
 
 from sengu.experiments.api.arguments import ArgumentError, as_list, read_choice, read_integer
 from sengu.experiments.api.configs import check_configs
-from sengu.experiments.api.design_input import DesignInput
 from sengu.experiments.api.designs import Design
+from sengu.experiments.commands.base.design_input import DesignInput
 from sengu.experiments.commands.plan.answer import Plan, PlanNotes
 from sengu.experiments.commands.plan.command_rewriter import CommandRewriter
 from sengu.experiments.commands.plan.host_directories import (

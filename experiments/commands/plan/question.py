@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.question import FileOption, question
+from sengu.experiments.commands.base.question import FileOption, question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike
@@ -57,7 +57,7 @@ def plan(
     Raises SpecError for an unreadable file or an invalid design, and ValueError for any other
     invalid argument.
     """
-    from sengu.experiments.api.design_input import DesignInput
+    from sengu.experiments.commands.base.design_input import DesignInput
     from sengu.experiments.commands.plan.host_directories import find_host_directories, list_paths
     from sengu.experiments.commands.plan.planning import build_plan
 

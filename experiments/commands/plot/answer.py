@@ -7,7 +7,7 @@ from pathlib import Path
 
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.arguments import ArgumentError, report_write_errors
-from sengu.experiments.api.studies import add_outages, open_years
+from sengu.experiments.commands.base.studies import add_outages, open_years
 from sengu.experiments.commands.run.figure_options import check_options
 from sengu.experiments.commands.run.figures import KINDS, OF_CHOICES, OF_WHOLE_YEARS, draw_figure
 from sengu.experiments.display.progress import print_status_once

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output
 from sengu.experiments.api.arguments import read_integer, read_threshold_override
-from sengu.experiments.api.question import question
+from sengu.experiments.commands.base.question import question
 from sengu.experiments.figures.plot_options import PlotOptions
 
 if TYPE_CHECKING:
@@ -94,7 +94,7 @@ def plot(
         xlabel: replace the label of the x-axis.
         ylabel: replace the heading above a panel, once for each panel.
     """
-    from sengu.experiments.api.default_outputs import choose_output
+    from sengu.experiments.commands.base.default_outputs import choose_output
     from sengu.experiments.commands.plot.answer import plot_study
 
     choice = PlotOptions(

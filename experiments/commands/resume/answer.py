@@ -13,7 +13,7 @@ from sengu.experiments.api.arguments import (
     expose_to_python,
 )
 from sengu.experiments.api.designs import load_scripts
-from sengu.experiments.api.studies import (
+from sengu.experiments.commands.base.studies import (
     awaits_model,
     begin_model_study,
     complete_context,

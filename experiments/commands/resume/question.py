@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Share
-from sengu.experiments.api.question import ViewOption, question
+from sengu.experiments.commands.base.question import ViewOption, question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import Script
@@ -53,7 +53,7 @@ def resume(
     """
     from sengu.experiments.api.arguments import read_threshold_override
     from sengu.experiments.api.designs import load_scripts
-    from sengu.experiments.api.studies import build_execution
+    from sengu.experiments.commands.base.studies import build_execution
     from sengu.experiments.commands.resume.answer import resume_results
     from sengu.experiments.commands.run.promises import read_slo
     from sengu.models.script.code import use_code

@@ -19,7 +19,7 @@ from sengu.experiments.results.wording import formatter_for
 from sengu.experiments.text.estimates.year_table import read_year
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.prices import Prices
+    from sengu.experiments.commands.base.prices import Prices
     from sengu.experiments.commands.review.review import Review
     from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.results.formatting import Formatter

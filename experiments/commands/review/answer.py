@@ -7,8 +7,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.answer import Answer
-from sengu.experiments.api.default_outputs import choose_output
-from sengu.experiments.api.studies import derive_exit_status
+from sengu.experiments.commands.base.default_outputs import choose_output
+from sengu.experiments.commands.base.studies import derive_exit_status
 from sengu.experiments.commands.review.appendix import render_images
 from sengu.experiments.commands.review.page import render_page
 from sengu.experiments.commands.review.review import Review, add_changes

@@ -10,7 +10,7 @@ from string import ascii_uppercase
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.designs import describe_assumptions
-from sengu.experiments.api.saving import format_command
+from sengu.experiments.commands.base.saving import format_command
 from sengu.experiments.commands.review import (
     appendix,
     assumptions,

@@ -11,14 +11,14 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
 from sengu.experiments.api.arguments import ArgumentError, as_list, read_integer
 from sengu.experiments.api.designs import Design
-from sengu.experiments.api.planning import (
+from sengu.experiments.commands.base.planning import (
     MAX_YEARS_TO_DECIDE,
     StudyRequest,
     build_study,
     read_variations,
 )
-from sengu.experiments.api.prices import NO_PRICES, Prices
-from sengu.experiments.api.profile_choice import choose_profile_name
+from sengu.experiments.commands.base.prices import NO_PRICES, Prices
+from sengu.experiments.commands.base.profile_choice import choose_profile_name
 from sengu.experiments.commands.run.promises import SloRequest
 from sengu.experiments.display.progress import Notes
 from sengu.experiments.estimate.analysis.promise import AT_MOST

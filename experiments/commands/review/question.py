@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final, ParamSpec
 
 from sengu.experiments.api.argument_types import DefaultIncidents, Output, Price, Share
-from sengu.experiments.api.question import question
+from sengu.experiments.commands.base.question import question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
@@ -94,10 +94,10 @@ def review(
         minute_costs: the cost of a minute of downtime.
         no_fixes: skip the search for changes, which takes most of the time.
     """
-    from sengu.experiments.api.default_outputs import choose_output
-    from sengu.experiments.api.planning import StudyRequest
-    from sengu.experiments.api.prices import read_prices
-    from sengu.experiments.api.studies import build_execution
+    from sengu.experiments.commands.base.default_outputs import choose_output
+    from sengu.experiments.commands.base.planning import StudyRequest
+    from sengu.experiments.commands.base.prices import read_prices
+    from sengu.experiments.commands.base.studies import build_execution
     from sengu.experiments.commands.review.answer import DEFAULT_PAGE, write_page
     from sengu.experiments.commands.review.plan import plan_page
     from sengu.experiments.commands.review.review import run_review

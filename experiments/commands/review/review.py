@@ -14,13 +14,13 @@ from sengu.experiments.advice.advise import add_details, plan_changes
 from sengu.experiments.advice.plan import Plan
 from sengu.experiments.advice.search.confirmation import estimate_effect
 from sengu.experiments.api.designs import Design, get_display_title
-from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.assessment.assess import assess_design, assess_faults
 from sengu.experiments.assessment.differences.added_targets import extend_profile
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.findings.finding import SHOWN, Finding
 from sengu.experiments.assessment.verdict.survival import Survival
 from sengu.experiments.assessment.verdict.verdict import DesignVerdict
+from sengu.experiments.commands.base.studies import simulate_study
 from sengu.experiments.commands.compare.single_faults import read_losses
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.faults.search.preview import Preview, preview

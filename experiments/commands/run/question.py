@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output, Share
-from sengu.experiments.api.question import FileOption, ViewOption, question
+from sengu.experiments.commands.base.question import FileOption, ViewOption, question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
@@ -71,8 +71,8 @@ def run(
 
     Raises SpecError for an invalid file, ValueError for another invalid argument, or StudyError.
     """
-    from sengu.experiments.api.planning import StudyRequest
-    from sengu.experiments.api.studies import build_execution
+    from sengu.experiments.commands.base.planning import StudyRequest
+    from sengu.experiments.commands.base.studies import build_execution
     from sengu.experiments.commands.run.answer import run_designs
     from sengu.experiments.commands.run.promises import read_slo
 
@@ -141,9 +141,9 @@ def compare(
     """
     from sengu.experiments.api.arguments import ArgumentError, as_list
     from sengu.experiments.api.designs import Design
-    from sengu.experiments.api.planning import StudyRequest
-    from sengu.experiments.api.profile_choice import choose_profile_name
-    from sengu.experiments.api.studies import build_execution, simulate_designs
+    from sengu.experiments.commands.base.planning import StudyRequest
+    from sengu.experiments.commands.base.profile_choice import choose_profile_name
+    from sengu.experiments.commands.base.studies import build_execution, simulate_designs
     from sengu.experiments.commands.compare.single_faults import FaultContrast
     from sengu.experiments.commands.run.answer import Comparison
     from sengu.experiments.spec.catalogue import split_overrides

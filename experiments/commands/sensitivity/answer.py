@@ -18,8 +18,12 @@ from sengu.experiments.api.arguments import (
     read_choice,
     read_integer,
 )
-from sengu.experiments.api.planning import StudyRequest, build_varied_study, read_variations
-from sengu.experiments.api.studies import simulate_study
+from sengu.experiments.commands.base.planning import (
+    StudyRequest,
+    build_varied_study,
+    read_variations,
+)
+from sengu.experiments.commands.base.studies import simulate_study
 from sengu.experiments.commands.run.answer import Results, guess_profile
 from sengu.experiments.display.progress import Notes
 from sengu.experiments.display.rendering import format_notes

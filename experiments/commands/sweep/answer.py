@@ -9,8 +9,12 @@ from typing import TYPE_CHECKING
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
 from sengu.experiments.api.arguments import ArgumentError, attribute_errors_to
 from sengu.experiments.api.designs import Design, Profile, caption_design
-from sengu.experiments.api.planning import StudyRequest, build_varied_study, read_variations
-from sengu.experiments.api.studies import simulate_study
+from sengu.experiments.commands.base.planning import (
+    StudyRequest,
+    build_varied_study,
+    read_variations,
+)
+from sengu.experiments.commands.base.studies import simulate_study
 from sengu.experiments.commands.compare.headline import format_statement
 from sengu.experiments.commands.run.answer import Results, guess_profile
 from sengu.experiments.commands.run.metric_names import (

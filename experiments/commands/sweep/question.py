@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output, Share
-from sengu.experiments.api.question import FileOption, ViewOption, question
+from sengu.experiments.commands.base.question import FileOption, ViewOption, question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
@@ -68,8 +68,8 @@ def sweep(
         years: see :func:`run` for this and the remaining arguments, and for the errors.
     """
     from sengu.experiments.api.arguments import ArgumentError
-    from sengu.experiments.api.planning import StudyRequest
-    from sengu.experiments.api.studies import build_execution
+    from sengu.experiments.commands.base.planning import StudyRequest
+    from sengu.experiments.commands.base.studies import build_execution
     from sengu.experiments.commands.sweep.answer import run_sweep
 
     if not vary and isinstance(profile, Mapping):

@@ -19,9 +19,9 @@ from sengu.experiments.api.arguments import (
     read_workers,
 )
 from sengu.experiments.api.configs import check_design
-from sengu.experiments.api.design_input import DesignInput
 from sengu.experiments.api.designs import Design, Profile
-from sengu.experiments.api.planning import read_variations
+from sengu.experiments.commands.base.design_input import DesignInput
+from sengu.experiments.commands.base.planning import read_variations
 from sengu.experiments.commands.tune.choices import (
     BEST,
     CURRENT,

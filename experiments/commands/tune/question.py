@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output
-from sengu.experiments.api.question import FileOption, question
+from sengu.experiments.commands.base.question import FileOption, question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
@@ -77,8 +77,11 @@ def tune(
     Raises SpecError for an unreadable file or an invalid design, and ValueError for any other
     invalid argument.
     """
-    from sengu.experiments.api.design_input import DesignInput
-    from sengu.experiments.api.profile_choice import choose_profile, report_guessed_profile
+    from sengu.experiments.commands.base.design_input import DesignInput
+    from sengu.experiments.commands.base.profile_choice import (
+        choose_profile,
+        report_guessed_profile,
+    )
     from sengu.experiments.commands.tune.answer import tune_timeouts
     from sengu.experiments.spec.catalogue import split_overrides
 

@@ -6,9 +6,9 @@ import pytest
 
 import sengu
 from sengu.experiments.advice import cached_plan, plan
-from sengu.experiments.api.cache_keys import describe_arguments
 from sengu.experiments.cache.keys import hash_value
 from sengu.experiments.cli import main
+from sengu.experiments.commands.base.cache_keys import describe_arguments
 from sengu.experiments.commands.overview import simulation
 from sengu.experiments.estimate.annual import estimator
 from sengu.experiments.estimate.annual.estimator import FULL

@@ -14,8 +14,8 @@ from urllib.request import ProxyHandler, build_opener
 import pytest
 import typer
 
-from sengu.experiments.api.question import FILES
 from sengu.experiments.cli import application, main
+from sengu.experiments.commands.base.question import FILES
 from tests.support.paths import CONFIGURATIONS
 
 pytestmark = pytest.mark.quick

@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.api.edited_file import save_design
 from sengu.experiments.cli import main
+from sengu.experiments.commands.base.edited_file import save_design
 from sengu.experiments.commands.overview.files import write_draft
 from sengu.experiments.config_files.inputs.file_set import read_files
 from sengu.experiments.results.atomic_write import atomic_write

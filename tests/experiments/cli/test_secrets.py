@@ -11,9 +11,9 @@ import pyarrow.parquet as pq
 import pytest
 
 from sengu.experiments.api.configs import read_deployment
-from sengu.experiments.api.prices import NO_PRICES
 from sengu.experiments.cli import main
 from sengu.experiments.cli.errors import report_bug
+from sengu.experiments.commands.base.prices import NO_PRICES
 from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.server import open_board
 from sengu.experiments.commands.board.simulator import Simulator

@@ -12,8 +12,8 @@ from xml.etree import ElementTree
 import pytest
 
 import sengu
-from sengu.experiments.api import studies
 from sengu.experiments.cli import main
+from sengu.experiments.commands.base import studies
 from sengu.experiments.display.progress import Progress
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.annual import estimator

@@ -9,8 +9,8 @@ from functools import partial
 import pytest
 
 import sengu
-from sengu.experiments.api import studies
-from sengu.experiments.api.planning import StudyRequest, build_varied_study
+from sengu.experiments.commands.base import studies
+from sengu.experiments.commands.base.planning import StudyRequest, build_varied_study
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate import annual_tables
 from sengu.experiments.estimate.annual import estimator

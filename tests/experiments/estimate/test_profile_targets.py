@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import sengu
-from sengu.experiments.api.planning import StudyRequest, build_study
+from sengu.experiments.commands.base.planning import StudyRequest, build_study
 from sengu.experiments.estimate.profile_targets import fit_profile
 
 

@@ -10,8 +10,8 @@ import numpy as np
 import pytest
 
 import sengu
-from sengu.experiments.api.planning import StudyRequest
 from sengu.experiments.cli import main
+from sengu.experiments.commands.base.planning import StudyRequest
 from sengu.experiments.commands.review.plan import plan_page
 from sengu.experiments.estimate.analysis.paired_comparison import rankings
 from sengu.experiments.results.formatting import format_minutes

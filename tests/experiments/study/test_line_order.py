@@ -5,7 +5,7 @@ from functools import partial
 import pytest
 
 import sengu
-from sengu.experiments.api.planning import StudyRequest, build_varied_study
+from sengu.experiments.commands.base.planning import StudyRequest, build_varied_study
 from sengu.experiments.commands.review.differences import list_differences
 from sengu.experiments.estimate import annual_tables
 from sengu.experiments.estimate.annual import estimator

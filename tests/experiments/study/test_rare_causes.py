@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 
 import sengu
-from sengu.experiments.api.planning import (
+from sengu.experiments.commands.base.planning import (
     StudyRequest,
     build_study,
 )

@@ -11,8 +11,8 @@ import pytest
 from pandas.testing import assert_frame_equal
 
 import sengu
-from sengu.experiments.api import studies
 from sengu.experiments.cli import main
+from sengu.experiments.commands.base import studies
 from sengu.experiments.commands.sweep.tables import choose_columns
 from sengu.experiments.estimate import annual_tables
 from sengu.experiments.estimate.annual import estimator

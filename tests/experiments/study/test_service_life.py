@@ -8,7 +8,7 @@ import pandas as pd
 import pytest
 
 import sengu
-from sengu.experiments.api.planning import ADVANCED_OPTIONS, AdvancedOptions
+from sengu.experiments.commands.base.planning import ADVANCED_OPTIONS, AdvancedOptions
 from sengu.experiments.results.statistics.clustering import design_effect
 from sengu.experiments.study.spec_json import FORMAT, migrate
 

@@ -16,8 +16,8 @@ from pathlib import Path
 import pandas as pd
 import pytest
 
-from sengu.experiments.api.studies import finish_study
 from sengu.experiments.cli import main
+from sengu.experiments.commands.base.studies import finish_study
 from sengu.experiments.errors import StudyRefused
 from sengu.experiments.results.parquet import read_tables
 from sengu.experiments.results.schema import TABLES, ResultsError

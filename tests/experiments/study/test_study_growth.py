@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from sengu.experiments.api.studies import finish_study
 from sengu.experiments.cli import main
+from sengu.experiments.commands.base.studies import finish_study
 from sengu.experiments.errors import StudyRefused
 from sengu.experiments.study import execution
 from sengu.experiments.study.decision import Decision

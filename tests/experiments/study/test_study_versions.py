@@ -15,8 +15,8 @@ import pytest
 
 import sengu
 from sengu.experiments import version
-from sengu.experiments.api.studies import finish_study
 from sengu.experiments.cli import main
+from sengu.experiments.commands.base.studies import finish_study
 from sengu.experiments.errors import StudyRefused
 from sengu.experiments.results import parquet
 from sengu.experiments.results.parquet import read_columns, read_tables

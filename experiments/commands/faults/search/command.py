@@ -16,10 +16,10 @@ from sengu.experiments.api.arguments import (
     read_workers,
 )
 from sengu.experiments.api.designs import Design
-from sengu.experiments.api.profile_choice import choose_profile
 from sengu.experiments.assessment.causes.attribution import verify_options
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario
+from sengu.experiments.commands.base.profile_choice import choose_profile
 from sengu.experiments.commands.faults.search.answer import (
     ChainFinding,
     FaultChains,

@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 
 import sengu
-from sengu.experiments.api.prices import NO_PRICES
+from sengu.experiments.commands.base.prices import NO_PRICES
 from sengu.experiments.commands.board.edits import apply_edit
 from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.server import LOOPBACK, Server, open_board

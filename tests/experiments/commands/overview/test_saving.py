@@ -11,11 +11,11 @@ import sengu
 from sengu.experiments.advice.advise import plan_changes
 from sengu.experiments.advice.plan import Plan
 from sengu.experiments.advice.steps.step import PlanStep
-from sengu.experiments.api.edited_file import save_design
-from sengu.experiments.api.profile_choice import choose_profile
-from sengu.experiments.api.saving import choose_file, list_saved_settings
 from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.cli import main
+from sengu.experiments.commands.base.edited_file import save_design
+from sengu.experiments.commands.base.profile_choice import choose_profile
+from sengu.experiments.commands.base.saving import choose_file, list_saved_settings
 from sengu.experiments.commands.overview import simulation
 from tests.support.few_trials import one_trial_each
 

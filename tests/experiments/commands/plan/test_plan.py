@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.api.design_input import DesignInput
 from sengu.experiments.cli import main
+from sengu.experiments.commands.base.design_input import DesignInput
 from sengu.experiments.commands.plan.command_rewriter import CommandRewriter
 from sengu.experiments.commands.plan.runbook import list_health_checks
 from sengu.experiments.simulation.world.host_work import upgrade_commands

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.api.design_input import DesignInput
+from sengu.experiments.commands.base.design_input import DesignInput
 from sengu.experiments.commands.plan.answer import Plan
 from sengu.experiments.commands.plan.command_rewriter import CommandRewriter
 from sengu.experiments.commands.plan.host_directories import find_host_directories, is_red_hat

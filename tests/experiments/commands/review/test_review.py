@@ -6,7 +6,7 @@ import pytest
 
 import sengu
 from sengu.experiments.api.designs import parse_design
-from sengu.experiments.api.planning import StudyRequest
+from sengu.experiments.commands.base.planning import StudyRequest
 from sengu.experiments.commands.review.assumptions import (
     list_profile_entries,
     main_cause,

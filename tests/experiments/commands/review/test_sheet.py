@@ -12,10 +12,10 @@ from markupsafe import Markup
 import sengu
 from sengu.experiments.advice.effects.credit import Credit
 from sengu.experiments.advice.plan import Plan
-from sengu.experiments.api.planning import StudyRequest
-from sengu.experiments.api.prices import Prices
-from sengu.experiments.api.studies import build_execution
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
+from sengu.experiments.commands.base.planning import StudyRequest
+from sengu.experiments.commands.base.prices import Prices
+from sengu.experiments.commands.base.studies import build_execution
 from sengu.experiments.commands.review import review as review_module
 from sengu.experiments.commands.review.gains import select_milestones
 from sengu.experiments.commands.review.page import render_page

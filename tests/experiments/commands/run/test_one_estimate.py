@@ -13,9 +13,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import sengu
-from sengu.experiments.api import studies
-from sengu.experiments.api.profile_choice import choose_profile_name
 from sengu.experiments.cli import main
+from sengu.experiments.commands.base import studies
+from sengu.experiments.commands.base.profile_choice import choose_profile_name
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import DOWNTIME, HARM

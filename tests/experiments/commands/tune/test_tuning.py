@@ -7,7 +7,7 @@ import re
 import pytest
 
 import sengu
-from sengu.experiments.api.design_input import DesignInput
+from sengu.experiments.commands.base.design_input import DesignInput
 from sengu.experiments.commands.tune.answer import _DesignBuilder, _select_timeouts
 from sengu.experiments.commands.tune.measuring import Measured
 from sengu.experiments.commands.tune.search import TuningGoal

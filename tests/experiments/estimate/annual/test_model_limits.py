@@ -5,7 +5,7 @@ import shlex
 import pytest
 
 import sengu
-from sengu.experiments.api.planning import StudyRequest, build_study, build_varied_study
+from sengu.experiments.commands.base.planning import StudyRequest, build_study, build_varied_study
 from sengu.experiments.estimate.analysis.model_limits import (
     describe_wide_risk,
 )

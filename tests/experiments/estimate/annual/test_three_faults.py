@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 import sengu
-from sengu.experiments.api.planning import StudyRequest, build_study
+from sengu.experiments.commands.base.planning import StudyRequest, build_study
 from sengu.experiments.estimate.analysis.annual_slo import estimate_slo
 from sengu.experiments.estimate.annual import estimator
 from sengu.experiments.estimate.annual.integration import Integration

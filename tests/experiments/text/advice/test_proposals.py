@@ -9,7 +9,6 @@ from sengu.experiments.advice.plan import Plan
 from sengu.experiments.advice.search.recipe import build_recipe
 from sengu.experiments.advice.steps.step import PlanStep
 from sengu.experiments.api.designs import Design, parse_design
-from sengu.experiments.api.saving import format_command
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.remedy import Remedy
@@ -17,6 +16,7 @@ from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.assessment.differences.violations import count_violations
 from sengu.experiments.assessment.findings.finding_builder import build_finding
 from sengu.experiments.cli import main
+from sengu.experiments.commands.base.saving import format_command
 from sengu.experiments.config_files.base.instructions import Step, warn
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.text.advice.proposals import Proposal, describe_steps

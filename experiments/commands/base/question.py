@@ -208,7 +208,7 @@ class Question(NamedTuple):
     def ask(self, *args: Any, **kwargs: Any) -> Any:
         """Call the function under the process lock and the overwrite guard."""
         from sengu.experiments.api.arguments import ArgumentTypeError, as_list
-        from sengu.experiments.api.outputs import guard_outputs
+        from sengu.experiments.commands.base.outputs import guard_outputs
         from sengu.models.base.overwrite_guard import protect_input
         from sengu.sim.process_lock import PROCESS_LOCK
 

@@ -1,0 +1,12 @@
+"""What all commands share.
+
+question.py         the decorator that makes a function both public and a command
+design_input.py     the input of a command: a design or configuration files
+profile_choice.py   the profile of a command that was given none
+prices.py           the cost of a host and of a minute of downtime
+planning.py         builds a study from arguments; studies.py runs, resumes or extends it
+cache_keys.py       the cache keys of whole answers
+outputs.py          output files and directories, and the overwrite guard
+default_outputs.py  protects the files whose names the user did not choose
+edited_file.py      a user's design file with some edits; saving.py: with all steps
+"""
