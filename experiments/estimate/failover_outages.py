@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.estimate.decisions.materiality import LARGE_S, NOTABLE_S, judge_trials
 from sengu.experiments.estimate.swept_parts import find_first_hosts, find_swept_stores
+from sengu.experiments.results.margins import LARGE_S, NOTABLE_S, judge_trials
 from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.results.statistics.quantiles import quantile
 from sengu.experiments.simulation.trials.slow_failovers import (

@@ -8,7 +8,9 @@ from enum import Enum
 from statistics import median
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.estimate.decisions.materiality import (
+from sengu.experiments.outcomes.consequences import LASTING_RETURNS, LONG_S
+from sengu.experiments.outcomes.fault_row import ALL_USERS
+from sengu.experiments.results.margins import (
     LARGE_S,
     LARGE_WRITES,
     NOTABLE_S,
@@ -16,8 +18,6 @@ from sengu.experiments.estimate.decisions.materiality import (
     SERIOUS_WRITES,
     judge_trials,
 )
-from sengu.experiments.outcomes.consequences import LASTING_RETURNS, LONG_S
-from sengu.experiments.outcomes.fault_row import ALL_USERS
 from sengu.experiments.results.metrics import WRITES_LOST
 from sengu.experiments.results.statistics.rates import proportion
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S

@@ -6,8 +6,9 @@ parquet               the tables on disk
 aftermath             gives the late effects of a fault to that fault, when reading
 sample, outages       per-run data of one design, reduced to what a summary needs
 metrics               every metric, with its column, names, labels and unit
+margins               the differences that matter
 estimates             the estimator of each metric of a summary
-summary               all estimates for a design; summary_table formats them
+summary               all estimates for a design
 downtime_breakdown    downtime by stage of the outage and by cause
 formatting            durations, rates and rounded numbers
 estimate_text         an estimate as text, with "rough" and "none seen"

@@ -1,4 +1,4 @@
-"""The type of the map that spreads simulations over workers; ``workers/worker_map.py`` makes one."""
+"""The type of a map that spreads simulations over workers; ``workers/worker_map.py`` makes one."""
 
 from __future__ import annotations
 

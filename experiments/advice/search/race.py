@@ -21,8 +21,9 @@ from sengu.experiments.assessment.candidates.redundancy import (
 )
 from sengu.experiments.assessment.candidates.tiebreakers import lacks_vote
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
-from sengu.experiments.estimate.annual.harm import NEGLIGIBLE, WEIGHTS_S, Floats
+from sengu.experiments.estimate.annual.harm import WEIGHTS_S, Floats
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.results.margins import NEGLIGIBLE
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.models.base.system import ProposedChange
 

@@ -36,11 +36,12 @@ from sengu.experiments.assessment.differences.annual_effect import HOST_GAIN_S
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
 from sengu.experiments.assessment.verdict.failovers import Failover, list_failovers
-from sengu.experiments.estimate.annual.harm import NEGLIGIBLE, WEIGHTS_S
-from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE, Margin
+from sengu.experiments.estimate.annual.harm import WEIGHTS_S
+from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.outcomes.clauses import hosts_of_masters
 from sengu.experiments.outcomes.failure_modes import FailureMode
 from sengu.experiments.outcomes.fault import lose_host, lose_site
+from sengu.experiments.results.margins import NEGLIGIBLE, Margin
 from sengu.experiments.results.metrics import SPLIT_BRAIN, Metric
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S

@@ -1,7 +1,7 @@
 """Candidate fixes: the changes that are worth simulating in a design.
 
 They come from the systems' own proposals, and from the options of its programs (``options.py``).
-The package ``fmea.differences`` decides what each of them does.
+The package ``differences`` decides what each of them does.
 """
 
 from __future__ import annotations

@@ -11,16 +11,6 @@ from statistics import fmean
 from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.differences.counterparts import SurveyedDesign, match_faults
-from sengu.experiments.estimate.decisions.materiality import (
-    LARGE_S,
-    LARGE_WRITES,
-    MANY_WRITES,
-    NOTABLE_S,
-    NOTABLE_WRITES,
-    SERIOUS_WRITES,
-    Margin,
-    judge_trials,
-)
 from sengu.experiments.outcomes.consequences import LONG_S, Consequences
 from sengu.experiments.outcomes.fault_row import (
     LONG,
@@ -32,6 +22,16 @@ from sengu.experiments.outcomes.fault_row import (
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.phrases import pluralise
+from sengu.experiments.results.margins import (
+    LARGE_S,
+    LARGE_WRITES,
+    MANY_WRITES,
+    NOTABLE_S,
+    NOTABLE_WRITES,
+    SERIOUS_WRITES,
+    Margin,
+    judge_trials,
+)
 from sengu.experiments.simulation.trials.causes import HarmKind
 
 BETTER: Final = -1

@@ -1,4 +1,4 @@
-"""A change with its costs and its configuration lines. The package ``fixes`` searches for it."""
+"""A change with its costs and its configuration lines. The package ``advice`` searches for it."""
 
 from __future__ import annotations
 

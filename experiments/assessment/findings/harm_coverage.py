@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.assessment.findings.explanation import describe_source
 from sengu.experiments.assessment.incidents.examples import SIMILAR
 from sengu.experiments.assessment.incidents.harm_groups import is_notable_risk
-from sengu.experiments.estimate.decisions.materiality import NOTEWORTHY
+from sengu.experiments.results.margins import NOTEWORTHY
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST, Metric
 from sengu.experiments.results.schema import AFTERMATH
 

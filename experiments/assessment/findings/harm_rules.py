@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from sengu.experiments.assessment.differences.changes import FEW_WRITES
-from sengu.experiments.estimate.decisions.materiality import MANY_WRITES
 from sengu.experiments.outcomes.failure_modes import STOP_ALL
 from sengu.experiments.outcomes.fault_row import LONG, fault_row
+from sengu.experiments.results.margins import MANY_WRITES
 
 if TYPE_CHECKING:
     from sengu.experiments.outcomes.survey import FaultOutcome

@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING, NamedTuple
 from sengu.experiments.assessment.findings.finding import SHOWN, Finding
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM, is_negligible
 from sengu.experiments.estimate.annual.harm import WEIGHTS_S
-from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE, MANY_WRITES, NOTEWORTHY
+from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.results.margins import MANY_WRITES, NOTEWORTHY
 from sengu.experiments.results.metrics import WRITES_LOST
 
 if TYPE_CHECKING:

@@ -12,7 +12,6 @@ from sengu.experiments.assessment.differences.variants import BASELINE, Scenario
 from sengu.experiments.assessment.findings.finding import BRIEF_OUTAGE, Finding
 from sengu.experiments.assessment.findings.finding_builder import describe_harm
 from sengu.experiments.assessment.findings.harm_rules import weaknesses_of
-from sengu.experiments.estimate.decisions.materiality import MANY_WRITES
 from sengu.experiments.outcomes.clauses import hosts_of_masters
 from sengu.experiments.outcomes.failure_modes import STOP_ALL
 from sengu.experiments.outcomes.fault import lose_host
@@ -30,6 +29,7 @@ from sengu.experiments.outcomes.placements import (
     reached_placements,
 )
 from sengu.experiments.outcomes.rates import FaultRates
+from sengu.experiments.results.margins import MANY_WRITES
 
 if TYPE_CHECKING:
     from sengu.experiments.outcomes.failure_modes import FailureMode

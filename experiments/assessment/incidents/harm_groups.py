@@ -17,15 +17,16 @@ import numpy as np
 
 from sengu.experiments.estimate.analysis.year_totals import SimulatedYears
 from sengu.experiments.estimate.annual.distribution import DrawnYears
-from sengu.experiments.estimate.annual.harm import LONG, MEASURED, NEGLIGIBLE, index_of
+from sengu.experiments.estimate.annual.harm import LONG, MEASURED, index_of
 from sengu.experiments.estimate.annual.incident_rows import (
     FaultPair,
     IncidentRow,
     list_incident_rows,
     list_pairs,
 )
-from sengu.experiments.estimate.decisions.materiality import MANY_WRITES, NOTEWORTHY, is_material
+from sengu.experiments.estimate.decisions.materiality import is_material
 from sengu.experiments.outcomes.consequences import LONG_S
+from sengu.experiments.results.margins import MANY_WRITES, NEGLIGIBLE, NOTEWORTHY
 from sengu.experiments.results.metrics import (
     BOTH_WRITTEN,
     DATA_LOST,

@@ -7,12 +7,12 @@ from math import log
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.assessment.findings.finding_wording import name_together
-from sengu.experiments.estimate.decisions.materiality import MANY_WRITES
 from sengu.experiments.outcomes.clauses import build_clause, build_label, list_stores_by_master
 from sengu.experiments.outcomes.consequences import LONG_S
 from sengu.experiments.outcomes.trial_summary import Harm, TrialSummary
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_seconds, short_number
+from sengu.experiments.results.margins import MANY_WRITES
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 
 if TYPE_CHECKING:

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.estimate.decisions.materiality import MANY_WRITES
 from sengu.experiments.figures.labels import choose_title, ensure_height, set_footnote, set_heading
 from sengu.experiments.figures.palette import (
     AT_RISK,
@@ -30,6 +29,7 @@ from sengu.experiments.outcomes.fault_row import (
 )
 from sengu.experiments.outcomes.outcomes import FaultCase
 from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.results.margins import MANY_WRITES
 from sengu.experiments.text.outcomes.headline import headline
 
 if TYPE_CHECKING:

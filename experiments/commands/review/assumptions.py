@@ -13,7 +13,6 @@ from sengu.experiments.estimate.analysis.first_year import (
     describe_first_year,
 )
 from sengu.experiments.estimate.analysis.model_limits import describe_wide_risk
-from sengu.experiments.estimate.decisions.materiality import MANY_WRITES
 from sengu.experiments.outcomes.clauses import describe_effect, describe_fault
 from sengu.experiments.outcomes.rates import FaultRates
 from sengu.experiments.phrases import capitalise_first, join_words, pluralise
@@ -24,6 +23,7 @@ from sengu.experiments.results.formatting import (
     format_seconds,
     short_number,
 )
+from sengu.experiments.results.margins import MANY_WRITES
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.trials.trial import list_targets

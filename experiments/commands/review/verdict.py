@@ -9,7 +9,6 @@ from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.estimate.analysis.first_year import list_erased_stores
 from sengu.experiments.estimate.analysis.promise import error_budget_s, format_exact_percent
 from sengu.experiments.estimate.annual.amounts import format_mean, write_downtime
-from sengu.experiments.estimate.decisions.materiality import MANY_WRITES
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import (
     format_elapsed,
@@ -17,6 +16,7 @@ from sengu.experiments.results.formatting import (
     format_range,
     format_seconds,
 )
+from sengu.experiments.results.margins import MANY_WRITES
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.results.wording import cause_label
 

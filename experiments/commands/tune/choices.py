@@ -8,8 +8,8 @@ from typing import Final, NamedTuple
 from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measured
 from sengu.experiments.commands.tune.search import TuningGoal
 from sengu.experiments.commands.tune.timeouts import STEPS
-from sengu.experiments.estimate.annual.harm import NEGLIGIBLE
 from sengu.experiments.estimate.annual.sources import IncidentSource
+from sengu.experiments.results.margins import NEGLIGIBLE
 from sengu.experiments.results.metrics import DOWNTIME, FAILOVERS_NEEDLESS, WEIGHTED_HARM
 from sengu.experiments.simulation.recording.failovers import SHORT_NS
 from sengu.experiments.simulation.trials.waits import find_master_hosts

@@ -17,7 +17,8 @@ from typing import Final
 
 from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measured
 from sengu.experiments.commands.tune.timeouts import TunableOption, Values, compute_distance
-from sengu.experiments.estimate.decisions.materiality import NOTABLE_S, judge_harm, judge_trials
+from sengu.experiments.estimate.decisions.materiality import judge_harm
+from sengu.experiments.results.margins import NOTABLE_S, judge_trials
 from sengu.experiments.results.metrics import WEIGHTED_HARM, WRITES_LOST, Metric
 
 MAX_ROUNDS: Final = 4

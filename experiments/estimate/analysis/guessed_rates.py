@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE, NOTEWORTHY
+from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.phrases import join_words
+from sengu.experiments.results.margins import NOTEWORTHY
 from sengu.experiments.results.metrics import DOWNTIME, HARM, Metric
 from sengu.experiments.spec.provenance import ProfileEntry, find_provenance
 

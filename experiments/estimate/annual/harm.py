@@ -109,9 +109,6 @@ DURATIONS: Final = (
 )
 """The harms that are times, except the stages."""
 
-NEGLIGIBLE: Final = {DOWNTIME: 6.0, SPLIT_BRAIN: 1.0, WRITES_LOST: 1.0}
-"""Heuristic: nobody changes a design for less of a harm a year than this."""
-
 
 def name_of(harm: Metric | str) -> str:
     """Return the name of an entry of a harm vector; stages, for example, have no metric."""

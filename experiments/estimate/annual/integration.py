@@ -32,7 +32,6 @@ from sengu.experiments.estimate.annual.harm import (
     LONG,
     LOST,
     MEASURED,
-    NEGLIGIBLE,
     SPLIT,
     Floats,
     harm_names,
@@ -52,6 +51,7 @@ from sengu.experiments.estimate.annual.table import (
     error_factor,
 )
 from sengu.experiments.estimate.annual.triples import Triples
+from sengu.experiments.results.margins import NEGLIGIBLE
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     FALSE_REMOVALS,

@@ -1,4 +1,4 @@
-"""Whether a difference matters: between annual figures, and between the trials of one fault.
+"""Whether a difference between annual figures matters.
 
 A difference is *significant* if its confidence interval excludes 0, and *material* if it exceeds a
 `Margin`. A *harm* is downtime, split brain or lost writes.
@@ -7,9 +7,10 @@ Commands only word the `Judgement`.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple
+from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.estimate.annual.harm import NEGLIGIBLE, WEIGHTS_S
+from sengu.experiments.estimate.annual.harm import WEIGHTS_S
+from sengu.experiments.results.margins import NEGLIGIBLE, Judgement, Margin
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     HARM,
@@ -22,27 +23,6 @@ from sengu.experiments.results.metrics import (
 
 if TYPE_CHECKING:
     from sengu.experiments.estimate.annual.estimate import YearlyTotal
-
-Judgement = Literal["better", "worse", "small", "unknown"]
-"""A difference that matters, in either direction; one too small to matter; one not significant."""
-
-MANY_WRITES: Final = 1000
-"""Heuristic: the number of lost writes that is as serious as an outage of a minute."""
-
-
-NOTEWORTHY: Final = NEGLIGIBLE | {WRITES_LOST: 100.0}
-"""Heuristic: the smallest annual amount of each harm that the brief output mentions."""
-
-
-class Margin(NamedTuple):
-    """A difference matters if it exceeds both this share of the larger value and this amount."""
-
-    share: float
-    amount: float
-
-    def is_exceeded(self, difference: float, level: float) -> bool:
-        """Return whether a difference matters, given the larger of the two values."""
-        return abs(difference) > max(self.share * level, self.amount)
 
 
 ANNUAL_SHARE: Final = 0.05
@@ -59,17 +39,6 @@ _ANNUAL_AMOUNTS: Final = {
 
 FIRST_YEAR_S: Final = Margin(share=0.2, amount=30.0)
 """Heuristic: the margin between the downtime of the first year and the annual mean."""
-
-NOTABLE_S: Final = Margin(share=0.1, amount=2.0)
-NOTABLE_WRITES: Final = Margin(share=0.1, amount=1.0)
-"""Heuristic: a difference in one fault's harm that is reported when two designs are compared."""
-
-LARGE_S: Final = Margin(share=1 / 3, amount=15.0)
-LARGE_WRITES: Final = Margin(share=1 / 3, amount=50.0)
-"""Heuristic: an increase in one fault's harm that is reported as a cost of a fix."""
-
-SERIOUS_WRITES: Final = Margin(share=0.5, amount=MANY_WRITES)
-"""Heuristic: an increase in one fault's lost writes that counts against a fix."""
 
 
 def weigh(metric: Metric, amount: float) -> float:
@@ -107,10 +76,3 @@ def _is_material_mean(metric: Metric, difference: float, level: float) -> bool:
     """Apply `is_material` to seconds or counts. A metric without a margin has that of downtime."""
     judged_as = metric if metric in _ANNUAL_AMOUNTS else DOWNTIME
     return is_material(judged_as, difference / judged_as.scale, level / judged_as.scale)
-
-
-def judge_trials(before: float, after: float, margin: Margin) -> Judgement:
-    """Judge one harm of a fault, in two designs that were tried with the same seeds."""
-    if not margin.is_exceeded(after - before, max(before, after)):
-        return "small"
-    return "worse" if after > before else "better"

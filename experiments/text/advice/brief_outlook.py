@@ -16,11 +16,11 @@ from sengu.experiments.assessment.verdict.outcome_wording import (
     name_store,
 )
 from sengu.experiments.display.fields import Field, format_fields
-from sengu.experiments.estimate.decisions.materiality import SERIOUS_WRITES, judge_trials
 from sengu.experiments.outcomes.clauses import build_label, label_faults
 from sengu.experiments.outcomes.trial_summary import Harm
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import format_rate, format_seconds, short_number
+from sengu.experiments.results.margins import SERIOUS_WRITES, judge_trials
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 from sengu.experiments.text.advice.before_after import MAX_LOSSES

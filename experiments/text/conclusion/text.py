@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.estimate.analysis.sweep.best_value import MAX_CANDIDATES
 from sengu.experiments.estimate.decisions.lead import list_gaps
-from sengu.experiments.estimate.decisions.materiality import MANY_WRITES
 from sengu.experiments.phrases import capitalise_first, join_words
+from sengu.experiments.results.margins import MANY_WRITES
 from sengu.experiments.text.conclusion import facts
 from sengu.experiments.text.conclusion.headline import state_choice, state_conclusion
 from sengu.experiments.text.conclusion.names import CAN_LEAVE_DOWN, Names

@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.assessment.incidents.harm_groups import count_total_losses
 from sengu.experiments.estimate.analysis.first_year import list_erased_stores
 from sengu.experiments.estimate.annual.amounts import choose_unit, write_downtime, write_mean
-from sengu.experiments.estimate.decisions.materiality import NOTEWORTHY
 from sengu.experiments.phrases import join_first
 from sengu.experiments.results.estimate_text import write_probability
 from sengu.experiments.results.formatting import format_rate, short_number
+from sengu.experiments.results.margins import NOTEWORTHY
 from sengu.experiments.results.metrics import (
     DATA_LOST,
     DOWNTIME,

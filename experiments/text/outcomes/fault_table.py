@@ -17,7 +17,6 @@ from sengu.experiments.assessment.verdict.outcome_wording import (
     describe_trials,
     identify_role,
 )
-from sengu.experiments.estimate.decisions.materiality import NOTABLE_S, NOTABLE_WRITES, judge_trials
 from sengu.experiments.outcomes.clauses import affects_only, build_label, label_faults
 from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.outcomes import FaultCase, Outcomes
@@ -25,6 +24,7 @@ from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import short_number
+from sengu.experiments.results.margins import NOTABLE_S, NOTABLE_WRITES, judge_trials
 from sengu.experiments.results.number_table import compact_table
 from sengu.experiments.text.outcomes.outcome_cell import Cell
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.estimate.decisions.materiality import NOTABLE_S, judge_trials
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.trial_summary import FATAL, Harm, TrialSummary
+from sengu.experiments.results.margins import NOTABLE_S, judge_trials
 
 if TYPE_CHECKING:
     from sengu.experiments.outcomes.survey import FaultOutcome

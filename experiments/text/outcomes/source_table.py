@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.estimate.decisions.materiality import NOTEWORTHY
+from sengu.experiments.results.margins import NOTEWORTHY
 from sengu.experiments.results.metrics import DOWNTIME, HARM, Metric
 from sengu.experiments.results.number_table import compact_table
 from sengu.experiments.results.summary import DesignSummary

@@ -15,11 +15,11 @@ from sengu.experiments.assessment.findings.finding import SHOWN
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM, SEVERE, HarmGroup
 from sengu.experiments.commands.board.year import describe_yearly_change
 from sengu.experiments.estimate.annual.distribution import DrawnYears
-from sengu.experiments.estimate.annual.harm import MEASURED, NEGLIGIBLE, WEIGHTS_S
+from sengu.experiments.estimate.annual.harm import MEASURED, WEIGHTS_S
 from sengu.experiments.estimate.annual_study import estimate_year
-from sengu.experiments.estimate.decisions.materiality import NOTEWORTHY
 from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.trial_summary import FATAL, TrialSummary
+from sengu.experiments.results.margins import NEGLIGIBLE, NOTEWORTHY
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.text.conclusion.names import CAN_LEAVE_DOWN
 from sengu.experiments.text.outcomes.replay_commands import finding_command

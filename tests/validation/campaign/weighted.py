@@ -13,12 +13,12 @@ from unittest import mock
 import sengu
 from sengu.experiments.estimate.annual import incidents
 from sengu.experiments.estimate.annual.estimator import ROUGH, summarise_table
-from sengu.experiments.estimate.annual.harm import NEGLIGIBLE
 from sengu.experiments.estimate.annual.integration import Integration
 from sengu.experiments.estimate.annual.setup import Setup
 from sengu.experiments.estimate.annual.sources import list_sources
 from sengu.experiments.estimate.annual.weighting import find_weighting
 from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.results.margins import NEGLIGIBLE
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.spec.fleet import MIN_CLASS, find_fleet
 from sengu.models.assembly.design.design import DesignSpec

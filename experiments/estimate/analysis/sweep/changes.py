@@ -21,8 +21,9 @@ from sengu.experiments.estimate.analysis.sweep.metrics import (
 )
 from sengu.experiments.estimate.analysis.verdict import SignTestCounts
 from sengu.experiments.estimate.decisions.lead import loses_failover
-from sengu.experiments.estimate.decisions.materiality import NOTABLE_S, is_material, judge_trials
+from sengu.experiments.estimate.decisions.materiality import is_material
 from sengu.experiments.estimate.swept_parts import find_swept_stores
+from sengu.experiments.results.margins import NOTABLE_S, judge_trials
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK
 from sengu.experiments.results.scale import Scale
 from sengu.experiments.results.statistics.differences import difference_of_means, subtract_paired

@@ -8,13 +8,8 @@ import sengu
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.commands.board.year import describe_yearly_change
 from sengu.experiments.estimate.annual_study import estimate_year
-from sengu.experiments.estimate.decisions.materiality import (
-    Margin,
-    judge_harm,
-    judge_trials,
-    may_gain,
-    weigh,
-)
+from sengu.experiments.estimate.decisions.materiality import judge_harm, may_gain, weigh
+from sengu.experiments.results.margins import Margin, judge_trials
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WORST_YEAR, WRITES_LOST
 from tests.support.single_faults import year_with
 
