@@ -25,6 +25,7 @@ from sengu.experiments.api.arguments import (
 )
 from sengu.experiments.api.distributions import convert_distributions
 from sengu.experiments.cache.keys import hash_design, hash_spec
+from sengu.experiments.display.progress import print_status_once
 from sengu.experiments.display.rendering import render_html_table
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.spec.catalogue import Document, find, is_path
@@ -33,18 +34,19 @@ from sengu.experiments.spec.contents import is_stream
 from sengu.experiments.spec.draft_location import suggest_directory
 from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.load import read_spec
+from sengu.experiments.spec.loose_ends import find_unpublished_names, find_unused_parts
 from sengu.experiments.spec.overrides import is_replaced, read_override
 from sengu.experiments.spec.positions import Place, locate, root_place
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.shipped import Kind, shipped
-from sengu.experiments.text.client_paths import report_loose_ends
 from sengu.experiments.text.provenance import report_provenance
+from sengu.models.application.routes import list_routes
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base import local_shell
 from sengu.models.base.attribute_hints import hint_attributes
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import printable
-from sengu.models.base.spec.remarks import user_stacklevel
+from sengu.models.base.spec.remarks import user_stacklevel, warn_once
 from sengu.models.base.spec.shapes import known_keys
 from sengu.models.base.tracebacks import shorten_refusals
 from sengu.models.base.unlisted import unlisted
@@ -267,7 +269,7 @@ class Design(Loaded[DesignSpec]):
             raise
         report_provenance(design.spec.provenance if is_named else None)
         if is_named and design.spec.provenance is None:
-            report_loose_ends(design)
+            _report_loose_ends(design)
         return design
 
     @property
@@ -688,3 +690,14 @@ def format_yaml_value(value: object, path: str = "") -> str:
         raise ArgumentError(
             "", f"value must be a string, number, bool or timedelta, not {kind}"
         ) from None
+
+
+def _report_loose_ends(design: Design) -> None:
+    """Warn of unpublished names and, if sengu chose a client's path, print what is bypassed."""
+    for path, problem, instead in find_unpublished_names(design.spec):
+        warn_once(str(design.error_at(path, f"{problem}. Write {instead}")))
+
+    assumed = {assumption.path for assumption in design.assumptions}
+    if any((*route.path, "resolver") in assumed for route in list_routes(design.spec)):
+        for path, problem, instead in find_unused_parts(design.spec):
+            print_status_once(f"note: {design.error_at(path, f'{problem}. Write {instead}')}")

@@ -5,6 +5,5 @@ conclusion/  the decision of a comparison or a sweep
 outcomes/    single faults and findings
 advice/      the steps
 
-``provenance.py`` says how a design was drafted, ``client_paths.py`` how its applications find their
-masters, and ``evidence.py`` how well its models are tested.
+``provenance.py`` says how a design was drafted, and ``evidence.py`` how well its models are tested.
 """

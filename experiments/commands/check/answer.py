@@ -186,8 +186,8 @@ def _check_design_file(
     source: str, ignore: Iterable[str]
 ) -> tuple[tuple[str, Findings], Sequence[Mapping[str, object]]]:
     """Describe and check a design or profile, and list its paths. This loads all specs."""
+    from sengu.experiments.commands.base.client_paths import list_path_rows
     from sengu.experiments.commands.check.documents import describe_document
-    from sengu.experiments.text.client_paths import list_path_rows
 
     description, design = describe_document(source)
     if design is None:
@@ -200,8 +200,8 @@ def _check_design_object(
 ) -> tuple[str, tuple[str, Findings], Sequence[Mapping[str, object]]]:
     """Like `_check_design_file` for a dict, a `Design` or a `Profile`; its name comes first."""
     from sengu.experiments.api.designs import Design, Profile
+    from sengu.experiments.commands.base.client_paths import list_path_rows
     from sengu.experiments.commands.check.documents import describe_design, describe_profile
-    from sengu.experiments.text.client_paths import list_path_rows
 
     if isinstance(source, Profile):
         return source.name, (describe_profile(source), Findings([])), []

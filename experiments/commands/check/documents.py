@@ -10,6 +10,7 @@ from difflib import get_close_matches
 from typing import Final
 
 from sengu.experiments.api.designs import Design, Profile
+from sengu.experiments.commands.base.client_paths import describe_paths
 from sengu.experiments.config_files.assembly.reading import ForeignFileError
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.spec.catalogue import Document, find, is_path
@@ -17,7 +18,6 @@ from sengu.experiments.spec.completion import format_assumptions, list_assumed_v
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.shipped import Kind, shipped
 from sengu.experiments.spec.yaml_document import parse_document
-from sengu.experiments.text.client_paths import describe_paths
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.spec.shapes import known_keys

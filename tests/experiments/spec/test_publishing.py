@@ -9,12 +9,12 @@ import pytest
 
 import sengu
 from sengu.experiments.api.designs import Design
+from sengu.experiments.commands.base.client_paths import describe_paths
 from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.loose_ends import (
     find_unpublished_names,
     find_unused_parts,
 )
-from sengu.experiments.text.client_paths import describe_paths
 from sengu.models.assembly.systems import SYSTEMS
 from tests.support.short_trials import downtime_s, run_faults
 

@@ -11,9 +11,9 @@ import sengu
 from sengu.experiments.api.configs import check_design
 from sengu.experiments.assessment.differences.violations import count_violations
 from sengu.experiments.cli import main
+from sengu.experiments.commands.base.client_paths import describe_paths
 from sengu.experiments.config_files.programs.application.path_rules import LOOSE_END_RULES
 from sengu.experiments.spec.loose_ends import find_unread_part
-from sengu.experiments.text.client_paths import describe_paths
 from tests.support.short_trials import downtime_s, run_faults
 
 HOSTS = "hosts: [a, b, c, w]\n"

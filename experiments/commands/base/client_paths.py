@@ -1,18 +1,12 @@
-"""Report how the applications of a design find their masters, and the design's loose ends."""
+"""How the applications of a design find their masters, as lines and as JSON rows."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
-from sengu.experiments.display.progress import print_status_once
 from sengu.experiments.phrases import join_words
-from sengu.experiments.spec.loose_ends import (
-    find_unpublished_names,
-    find_unused_parts,
-)
 from sengu.models.application.routes import Route, list_routes
-from sengu.models.base.spec.remarks import warn_once
 
 if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design
@@ -63,12 +57,3 @@ def list_path_rows(design: Design) -> list[dict[str, Any]]:
         }
         for route, is_assumed in _list_marked_routes(design)
     ]
-
-
-def report_loose_ends(design: Design) -> None:
-    """Warn of unpublished names and, if sengu chose a client's path, print what is bypassed."""
-    for path, problem, instead in find_unpublished_names(design.spec):
-        warn_once(str(design.error_at(path, f"{problem}. Write {instead}")))
-    if any(is_assumed for _, is_assumed in _list_marked_routes(design)):
-        for path, problem, instead in find_unused_parts(design.spec):
-            print_status_once(f"note: {design.error_at(path, f'{problem}. Write {instead}')}")
