@@ -7,9 +7,6 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.config_files.blocking_errors import (
-    list_blocking_errors,
-)
 from sengu.experiments.display.progress import print_status_once
 
 if TYPE_CHECKING:
@@ -22,6 +19,9 @@ def report_provenance(provenance: ProvenanceSpec | None) -> None:
     """Print the "Read as" line and what is not simulated, once for each command."""
     if provenance is None:
         return
+
+    from sengu.experiments.config_files.blocking_errors import list_blocking_errors
+
     if (collected := _COLLECTED.get()) is not None and provenance not in collected:
         collected.append(provenance)
     print_status_once(provenance.summary_line)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from sengu.experiments.assessment.assess import assess_faults
@@ -19,46 +18,39 @@ from sengu.experiments.text.outcomes.outcome_table import tabulate_outcomes
 from sengu.experiments.workers.worker_map import worker_map
 
 if TYPE_CHECKING:
-    from rich.table import Table
-
     from sengu.experiments.api.designs import Design
     from sengu.experiments.assessment.verdict.survival import Survival
+    from sengu.experiments.commands.compare.contrast import FaultContrast
     from sengu.experiments.study.execution import Execution
     from sengu.experiments.study.plan import Study
 
 
-@dataclass
-class FaultContrast:
-    """Single-fault differences between designs: as sentences for JSON, and as printed parts."""
+def contrast_faults(
+    contrast: FaultContrast, loaded: Sequence[Design], study: Study, execution: Execution
+) -> None:
+    """Simulate the single faults of a study's designs, and print the result at once."""
+    specs = {point.design_name: point.design for point in study.points}
+    outcomes = {
+        name: single_faults(spec, TRIALS, study.seed, execution) for name, spec in specs.items()
+    }
 
-    sentences: list[str] = field(default_factory=list)
-    parts: list[Table | str] = field(default_factory=list)
-    losses: dict[str, Losses] = field(default_factory=dict)
+    profile = study.points[0].profile
+    with worker_map(execution.workers, execution.dask) as map_over, show_phase("table"):
+        columns = {}
+        for name, design in zip(specs, loaded, strict=True):
+            evaluator = FixEvaluator(
+                design, map_over, outcomes[name], profile=profile, reporter=ProgressDisplay()
+            )
+            survival = assess_faults(evaluator).verdict.survival
+            columns[name] = DesignTrials(evaluator, survival)
+            contrast.losses[name] = read_losses(survival)
+        table = tabulate_outcomes(columns)
 
-    def simulate(self, loaded: Sequence[Design], study: Study, execution: Execution) -> None:
-        """Simulate the single faults of a study's designs, and print the result at once."""
-        specs = {point.design_name: point.design for point in study.points}
-        outcomes = {
-            name: single_faults(spec, TRIALS, study.seed, execution) for name, spec in specs.items()
-        }
+    remarks = [*warn_of_threshold(table), *describe_commit_latency(specs)]
+    contrast.sentences = [*list_differing_lines(table), *remarks]
 
-        profile = study.points[0].profile
-        with worker_map(execution.workers, execution.dask) as map_over, show_phase("table"):
-            columns = {}
-            for name, design in zip(specs, loaded, strict=True):
-                evaluator = FixEvaluator(
-                    design, map_over, outcomes[name], profile=profile, reporter=ProgressDisplay()
-                )
-                survival = assess_faults(evaluator).verdict.survival
-                columns[name] = DesignTrials(evaluator, survival)
-                self.losses[name] = read_losses(survival)
-            table = tabulate_outcomes(columns)
-
-        remarks = [*warn_of_threshold(table), *describe_commit_latency(specs)]
-        self.sentences = [*list_differing_lines(table), *remarks]
-
-        self.parts += [table.format(), *remarks]
-        emit(*self.parts)
+    contrast.parts += [table.format(), *remarks]
+    emit(*contrast.parts)
 
 
 def read_losses(survival: Survival) -> Losses:

@@ -6,7 +6,7 @@ differences.py      the paired differences from a reference
 study_json.py       the JSON of results
 summary.py          `Summary`: the table of all metrics
 headline.py         the table of the main metrics
-promises.py         SLO compliance
+promises.py         SLO compliance; site_losses.py: the losses of a site that break it
 data_frames.py      tables with plain NumPy types
 figures.py          the kinds of figure, by name
 figure_options.py   which options each kind takes

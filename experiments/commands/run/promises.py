@@ -7,7 +7,6 @@ from numbers import Real
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 from sengu.experiments.api.arguments import ArgumentError, ArgumentTypeError
-from sengu.experiments.assessment.findings.finding_builder import build_finding
 from sengu.experiments.commands.run.data_frames import SweptValues, add_swept_columns
 from sengu.experiments.display.rendering import Renderable
 from sengu.experiments.estimate.analysis.promise import (
@@ -15,17 +14,12 @@ from sengu.experiments.estimate.analysis.promise import (
     error_budget_s,
     format_exact_percent,
 )
-from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.outcomes.fault_row import fault_row
-from sengu.experiments.outcomes.survey import survey_faults
 from sengu.experiments.results.formatting import format_elapsed
 
 if TYPE_CHECKING:
     import pandas as pd
     from rich.table import Table
 
-    from sengu.experiments.study.execution import Execution
-    from sengu.experiments.study.plan import Study
 
 EXIT_UNDECIDED: Final = 3
 """The exit code of an undecided SLO; 2 is reserved for usage errors."""
@@ -66,35 +60,6 @@ def derive_slo_exit_code(verdicts: Sequence[Promise]) -> int:
     if "no" in answers:
         return 1
     return EXIT_UNDECIDED if "not sure yet" in answers else 0
-
-
-def add_site_losses(
-    sentences: list[str], slo: SloRequest | None, study: Study, execution: Execution
-) -> None:
-    """Append a warning for each site loss that causes a lasting outage, however rare it is."""
-    if slo is None:
-        return
-
-    budget = format_elapsed(error_budget_s("month", slo.share))
-    designs = {point.design_name: point.design for point in study.points}
-    for name, design in designs.items():
-        site_losses = [
-            mode
-            for mode in possible_faults(design, REPAIRED_NS)
-            if mode.fault.is_loss and mode.fault.target in design.sites
-        ]
-        outcomes = survey_faults(
-            design, site_losses, trials=1, seed=study.seed, workers=execution.workers
-        )
-
-        prefix = f"With {name}: " if len(designs) > 1 else ""
-        for outcome in outcomes:
-            if not fault_row(outcome).is_lasting:
-                continue
-            if finding := build_finding(outcome, design):
-                sentences.append(
-                    f"{prefix}{finding.when}, {finding.effect}; the SLO allows {budget}."
-                )
 
 
 class Promises(Renderable, list[Promise]):

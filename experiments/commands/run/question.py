@@ -144,7 +144,8 @@ def compare(
     from sengu.experiments.commands.base.planning import StudyRequest
     from sengu.experiments.commands.base.profile_choice import choose_profile_name
     from sengu.experiments.commands.base.studies import build_execution, simulate_designs
-    from sengu.experiments.commands.compare.single_faults import FaultContrast
+    from sengu.experiments.commands.compare.contrast import FaultContrast
+    from sengu.experiments.commands.compare.single_faults import contrast_faults
     from sengu.experiments.commands.run.answer import Comparison
     from sengu.experiments.spec.catalogue import split_overrides
 
@@ -180,7 +181,7 @@ def compare(
         execution,
         out,
         force=force,
-        before_start=partial(faults.simulate, loaded),
+        before_start=partial(contrast_faults, faults, loaded),
         needs_outages=True,
     )
     return Comparison(result, notes, faults, is_profile_guessed=is_guessed)

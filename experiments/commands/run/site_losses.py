@@ -1,0 +1,40 @@
+"""The losses of a site that break an SLO, however rare they are."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from sengu.experiments.assessment.findings.finding_builder import build_finding
+from sengu.experiments.commands.run.promises import SloRequest
+from sengu.experiments.estimate.analysis.promise import error_budget_s
+from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.outcomes.survey import survey_faults
+from sengu.experiments.results.formatting import format_elapsed
+
+if TYPE_CHECKING:
+    from sengu.experiments.study.execution import Execution
+    from sengu.experiments.study.plan import Study
+
+
+def describe_site_losses(slo: SloRequest, study: Study, execution: Execution) -> Iterator[str]:
+    """Yield a warning for each site loss that causes a lasting outage, however rare it is."""
+    budget = format_elapsed(error_budget_s("month", slo.share))
+    designs = {point.design_name: point.design for point in study.points}
+    for name, design in designs.items():
+        site_losses = [
+            mode
+            for mode in possible_faults(design, REPAIRED_NS)
+            if mode.fault.is_loss and mode.fault.target in design.sites
+        ]
+        outcomes = survey_faults(
+            design, site_losses, trials=1, seed=study.seed, workers=execution.workers
+        )
+
+        prefix = f"With {name}: " if len(designs) > 1 else ""
+        for outcome in outcomes:
+            if not fault_row(outcome).is_lasting:
+                continue
+            if finding := build_finding(outcome, design):
+                yield f"{prefix}{finding.when}, {finding.effect}; the SLO allows {budget}."
