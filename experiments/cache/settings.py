@@ -24,6 +24,7 @@ class Settings(NamedTuple):
 DISABLED: Final = Settings(is_enabled=False)
 
 _INHERITED: Final = ContextVar[Settings | None]("cache settings", default=None)
+"""In a worker, its caller's settings. They are no argument, since arguments form a cache key."""
 
 
 def read_settings() -> Settings:

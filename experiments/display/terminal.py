@@ -58,9 +58,10 @@ class TransientDisplay:
 
 
 _VISIBLE: Final = ContextVar[TransientDisplay | None]("visible", default=None)
+"""The one display of the terminal, which any output must hide first, also a warning."""
 
 _PINNED: Final = ContextVar["list[RenderableType]"]("pinned")
-"""The details below every display: none, or one."""
+"""The details below every display of the terminal: none, or one."""
 
 
 @contextmanager

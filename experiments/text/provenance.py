@@ -13,6 +13,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.provenance import ProvenanceSpec
 
 _COLLECTED: Final = ContextVar["list[ProvenanceSpec] | None"]("provenance", default=None)
+"""The drafts that a command has loaded, for its JSON. Its function returns only the answer."""
 
 
 def report_provenance(provenance: ProvenanceSpec | None) -> None:

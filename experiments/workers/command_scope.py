@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from sengu.experiments.workers.process_map import ProcessMap
 
 _MAPS: Final = ContextVar["dict[int, ProcessMap] | None"]("maps", default=None)
+"""The workers of the outermost public function, which those that it calls must share."""
 
 
 @contextmanager

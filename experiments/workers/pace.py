@@ -20,7 +20,7 @@ _MIN_WINDOW: Final = 0.25
 REPORT_TO_PARENT: Final = ContextVar[Callable[[float], object]](
     "report_to_parent", default=lambda share: None
 )
-"""In a local worker, the function that sends the progress of its task to the parent."""
+"""In a local worker, the function that sends a task's progress to the parent; pickle needs it."""
 
 
 class Pace:

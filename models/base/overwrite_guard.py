@@ -15,6 +15,7 @@ from typing import Final
 _Identity = tuple[int, int]
 
 _OUTPUTS: Final = ContextVar[tuple[tuple[_Identity, str, Path], ...]]("outputs", default=())
+"""The outputs of the running command. An include or a mount can name any of them as an input."""
 
 _REPORT_SUFFIXES: Final = (".md", ".html", ".csv", ".patch", ".diff", ".png", ".svg", ".pdf")
 """Suffixes of reports. No configuration file has them, so a directory scan skips such files."""

@@ -105,7 +105,7 @@ _USED: Final[set[str]] = set()
 """The digests of the code that any design has used in this process."""
 
 _AVAILABLE: Final[ContextVar[tuple[Code, ...]]] = ContextVar("given", default=())
-"""The code that is available to the designs loaded in the current context."""
+"""The code for the designs that are loaded now. A validator needs it, wherever one is parsed."""
 
 
 @lru_cache(maxsize=64)

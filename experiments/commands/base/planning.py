@@ -82,6 +82,7 @@ class AdvancedOptions(NamedTuple):
 
 _DEFAULT_OPTIONS: Final = AdvancedOptions()
 ADVANCED_OPTIONS: Final = ContextVar("ways", default=_DEFAULT_OPTIONS)
+"""The hidden options of the command line, which the public functions must not have as arguments."""
 
 
 class FaultRefused(SpecError, ValueError):

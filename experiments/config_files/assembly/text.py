@@ -22,6 +22,7 @@ from sengu.sim.encoding import NUL_CAUSE, decode_text
 MAX_BYTES: Final = 10_000_000
 _UNPRINTABLE: Final = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x84\x86-\x9f\ufffe\uffff]")
 _STREAMS: Final = ContextVar[tuple[str, ...]]("streams", default=())
+"""The streams that the user named. Any reader may open a path, and must get no other stream."""
 
 
 class BinaryFileError(SpecError):

@@ -32,6 +32,7 @@ class GapLog:
 
 
 _LOG: Final = ContextVar[GapLog | None]("gaps", default=None)
+"""The log of the files that are being read. Gaps also arise in Jinja's and Helm's functions."""
 
 
 @contextmanager
