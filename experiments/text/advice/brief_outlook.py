@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from sengu.experiments.advice.effects.error_line import count_error_needs
 from sengu.experiments.assessment.incidents.annual_share import format_share
@@ -33,9 +33,6 @@ if TYPE_CHECKING:
     from sengu.experiments.text.advice.before_after import FaultEffect, Outlook
     from sengu.models.assembly.design.design import DesignSpec
 
-_MAX_FATAL_KINDS: Final = 2
-"""Heuristic: further kinds of fatal faults are only counted."""
-
 
 def format_outlook(outlook: Outlook, plan: Plan, coverage: Sequence[HarmCoverage]) -> Iterator[str]:
     """Yield the labelled statements. ``coverage`` is that of the printed findings."""
@@ -44,8 +41,8 @@ def format_outlook(outlook: Outlook, plan: Plan, coverage: Sequence[HarmCoverage
 
 def list_outlook(outlook: Outlook, plan: Plan, coverage: Sequence[HarmCoverage]) -> list[Field]:
     """Return what gets worse, and then what remains. A field may have no value."""
-    losses, other_faults = _describe_fatal_faults(outlook)
     errors = list(count_error_needs(plan.residual.errors if plan.residual else plan.errors))
+    losses, other_faults = _describe_fatal_faults(outlook, has_errors=bool(errors))
     unexplained = [each for each in coverage if each.is_mostly_unexplained]
     gaps = [_describe_gap(each, is_past=bool(plan.steps)) for each in unexplained]
 
@@ -81,8 +78,11 @@ def _describe_worse(outlook: Outlook, plan: Plan) -> Iterator[str]:
             yield f"The steps add an error: {remaining.error.text}."
 
 
-def _describe_fatal_faults(outlook: Outlook) -> tuple[list[str], list[str]]:
-    """Return the statements on fatal losses, and any that names the other fatal faults."""
+def _describe_fatal_faults(outlook: Outlook, *, has_errors: bool) -> tuple[list[str], list[str]]:
+    """Return the statements on fatal losses, and any on the other fatal faults.
+
+    Beside both a loss and errors, the screen has no room to name another fault.
+    """
     groups = _group_losses(outlook.fatal_losses, outlook.design)[:MAX_LOSSES]
     losses = []
     for group in groups:
@@ -93,23 +93,22 @@ def _describe_fatal_faults(outlook: Outlook) -> tuple[list[str], list[str]]:
     named = {effect.fault for group in groups for effect in group}
     other_losses = [effect.fault for effect in outlook.fatal_losses if effect.fault not in named]
     others = list(dict.fromkeys((*other_losses, *outlook.other_fatal)))
-    return losses, [_describe_other_faults(others, outlook.design)] if others else []
+    if not others:
+        return losses, []
+    if losses and has_errors:
+        return losses, [f"Harm can also last in {pluralise(len(others), 'more fault')}."]
+    return losses, [_describe_other_faults(others, outlook.design)]
 
 
 def _describe_other_faults(faults: Sequence[Fault], design: DesignSpec) -> str:
-    """Name the first kinds of some fatal faults, each with its targets, and count the rest."""
-    by_kind: dict[str, list[Fault]] = {}
-    for fault in faults:
-        by_kind.setdefault(build_label(fault, design).template, []).append(fault)
+    """Name the first kind of some fatal faults with its targets, and count the rest."""
+    kind = build_label(faults[0], design).template
+    named = [fault for fault in faults if build_label(fault, design).template == kind]
 
-    kinds = list(by_kind.values())[:_MAX_FATAL_KINDS]
-    events = [f"when {_name_faults(kind, design)}" for kind in kinds]
-    if unnamed := len(faults) - sum(map(len, kinds)):
-        events.append(f"in {pluralise(unnamed, 'more fault')}")
-
-    *first, last = events
-    listed = f"{', '.join(first)}, or {last}" if first else last
-    return f"Harm can also last {listed}."
+    text = f"Harm can also last when {_name_faults(named, design)}"
+    if unnamed := len(faults) - len(named):
+        text += f", or in {pluralise(unnamed, 'more fault')}"
+    return f"{text}."
 
 
 def _name_faults(faults: Sequence[Fault], design: DesignSpec) -> str:

@@ -172,15 +172,19 @@ def test_without_steps_the_fatal_faults_are_listed():
     assert read_statements(judge(initial, {"down west": [SPLIT]})) == [
         "Fatal When c or d dies, users are down.",
         "When west returns from an outage that began with b as master, there are two masters.",
-        "Harm can also last when site east is lost, or when c hangs.",
+        "Harm can also last when site east is lost, or in 1 more fault.",
     ]
 
 
 def test_other_fatal_faults_are_named_by_kind():
     """The screen would only count the faults that still need an operator, or fill up with them."""
+    rare = [QUICK] * 99 + [DOWN]
+    (line,) = read_statements(judge(dict.fromkeys(["hang c", "hang d"], rare)))
+    assert line.endswith("last when c or d hangs.")
+
     names = "hang c", "hang d", "isolate c", "cut east-west"
-    (line,) = read_statements(judge({name: [QUICK] * 99 + [DOWN] for name in names}))
-    assert line.endswith("last when east-west is cut, when c or d hangs, or in 1 more fault.")
+    (line,) = read_statements(judge(dict.fromkeys(names, rare)))
+    assert line.endswith("last when east-west is cut, or in 3 more faults.")
 
 
 def test_a_harm_without_a_finding_names_its_largest_source():
