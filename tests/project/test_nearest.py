@@ -15,7 +15,7 @@ from tests.support.paths import ROOT
         ("models/sentinel/failover.py", "tests/models/sentinel"),
         ("models/sentinel/failover.py", "tests/fidelity/test_redis_sentinel.py"),
         ("models/base/hosts/thread.py", "tests/models/base"),
-        ("experiments/estimate/analysis/sweep/grid.py", "tests/experiments/study"),
+        ("experiments/estimate/analysis/sweep/grid.py", "tests/experiments/estimate"),
         ("experiments/commands/plan/question.py", "tests/experiments/commands/plan"),
         ("experiments/commands/tune/question.py", "tests/experiments/cli/test_tune.py"),
         ("experiments/commands/overview/answer.py", "tests/experiments/cli/test_overview.py"),

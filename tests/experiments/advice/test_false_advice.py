@@ -219,7 +219,8 @@ def test_an_option_that_cannot_change_alone_is_not_blamed(is_valid_alone, blamed
     blocks = "redis: {db: [a, b]}, sentinel: {db: {processes: {s1: a}, quorum: 1}}"
     design = parse_design(f"{{hosts: [a, b], {blocks}, applications: {{web: [a]}}}}").spec
     added, quorum = "sentinel.db.processes.s2=b", "sentinel.db.quorum=2"
-    harms = {(added, quorum): 0.0, (added,): 100.0, (quorum,): 100.0 if is_valid_alone else None}
+    harms = {(): 100.0, (added, quorum): 0.0, (added,): 100.0}
+    harms[quorum,] = 50.0 if is_valid_alone else None
     changes = [ProposedChange("Add a Sentinel", (added, quorum))]
     options = find_responsible_options(design, changes, 100.0, harms.get, overridden=False)
     assert [option.key for option in options] == blamed

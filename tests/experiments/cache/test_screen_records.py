@@ -24,7 +24,8 @@ def list_imports(module_name):
     """Return the module of each imported name, also if only a type checker imports it."""
     tree = ast.parse(inspect.getsource(sys.modules[module_name]))
     imports = [node for node in ast.walk(tree) if isinstance(node, ast.ImportFrom)]
-    return {alias.name: node.module for node in imports for alias in node.names}
+    aliases = [(alias, node.module) for node in imports for alias in node.names]
+    return {alias.name: module for alias, module in aliases if not alias.asname}
 
 
 def list_field_types(record):

@@ -20,7 +20,7 @@ pytestmark = [
 IN_POOL = """
 import multiprocessing
 import sengu
-from sengu.experiments.study import process_map
+from sengu.experiments.workers import process_map
 
 process_map._should_use_pool = lambda spent_s, done, left: True
 

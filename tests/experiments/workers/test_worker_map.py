@@ -226,7 +226,7 @@ def test_only_sengu_s_own_modules_are_forked(platform, work, expected, monkeypat
 
 
 UNGUARDED_SCRIPT = """
-from sengu.experiments.study import process_map
+from sengu.experiments.workers import process_map
 from sengu.experiments.workers.worker_map import worker_map
 from sengu.experiments.workers.pool import limit_workers
 
