@@ -21,7 +21,7 @@ _YEARS: Final = 50
     examples=(
         "sengu sensitivity deck-redis --profile cloud-2015 --vary "
         "sentinel.foo.down-after-milliseconds=1s,60s --vary "
-        "profile.faults.vpn-flap.every.mean=7d,365d --out results",
+        "profile.faults.vpn-flap.mtbf=7d,365d --out results",
     ),
     typed={
         "vary": "--vary PATH=LOW,HIGH",

@@ -358,10 +358,10 @@ def _choose_example_mtbf(current_s: float) -> str:
 
 
 def mtbf_path(cause: str, fault: FaultSpec) -> str:
-    """Return the ``--set`` path of a fault's MTBF in a profile."""
+    """Return the ``--set`` path of a fault's MTBF. A fixed period must stay fixed."""
     if isinstance(fault.every, Fixed):
         return f"faults.{cause}.every"
-    return f"faults.{cause}.every.mean"
+    return f"faults.{cause}.mtbf"
 
 
 def describe_targets(fault: FaultSpec) -> str:
