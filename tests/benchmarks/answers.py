@@ -20,8 +20,8 @@ from typing import Final
 from tests.benchmarks.earlier import Usage, measure, unpack
 from tests.benchmarks.stores import build_service
 
-RELEASE: Final = "aa66f5e89"
-"""The commit of the previous release, 0.16.0."""
+RELEASE: Final = "9c64f4166"
+"""The commit of the previous release, 0.17.0."""
 
 _ROOT: Final = Path(__file__).parents[2]
 
