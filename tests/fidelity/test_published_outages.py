@@ -66,7 +66,7 @@ def test_a_published_outage_is_reproduced_and_its_remedy_ends_it(client: str) ->
 def test_an_haproxy_restart_can_cause_a_long_outage(
     settings: dict[str, str], min_s: float, max_s: float
 ) -> None:
-    """If this fails, the claims of docs/clients.md about HAProxy's start no longer hold."""
+    """The claims of docs/reference/clients.md about HAProxy's start would be false."""
     design = sengu.design("patroni-haproxy").set("applications.app.stores.pg.client", "sqlalchemy")
     for path, value in {"haproxy.local.listen.primary.on-marked-down": None, **settings}.items():
         design = design.set(path, value)

@@ -239,9 +239,9 @@ def extract_yaml(page: Path, kind: str) -> str:
 SHOP = (REFERENCE / "shop.yaml").read_text(encoding="utf-8")
 DESIGNS = {
     "shop.yaml": SHOP,
-    "my-design.yaml": extract_yaml(DESIGNS_PAGE, "my-design.yaml"),
+    "web-shop.yaml": extract_yaml(DESIGNS_PAGE, "web-shop.yaml"),
     "generated-hosts.yaml": extract_yaml(DESIGNS_PAGE, "generated-hosts.yaml"),
-    "first.yaml": extract_yaml(README, "my-design.yaml"),
+    "my-design.yaml": extract_yaml(README, "my-design.yaml"),
     "smallest.yaml": extract_yaml(REFERENCE / "design.md", "design"),
 }
 PROFILES = {
@@ -253,8 +253,8 @@ PROFILES = {
 @pytest.mark.parametrize(
     ("name", "profile"),
     [
-        ("my-design.yaml", "my-profile.yaml"),
-        ("first.yaml", "flaps.yaml"),
+        ("web-shop.yaml", "my-profile.yaml"),
+        ("my-design.yaml", "flaps.yaml"),
         ("generated-hosts.yaml", "flaps.yaml"),
         ("shop.yaml", "flaps.yaml"),
         ("smallest.yaml", "flaps.yaml"),
@@ -292,7 +292,7 @@ def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     for name, text in {**DESIGNS, **PROFILES}.items():
         Path(name).write_text(text, encoding="utf-8")
-    mistyped = DESIGNS["my-design.yaml"].replace("quorum", "qorum")
+    mistyped = DESIGNS["web-shop.yaml"].replace("quorum", "qorum")
     Path("mistyped.yaml").write_text(mistyped, encoding="utf-8")
 
 
