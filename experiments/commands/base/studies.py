@@ -252,13 +252,6 @@ def open_years(directory: Path, execution: Execution | None = None) -> StoredYea
     return _plan_years(study, execution or build_execution(workers=0), directory)
 
 
-@contextmanager
-def provide_tables(directory: Path | str) -> Iterator[Path]:
-    """Yield a directory with the whole years of a study, simulating them if it lacks them."""
-    years = open_years(Path(directory)) if lacks_tables(Path(directory)) else None
-    yield years.simulate().directory if isinstance(years, PlannedYears) else Path(directory)
-
-
 def _plan_years(study: Study, execution: Execution, directory: Path | None = None) -> PlannedYears:
     # The callbacks are left out, for `pickle`.
     options = {name: value for name, value in vars(execution).items() if not callable(value)}

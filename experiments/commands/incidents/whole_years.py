@@ -1,0 +1,25 @@
+"""Find the whole years of a study, which the commands on incidents read."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from sengu.experiments.results.checksums import belongs_to_study
+
+
+@contextmanager
+def provide_tables(directory: Path | str) -> Iterator[Path]:
+    """Yield a directory with the whole years of a study, simulating them if it lacks them."""
+    directory = Path(directory)
+    if belongs_to_study(directory / "incidents.parquet"):
+        yield directory  # Importing the simulator would take as long as listing the incidents.
+        return
+
+    from sengu.experiments.commands.base.studies import open_years
+    from sengu.experiments.estimate.result import PlannedYears
+    from sengu.experiments.study.storage import lacks_tables
+
+    years = open_years(directory) if lacks_tables(directory) else None
+    yield years.simulate().directory if isinstance(years, PlannedYears) else directory
