@@ -263,8 +263,8 @@ def _print_changes() -> None:
 
 
 def _print_comparison(result: StudyResult) -> None:
+    from sengu.experiments.display.number_table import compact_table
     from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
-    from sengu.experiments.results.number_table import compact_table
     from sengu.experiments.text.outcomes.annual_rows import ANNUAL_HEADING, list_annual_rows
     from sengu.experiments.text.outcomes.outcome_table import CHANGED, NOW
 
@@ -280,8 +280,8 @@ def _print_comparison(result: StudyResult) -> None:
 
 def _compare_whole_years(summaries: list[DesignSummary]) -> Table:
     """Return both designs' figures, each with its interval, since few years make it wide."""
+    from sengu.experiments.display.number_table import compact_table
     from sengu.experiments.results.metrics import DOWNTIME, STORE_METRICS
-    from sengu.experiments.results.number_table import compact_table
     from sengu.experiments.text.estimates.year_table import read_summary
 
     heads = ["An average year", "now (95 % CI)", "with changes (95 % CI)"]

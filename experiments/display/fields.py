@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 from sengu.experiments.display.rendering import Labelled, Verbatim, width
-from sengu.experiments.results.wrapping import fill
+from sengu.experiments.display.wrapping import fill
 
 _GAP: Final = "  "
 _MIN_COLUMNS: Final = 40

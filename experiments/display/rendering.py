@@ -18,7 +18,7 @@ from textwrap import dedent
 from typing import TYPE_CHECKING, Final, Self
 
 from sengu.experiments.display.hints import reword_hints
-from sengu.experiments.results.wrapping import fill
+from sengu.experiments.display.wrapping import fill
 from sengu.models.base.unlisted import unlisted
 from sengu.sim.process_lock import Exclusive
 
@@ -160,7 +160,7 @@ def _narrow_table(table: Table, width: int) -> Iterator[Table | str]:
     """Yield the table without its title and caption, rearranged if it is wider than ``width``."""
     from rich.console import Console
 
-    from sengu.experiments.results.compact_table import CompactTable
+    from sengu.experiments.display.compact_table import CompactTable
 
     if isinstance(table, CompactTable) and (text := table.format(width)):
         yield Verbatim(text)

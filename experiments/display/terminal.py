@@ -138,7 +138,7 @@ def pad_line(line: str, columns: int) -> str:
     """Insert spaces before each word that would cross the right margin."""
     from rich.cells import cell_len
 
-    from sengu.experiments.results.wrapping import keep_units_attached
+    from sengu.experiments.display.wrapping import keep_units_attached
 
     if cell_len(line) <= columns or not line.isprintable():
         return line

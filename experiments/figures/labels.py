@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from rich.cells import cell_len
 
+from sengu.experiments.display.wrapping import wrap
 from sengu.experiments.estimate.analysis.sweep.labels import label_name, label_names
 from sengu.experiments.figures.captions import Captions, get_captions
 from sengu.experiments.figures.palette import INK
@@ -31,7 +32,6 @@ from sengu.experiments.figures.text_size import (
     wrap_text,
 )
 from sengu.experiments.figures.y_label import move_y_label_above
-from sengu.experiments.results.wrapping import wrap
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING
 
 from rich.cells import cell_len
 
+from sengu.experiments.display.wrapping import wrap
 from sengu.experiments.figures.fonts import choose_fonts
 from sengu.experiments.figures.size import SMALL, em, figure_dpi, is_narrow
 from sengu.experiments.figures.style import figure_style
-from sengu.experiments.results.wrapping import wrap
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

@@ -10,6 +10,7 @@ from collections.abc import Mapping, Sequence
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
+from sengu.experiments.display.wrapping import wrap
 from sengu.experiments.figures.bars import Bar, choose_hatch, draw_bars, set_up_bar_axes
 from sengu.experiments.figures.cause_names import PartNames, label_part
 from sengu.experiments.figures.labels import (
@@ -30,7 +31,6 @@ from sengu.experiments.figures.text_size import fit_xlim_to_labels, space_px, te
 from sengu.experiments.figures.waterfall_title import compose_waterfall_title, sum_parts
 from sengu.experiments.results import wording
 from sengu.experiments.results.metrics import DOWNTIME, Metric
-from sengu.experiments.results.wrapping import wrap
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

@@ -14,7 +14,6 @@ formatting            durations, rates and rounded numbers
 estimate_text         an estimate as text, with "rough" and "none seen"
 amounts               the numbers of one metric in a column or a panel
 wording               labels shared by tables, figures and the review page
-compact_table         a table without rules, wrapped to the terminal; block_table splits a wide one
 atomic_write          atomic file replacement
 open_streams          output to an open descriptor, such as /dev/stdout
 paths                 whether a path exists, or why it cannot be used

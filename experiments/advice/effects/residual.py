@@ -5,11 +5,10 @@ Most of its trials are those that have checked the last step.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from math import inf
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.advice.effects.error_line import describe_errors
 from sengu.experiments.advice.effects.final_survival import find_final_survival
 from sengu.experiments.advice.effects.rises import AnnualRise, find_rises
 from sengu.experiments.advice.steps.costs import replay_costs
@@ -18,14 +17,9 @@ from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.regressions import Regression
 from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
-from sengu.experiments.assessment.verdict.survival_wording import (
-    describe_fatal_faults,
-    describe_survival,
-)
 from sengu.experiments.outcomes.failure_modes import QUICK_RESTART
 from sengu.experiments.outcomes.fault_row import PERSON, fault_row
 from sengu.experiments.outcomes.rates import FaultRates
-from sengu.experiments.phrases import pluralise
 
 if TYPE_CHECKING:
     from sengu.experiments.advice.steps.step import PlanStep
@@ -112,29 +106,6 @@ class Residual(NamedTuple):
     costs: tuple[RemainingCost, ...]
     trade_off: str = ""
     rises: tuple[AnnualRise, ...] = ()
-
-    def describe(
-        self, *, everything: bool = False, details: str = "--all", with_verdict: bool = True
-    ) -> Iterator[str]:
-        """Yield the sentences that follow the annual figures.
-
-        By default they have only the main costs, and refer to ``details`` for the others.
-        """
-        if self.trade_off:
-            yield self.trade_off
-        if with_verdict:
-            yield f"Then it {describe_survival(self.survival)}"
-            yield from describe_fatal_faults(self.survival, everything=everything)
-        if self.errors:
-            yield describe_errors(self.errors)
-
-        shown = ShownCosts(self.rises, self.costs) if everything else self.select_costs()
-        for rise in shown.rises:
-            yield rise.text
-        for cost in shown.costs:
-            yield f"Remaining cost of step {cost.step}: {cost.text}."
-        if shown.hidden:
-            yield f"The steps make {pluralise(shown.hidden, 'more fault')} worse; see {details}."
 
     def _list_unnamed_costs(self) -> list[RemainingCost]:
         """Return the costs that the closing verdict does not state. It counts no lost writes."""

@@ -6,11 +6,11 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from sengu.experiments.assessment.verdict.verdict import is_partly_invented
-from sengu.experiments.estimate.analysis.guessed_rates import qualify_rates
 from sengu.experiments.estimate.annual.amounts import write_downtime
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import write_probability
 from sengu.experiments.results.metrics import DOWNTIME
+from sengu.experiments.text.estimates.guessed_rates import qualify_rates
 from sengu.experiments.text.outcomes.annual_rows import format_rate_range
 
 if TYPE_CHECKING:

@@ -16,7 +16,6 @@ from sengu.experiments.commands.overview.brief_chain import format_chain
 from sengu.experiments.commands.overview.violations import format_headlines
 from sengu.experiments.display.fields import Field, format_fields
 from sengu.experiments.display.rendering import Verbatim, format_notes
-from sengu.experiments.estimate.analysis.guessed_rates import describe_guessed_rates
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.text.advice.before_after import Outlook
@@ -30,6 +29,7 @@ from sengu.experiments.text.estimates.assumed_rates import (
     describe_profile_guess,
     describe_profile_mismatch,
 )
+from sengu.experiments.text.estimates.guessed_rates import describe_guessed_rates
 from sengu.experiments.text.estimates.latent_faults import describe_latent_faults
 from sengu.experiments.text.estimates.year_table import read_year, year_table
 from sengu.experiments.text.evidence import describe_unmeasured

@@ -31,15 +31,16 @@ from sengu.experiments.commands.review.year_table import build_year_table, list_
 from sengu.experiments.config_files.blocking_errors import (
     format_condition,
 )
+from sengu.experiments.display.wrapping import keep_units_attached
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_odds, format_seconds
-from sengu.experiments.results.wrapping import keep_units_attached
 from sengu.experiments.text.advice.brief_changes import give_reason
 from sengu.experiments.text.advice.brief_findings import describe_causes, summarise_finding
 from sengu.experiments.text.advice.proposals import describe_steps
+from sengu.experiments.text.advice.remaining import describe_residual
 from sengu.experiments.text.estimates.assumed_rates import (
     describe_frequency,
     describe_profile_guess,
@@ -79,6 +80,7 @@ _HELPERS: Final = {
     "describe_frequency": describe_frequency,
     "describe_profile_guess": describe_profile_guess,
     "design_table": design_table,
+    "describe_residual": describe_residual,
     "format_command": format_command,
     "format_condition": format_condition,
     "format_odds": format_odds,

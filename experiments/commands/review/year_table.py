@@ -9,12 +9,12 @@ from sengu.experiments.advice.effects.before_purchase import SHOWN_HARMS, judge_
 from sengu.experiments.advice.steps.step import list_paid_hosts
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect, measure_year
 from sengu.experiments.commands.review.annual_figures import build_bad_year, describe_yearly_cost
-from sengu.experiments.estimate.analysis.guessed_rates import qualify_rates
 from sengu.experiments.results.estimate_text import EstimateText
 from sengu.experiments.results.formatting import format_availability, format_seconds
 from sengu.experiments.results.margins import NEGLIGIBLE
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WORST_YEAR
 from sengu.experiments.text.advice.brief_findings import name_findings
+from sengu.experiments.text.estimates.guessed_rates import qualify_rates
 from sengu.experiments.text.estimates.year_table import read_year
 from sengu.experiments.text.outcomes.annual_rows import (
     ANNUAL_HEADING,

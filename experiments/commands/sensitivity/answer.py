@@ -25,6 +25,12 @@ from sengu.experiments.commands.base.planning import (
 )
 from sengu.experiments.commands.base.studies import simulate_study
 from sengu.experiments.commands.run.answer import Results, guess_profile
+from sengu.experiments.display.number_table import (
+    ROUGH_NOTE,
+    difference_cell,
+    number_cell,
+    number_table,
+)
 from sengu.experiments.display.progress import Notes
 from sengu.experiments.display.rendering import format_notes
 from sengu.experiments.estimate.analysis.global_sensitivity import (
@@ -46,12 +52,6 @@ from sengu.experiments.estimate.annual.harm import Floats
 from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.metrics import DOWNTIME, Metric, to_word
-from sengu.experiments.results.number_table import (
-    ROUGH_NOTE,
-    difference_cell,
-    number_cell,
-    number_table,
-)
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.text.estimates.assumed_rates import describe_mistakes
 

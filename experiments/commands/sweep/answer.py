@@ -35,7 +35,6 @@ from sengu.experiments.estimate.analysis.loads import (
     has_uneven_loads,
     is_load_notable,
     read_balances,
-    render_balances,
 )
 from sengu.experiments.estimate.analysis.stages import describe_stuck_clients
 from sengu.experiments.estimate.analysis.sweep.grid import (
@@ -61,6 +60,7 @@ from sengu.experiments.text.conclusion.names import Names
 from sengu.experiments.text.conclusion.text import word_conclusion
 from sengu.experiments.text.estimates.assumed_rates import describe_mistakes
 from sengu.experiments.text.estimates.latent_faults import describe_study_latent_faults
+from sengu.experiments.text.estimates.load_table import render_balances
 from sengu.experiments.text.estimates.missing_operators import describe_missing_operators
 from sengu.models.base.override import parse_override
 

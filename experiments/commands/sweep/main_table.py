@@ -6,6 +6,8 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.commands.sweep.tables import format_missing
+from sengu.experiments.display.block_table import BlockTable
+from sengu.experiments.display.number_table import MAX_ROWS_WITH_INTERVALS
 from sengu.experiments.estimate.analysis.sweep.labels import HYPOTHETICAL, format_values
 from sengu.experiments.estimate.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
@@ -18,11 +20,9 @@ from sengu.experiments.estimate.analysis.sweep.metrics import (
 )
 from sengu.experiments.estimate.analysis.sweep.record import FOUR_HARMS
 from sengu.experiments.phrases import capitalise_first, join_words
-from sengu.experiments.results.block_table import BlockTable
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WORST_YEAR, Metric
-from sengu.experiments.results.number_table import MAX_ROWS_WITH_INTERVALS
 
 if TYPE_CHECKING:
     from rich.table import Table

@@ -8,6 +8,7 @@ from functools import partial
 from math import isclose
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.display.number_table import fit_number_table, stacked_cell
 from sengu.experiments.estimate.analysis.sweep.labels import (
     HYPOTHETICAL,
     format_values,
@@ -27,7 +28,6 @@ from sengu.experiments.estimate.analysis.sweep.metrics import (
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import is_unseen, write_probability
 from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK, WORST_YEAR, Metric
-from sengu.experiments.results.number_table import fit_number_table, stacked_cell
 from sengu.experiments.results.scale import Scale
 
 if TYPE_CHECKING:

@@ -9,12 +9,12 @@ from sengu.experiments.commands.tune.choices import BEST, CURRENT, UnreachableRa
 from sengu.experiments.commands.tune.measuring import Measured
 from sengu.experiments.commands.tune.timeouts import TunableOption
 from sengu.experiments.config_files.assembly.instructions import spell_option
+from sengu.experiments.display.number_table import number_table
 from sengu.experiments.estimate.annual.amounts import format_mean
 from sengu.experiments.outcomes.clauses import hosts_of_masters
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_rate, format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, FAILOVERS_NEEDLESS, SPLIT_BRAIN, WRITES_LOST
-from sengu.experiments.results.number_table import number_table
 from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
 from sengu.experiments.text.estimates.annual_table import format_estimate, format_rate_range
 

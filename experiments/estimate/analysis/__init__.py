@@ -13,7 +13,6 @@ loads.py               each instance's share of the requests, and its load after
 ranges.py              ranges of numbers or durations
 one_at_a_time.py       one-at-a-time sensitivity, as shown in a tornado chart
 global_sensitivity.py  sensitivity with all values varied at once: Morris and Sobol
-guessed_rates.py       the share of each harm that rests on guessed failure rates
 first_year.py          a first year that differs from the later years of a service life
 model_limits.py        notes on three faults at once, and on a wide bound of the risk
 periods.py             months, weeks and days, and how likely a bad one is

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from sengu.experiments.advice.effects.error_line import count_error_needs
 from sengu.experiments.assessment.incidents.annual_share import format_share
 from sengu.experiments.assessment.verdict.outcome_wording import (
     describe_placement,
@@ -24,6 +23,7 @@ from sengu.experiments.results.margins import SERIOUS_WRITES, judge_trials
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 from sengu.experiments.text.advice.before_after import MAX_LOSSES
+from sengu.experiments.text.advice.error_line import count_error_needs
 from sengu.models.base.spec.host_ranges import compress_names
 
 if TYPE_CHECKING:

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.advice.effects.error_line import describe_errors
 from sengu.experiments.assessment.differences.annual_effect import OBJECTIONS
 from sengu.experiments.assessment.differences.regressions import list_costs
 from sengu.experiments.assessment.differences.variants import Settings
 from sengu.experiments.estimate.annual.amounts import write_downtime
 from sengu.experiments.phrases import join_words, pluralise
+from sengu.experiments.text.advice.error_line import describe_errors
 
 if TYPE_CHECKING:
     from sengu.experiments.advice.plan import Plan

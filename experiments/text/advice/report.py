@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING
 from sengu.experiments.advice.plan import Plan
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.config_files.base.instructions import Step, format_steps
+from sengu.experiments.display.number_table import compact_table
 from sengu.experiments.display.rendering import Verbatim
 from sengu.experiments.phrases import join_words
-from sengu.experiments.results.number_table import compact_table
 from sengu.experiments.text.advice.proposals import (
     Proposal,
     count_purchases,
@@ -19,6 +19,7 @@ from sengu.experiments.text.advice.proposals import (
     describe_unfixed,
     describe_vetoes,
 )
+from sengu.experiments.text.advice.remaining import describe_residual
 from sengu.experiments.text.outcomes.annual_rows import ANNUAL_HEADING, list_annual_rows
 from sengu.experiments.text.outcomes.findings_text import count_columns, wrap_item
 from sengu.experiments.text.outcomes.outcome_table import CHANGED, NOW
@@ -60,7 +61,7 @@ def format_changes(
             yield wrap_item(f"Cost: per year, {plan.effect.cost}.")
 
         if plan.residual:
-            for sentence in plan.residual.describe(everything=everything):
+            for sentence in describe_residual(plan.residual, everything=everything):
                 yield wrap_item(sentence)
         if command:
             yield Verbatim(f"To try them: {command}")

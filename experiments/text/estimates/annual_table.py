@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.display.number_table import number_table
 from sengu.experiments.estimate.analysis.fault_costs import FaultCost, list_fault_costs
 from sengu.experiments.estimate.analysis.first_year import (
     describe_data_loss,
@@ -28,7 +29,6 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
-from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.schema import AFTERMATH
 from sengu.experiments.results.wording import formatter_for, is_informative
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.display.number_table import ROUGH_NOTE, number_table, stacked_cell
 from sengu.experiments.estimate.analysis.paired_comparison import (
     Ranking,
     Standing,
@@ -29,7 +30,6 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN_RISK,
     Metric,
 )
-from sengu.experiments.results.number_table import ROUGH_NOTE, number_table, stacked_cell
 from sengu.experiments.results.statistics.decision import CONFIDENCE, RISK
 from sengu.experiments.results.statistics.interval import INCIDENT, NONE_SEEN
 from sengu.experiments.results.wording import choose_formatter, format_probability, strip_time_unit

@@ -6,11 +6,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from sengu.experiments.display.number_table import ROUGH_NOTE, number_cell
 from sengu.experiments.results.estimate_text import write_estimate
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.formatting import format_minutes, format_seconds, short_number
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
-from sengu.experiments.results.number_table import ROUGH_NOTE, number_cell
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.wording import (

@@ -5,6 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.display.number_table import (
+    ROUGH_NOTE,
+    compact_table,
+    number_cell,
+)
 from sengu.experiments.results.estimate_text import write_amount, write_estimate
 from sengu.experiments.results.formatting import (
     Formatter,
@@ -23,11 +28,6 @@ from sengu.experiments.results.metrics import (
     WORST_YEAR,
     WRITES_LOST,
     Metric,
-)
-from sengu.experiments.results.number_table import (
-    ROUGH_NOTE,
-    compact_table,
-    number_cell,
 )
 from sengu.experiments.results.wording import MAX_STORES, format_probability, formatter_for
 from sengu.experiments.text.estimates.annual_table import format_wide_range

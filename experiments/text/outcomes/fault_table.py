@@ -17,6 +17,7 @@ from sengu.experiments.assessment.verdict.outcome_wording import (
     describe_trials,
     identify_role,
 )
+from sengu.experiments.display.number_table import compact_table
 from sengu.experiments.outcomes.clauses import affects_only, build_label, label_faults
 from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.outcomes import FaultCase, Outcomes
@@ -25,7 +26,6 @@ from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.margins import NOTABLE_S, NOTABLE_WRITES, judge_trials
-from sengu.experiments.results.number_table import compact_table
 from sengu.experiments.text.outcomes.outcome_cell import Cell
 
 if TYPE_CHECKING:
@@ -149,7 +149,7 @@ def format_cases(
     heading: str, cases: Sequence[FaultCase], design: DesignSpec
 ) -> Iterator[Table | str]:
     """Yield the table of some rows. Faults of hosts that no file mentions have their own part."""
-    from sengu.experiments.results.compact_table import Section
+    from sengu.experiments.display.compact_table import Section
 
     stated: list[FaultCase] = []
     assumed: list[FaultCase] = []
@@ -195,7 +195,7 @@ def format_changed(
     groups: Mapping[str, Sequence[Change]], *, before: DesignSpec, now: DesignSpec
 ) -> Table:
     """Return the table of the rows that a change affects, with a part for each title."""
-    from sengu.experiments.results.compact_table import Section
+    from sengu.experiments.display.compact_table import Section
 
     rows: list[list[str]] = []
     for title, changes in groups.items():

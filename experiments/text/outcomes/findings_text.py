@@ -7,8 +7,8 @@ from collections.abc import Iterator, Sequence
 from sengu.experiments.assessment.findings.finding import SHOWN, Finding
 from sengu.experiments.display.progress import is_command_line
 from sengu.experiments.display.rendering import WIDTH, Verbatim, width
+from sengu.experiments.display.wrapping import fill
 from sengu.experiments.phrases import pluralise
-from sengu.experiments.results.wrapping import fill
 from sengu.experiments.text.outcomes.replay_commands import finding_command
 
 

@@ -18,13 +18,13 @@ from sengu.experiments.assessment.verdict.outcome_wording import (
     hits_moved_master,
     identify_role,
 )
+from sengu.experiments.display.number_table import compact_table
 from sengu.experiments.outcomes.clauses import build_label, label_faults, list_stores_by_master
 from sengu.experiments.outcomes.consequences import LONG_S
 from sengu.experiments.outcomes.fault import lose_host
 from sengu.experiments.outcomes.placements import Placement, host_signature
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.results.formatting import format_seconds
-from sengu.experiments.results.number_table import compact_table
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 from sengu.experiments.text.outcomes.annual_rows import ANNUAL_HEADING
 from sengu.experiments.text.outcomes.outcome_rows import (
@@ -106,7 +106,7 @@ class OutcomeTable(NamedTuple):
 
     def format(self, annual: Sequence[Sequence[str]] = ()) -> Table:
         """Return the table for a terminal, below any ``annual`` rows."""
-        from sengu.experiments.results.compact_table import Section
+        from sengu.experiments.display.compact_table import Section
 
         lines = [[line.label, *line.texts] for line in self.lines]
         names = self.names if len(self.names) > 1 else ("",)

@@ -6,9 +6,9 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.display.number_table import compact_table
 from sengu.experiments.results.margins import NOTEWORTHY
 from sengu.experiments.results.metrics import DOWNTIME, HARM, Metric
-from sengu.experiments.results.number_table import compact_table
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.wording import cause_label, formatter_for
 from sengu.experiments.text.estimates.assumed_rates import describe_frequency

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from sengu.experiments.cli import main
+from sengu.experiments.display.number_table import number_table
 from sengu.experiments.display.rendering import render_text
-from sengu.experiments.results.number_table import number_table
 from tests.support.parameters import one_in
 from tests.support.paths import STORED_STUDIES
 

@@ -2,7 +2,6 @@
 
 import pytest
 
-from sengu.experiments.advice.effects.error_line import count_error_needs
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.assessment.candidates.changes import proposed_changes
 from sengu.experiments.assessment.candidates.errors import list_remaining_errors
@@ -14,6 +13,7 @@ from sengu.experiments.outcomes.clauses import describe_effect
 from sengu.experiments.outcomes.failure_modes import build_failure_mode
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.survey import survey_with
+from sengu.experiments.text.advice.error_line import count_error_needs
 from sengu.sim.clock import from_seconds
 from tests.support.single_faults import survey
 

@@ -2,8 +2,8 @@
 
 import pytest
 
+from sengu.experiments.display.block_table import BlockTable
 from sengu.experiments.results.amounts import AmountFormat
-from sengu.experiments.results.block_table import BlockTable
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
 from sengu.experiments.results.statistics.interval import Interval
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from sengu.experiments.display.number_table import number_cell
 from sengu.experiments.results.formatting import format_minutes
-from sengu.experiments.results.number_table import number_cell
 from sengu.experiments.results.statistics.interval import KNOWN_LONGEST, Interval
 
 

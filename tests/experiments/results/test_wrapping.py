@@ -6,8 +6,8 @@ import pytest
 from rich.cells import cell_len
 
 from sengu.experiments.display.rendering import render_text
+from sengu.experiments.display.wrapping import fill
 from sengu.experiments.figures.labels import wrap_title
-from sengu.experiments.results.wrapping import fill
 
 WRAPPERS: list[Callable[[str, int], str]] = [
     fill,

@@ -6,6 +6,7 @@ import pytest
 
 import sengu
 from sengu.experiments.assessment.verdict.verdict import design_verdict
+from sengu.experiments.display.number_table import compact_table
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.results.metrics import (
@@ -15,7 +16,6 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
 )
-from sengu.experiments.results.number_table import compact_table
 from sengu.experiments.text.estimates.year_table import YearColumn, read_year, year_table
 from tests.support.single_faults import outcome_rows, survey
 

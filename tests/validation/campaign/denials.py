@@ -15,7 +15,6 @@ from string import ascii_uppercase
 from typing import Final
 
 import sengu
-from sengu.experiments.advice.effects.error_line import count_error_needs
 from sengu.experiments.advice.plan import Plan
 from sengu.experiments.assessment.differences.violations import list_violations
 from sengu.experiments.assessment.findings.finding import Finding
@@ -26,6 +25,8 @@ from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.text.advice.before_after import BeforeAfter
 from sengu.experiments.text.advice.brief_changes import format_advice
+from sengu.experiments.text.advice.error_line import count_error_needs
+from sengu.experiments.text.advice.remaining import describe_residual
 from sengu.experiments.text.outcomes.outcome_table import OutcomeTable
 from sengu.models.base.changes import is_voter, merge_settings
 from sengu.models.base.override import format_names
@@ -49,7 +50,7 @@ def check_denials(faults: Faults, path: Path) -> int:
     parts = [
         *format_advice(plan, verdict),
         *(text for error in errors for text in count_error_needs([error])),
-        *(plan.residual.describe(with_verdict=False) if plan.residual else ()),
+        *(describe_residual(plan.residual, with_verdict=False) if plan.residual else ()),
     ]
     text = " ".join(render_text(parts).split())
     table = BeforeAfter(faults._evaluator, verdict, findings).tabulate(plan)

@@ -31,6 +31,7 @@ from sengu.experiments.outcomes.failure_modes import QUICK_RESTART
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.placements import INITIAL
 from sengu.experiments.text.advice.proposals import describe_steps, describe_unfixed
+from sengu.experiments.text.advice.remaining import describe_residual
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import make_outcome, year_with
 
@@ -165,7 +166,7 @@ def test_a_rise_replaces_the_trials_of_its_fault(sources, harm, ends, line):
     rises = find_rises(AnnualEffect(year_of(crash=8), year_of(crash=84)))
     residual = NOTHING_LEFT._replace(rises=rises, costs=(cost,))
 
-    _, rise, *costs = residual.describe()
+    _, rise, *costs = describe_residual(residual)
     assert rise == "The steps raise the downtime due to crash from 8 s to 84 s a year."
     assert costs == ([line] if line else [])
     assert len(residual.to_json()["costs"]) == 1
@@ -200,9 +201,8 @@ def test_a_slow_failover_qualifies_the_survival(trial, verb, ending):
     """A design would be said to survive a loss, and its users would wait 22 minutes."""
     outcome = make_outcome("down db1", trial)
     slowest = select_slowest([Failover(outcome)])
-    (survival,) = NOTHING_LEFT._replace(
-        survival=Survival(TWO_SITES.spec, slowest=slowest)
-    ).describe()
+    residual = NOTHING_LEFT._replace(survival=Survival(TWO_SITES.spec, slowest=slowest))
+    (survival,) = describe_residual(residual)
     assert survival == f"Then it {verb} the loss of any host or {ending}"
 
 

@@ -11,6 +11,7 @@ from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.remedy import Remedy
 from sengu.experiments.assessment.verdict.evidence import add_trials
 from sengu.experiments.outcomes.placements import INITIAL
+from sengu.experiments.text.advice.remaining import describe_residual
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import HOST_CRASHES, survey
 
@@ -44,7 +45,7 @@ def test_a_hang_is_named_until_a_step_cures_it():
     """ "Then it survives the loss of any host" would suggest that the hang is cured too."""
     evaluator = evaluator_of(PROXIED)
     residual = residual_after(evaluator, GUARD)
-    assert list(residual.describe()) == [
+    assert list(describe_residual(residual)) == [
         "Then it survives the loss of any host. It does not survive a hang of haproxy on a."
     ]
     assert residual.to_json()["fatal_faults"] == [{"fault": "hang haproxy@a", "masters": {}}]
@@ -79,7 +80,7 @@ def test_a_fault_that_a_step_makes_fatal_is_new():
     hooks = "mysqlfailover.monitor.exec-after=[make-new-master-writable, register-master-db.sh]"
     residual = residual_after(evaluator, "mysql.db.read-only=yes", hooks)
 
-    text = " ".join(residual.describe())
+    text = " ".join(describe_residual(residual))
     assert re.search(r"If mysql on a crashes: [^.]*down in \d+ of \d+ trials \(new\)", text)
     assert "If all servers of db restart: down (new)" in text
 

@@ -18,6 +18,7 @@ from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.config_files.base.instructions import describe_risks
 from sengu.experiments.display.rendering import render_text
+from sengu.experiments.text.advice.remaining import describe_residual
 from sengu.experiments.text.advice.report import format_changes
 from sengu.models.base.system import ProposedChange
 from tests.support.paths import ROOT
@@ -82,7 +83,7 @@ def test_the_textbook_design_leaves_nothing(evaluator, guard):
     """A cost that later steps remove would be reported as remaining."""
     last = step_with(GUARD, REPLICA, "hosts.c.site=north", "applications.web.readiness-check={}")
     residual = find_residual(evaluator, [guard, last])
-    assert [*residual.describe()] == ["Then it survives the loss of any host or site."]
+    assert [*describe_residual(residual)] == ["Then it survives the loss of any host or site."]
 
 
 def test_a_cost_without_a_rate_remains(evaluator, guard):

@@ -5,7 +5,6 @@ import pytest
 
 import sengu
 from sengu.experiments.advice.advise import plan_changes
-from sengu.experiments.advice.effects.error_line import count_error_needs, describe_errors
 from sengu.experiments.advice.plan import Plan
 from sengu.experiments.advice.search import required_steps
 from sengu.experiments.advice.search.attempts import _shorten
@@ -26,6 +25,7 @@ from sengu.experiments.assessment.differences.remedy import Remedy
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.text.advice.before_after import Outlook
 from sengu.experiments.text.advice.brief_outlook import format_outlook
+from sengu.experiments.text.advice.error_line import count_error_needs, describe_errors
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import year_with
 

@@ -3,11 +3,11 @@
 import pytest
 
 import sengu
-from sengu.experiments.advice.effects.error_line import count_error_needs
 from sengu.experiments.advice.steps.step import make_steps
 from sengu.experiments.advice.steps.unused_programs import drop_unused_steps
 from sengu.experiments.assessment.candidates.errors import list_error_fixes, list_remaining_errors
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.text.advice.error_line import count_error_needs
 from sengu.models.base.system import ProposedChange
 
 CART = sengu.design("""

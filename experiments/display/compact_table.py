@@ -10,7 +10,7 @@ from typing import Final
 from rich.cells import cell_len
 from rich.table import Table
 
-from sengu.experiments.results.wrapping import keep_units_attached
+from sengu.experiments.display.wrapping import keep_units_attached
 
 _INDENT: Final = "  "
 _GAP: Final = 2

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 
 from rich.cells import cell_len
 
-from sengu.experiments.results.compact_table import CompactTable
+from sengu.experiments.display.compact_table import CompactTable
 
 
 class BlockTable(CompactTable):

@@ -6,9 +6,9 @@ import re
 from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.display.wrapping import wrap
 from sengu.experiments.results.formatting import Formatter, short_number
 from sengu.experiments.results.statistics.interval import MIN_RELIABLE_EVENTS, Interval
-from sengu.experiments.results.wrapping import wrap
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -51,7 +51,7 @@ def compact_table(
     heads: Sequence[str], *rows: Sequence[str], text_columns: int | None = 1
 ) -> Table:
     """Return a `CompactTable`. It is imported only here, because rich is slow to import."""
-    from sengu.experiments.results.compact_table import CompactTable
+    from sengu.experiments.display.compact_table import CompactTable
 
     return CompactTable(heads, rows, text_columns)
 
