@@ -138,11 +138,11 @@ def _is_weighed(choice: Choice) -> bool:
 
 
 def explain_safe_lead(choice: Choice, names: Names) -> Iterator[str]:
-    """Say why the reference leads, if a rival with better annual figures loses a failover."""
+    """Say why the reference leads, if a rival with some better figure loses a failover."""
     rival = choice.rival.option if choice.rival else None
     if choice.leader and choice.step and choice.step.end is rival and rival in choice.unsafe:
         leader = names.name(choice.leader, brief=True)
-        yield f"That decides for {leader}; annual means hide it."
+        yield f"The lost failover decides for {leader}."
 
 
 def describe_others(choice: Choice, names: Names) -> Iterator[str]:
