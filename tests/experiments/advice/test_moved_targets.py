@@ -3,6 +3,7 @@
 import pytest
 
 import sengu
+from sengu.experiments.advice.search.recipe import build_recipe
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.cli import main
 
@@ -37,5 +38,8 @@ def test_the_search_gives_advice(tmp_path, capsys):
     profile = tmp_path / "rates.yaml"
     profile.write_text(RATES)
 
+    recipe = build_recipe(FixEvaluator(sengu.design(design), map))
+    assert "mysqlfailover.monitor.host=ops" in recipe.settings
+
     assert main([str(design), "--profile", str(profile), "--workers", "1"]) == 0
-    assert "on ops instead of web1" in " ".join(capsys.readouterr().out.split())
+    assert "power off db's old master" in " ".join(capsys.readouterr().out.split())
