@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from sengu.experiments.spec.rewriting.source import Source, Span, is_same
+from sengu.models.base.spec.sourced import SOURCES_HEADING
 
 _CHANGED: Final = "# changed;"
 
@@ -56,6 +57,3 @@ def _describe_value(source: Source, span: Span | None) -> str:
     if span is None:
         return "not set"
     return " ".join(source.text[span.start : span.end].split())
-
-
-SOURCES_HEADING: Final = "# From your files; each comment gives the source."

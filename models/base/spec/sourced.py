@@ -16,6 +16,9 @@ MAX_HOSTS: Final = 500
 DRAFT_FORMAT: Final = 2
 """The value of ``provenance.format``. Such a draft states each absence, as in ``restart: null``."""
 
+SOURCES_HEADING: Final = "# From your files; each comment gives the source."
+"""The comment above those values of a draft that its files state."""
+
 ASSUMED: Final = "assumed"
 PLACED: Final = "--place"
 """The origin of hosts that the user assigned to a program."""

@@ -17,12 +17,18 @@ from sengu.experiments.config_files.assembly.draft import Draft, strip_origins
 from sengu.experiments.config_files.assembly.summary import Summary
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.inputs.drafts.sites import assign_sites
-from sengu.experiments.spec.rewriting.source_comments import SOURCES_HEADING
 from sengu.experiments.spec.scalars import parse_plain_scalar
 from sengu.models.base.spec.assumed import BOOT, NETWORK, RATE, RESTART_DELAY, TIMEOUTS
 from sengu.models.base.spec.host_ranges import MIN_RANGE_HOSTS, compress_table, natural_key
 from sengu.models.base.spec.quantities import NAME_PATTERN, printable
-from sengu.models.base.spec.sourced import ASSUMED_HOSTS, DRAFT_FORMAT, RESTART, Sourced, as_name
+from sengu.models.base.spec.sourced import (
+    ASSUMED_HOSTS,
+    DRAFT_FORMAT,
+    RESTART,
+    SOURCES_HEADING,
+    Sourced,
+    as_name,
+)
 
 _WIDTH: Final = 98
 _MAX_INLINE: Final = 60
