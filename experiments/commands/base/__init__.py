@@ -2,6 +2,7 @@
 
 question.py         the decorator that makes a function both public and a command
 design_input.py     the input of a command: a design or configuration files
+designs.py          several designs, loaded with their settings
 profile_choice.py   the profile of a command that was given none
 client_paths.py     how applications find their masters, as lines and as JSON rows
 prices.py           the cost of a host and of a minute of downtime

@@ -5,19 +5,23 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike
-from sengu.experiments.api.arguments import as_list
 from sengu.experiments.api.designs import Design, Profile
+from sengu.experiments.commands.base.designs import load_designs
 from sengu.experiments.display.progress import print_status_once
-from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.site_kinds import infer_site_kind
 from sengu.experiments.text.estimates.assumed_rates import describe_profile_guess
+from sengu.models.assembly.design.design import DesignSpec
+
+
+def find_widest(designs: DesignLike | Sequence[DesignLike], settings: Sequence[str]) -> DesignSpec:
+    """Return the design with the most sites."""
+    specs = [design.spec for design in load_designs(designs, settings)]
+    return max(specs, key=lambda spec: len(spec.sites))
 
 
 def choose_profile_name(designs: DesignLike | Sequence[DesignLike], settings: Sequence[str]) -> str:
     """Return the name of the profile for the design with the most sites."""
-    for_design, _ = split_overrides(settings)
-    loaded = [Design.of(design, for_design).spec for design in as_list(designs)]
-    return infer_site_kind(max(loaded, key=lambda spec: len(spec.sites))).profile
+    return infer_site_kind(find_widest(designs, settings)).profile
 
 
 def choose_profile(

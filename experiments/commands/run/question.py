@@ -140,14 +140,13 @@ def compare(
         profile: one or more profiles; by default the one that matches the designs' sites.
     """
     from sengu.experiments.api.arguments import ArgumentError, as_list
-    from sengu.experiments.api.designs import Design
+    from sengu.experiments.commands.base.designs import load_designs
     from sengu.experiments.commands.base.planning import StudyRequest
     from sengu.experiments.commands.base.profile_choice import choose_profile_name
     from sengu.experiments.commands.base.studies import build_execution, simulate_designs
     from sengu.experiments.commands.compare.contrast import FaultContrast
     from sengu.experiments.commands.compare.single_faults import contrast_faults
     from sengu.experiments.commands.run.answer import Comparison
-    from sengu.experiments.spec.catalogue import split_overrides
 
     if len(as_list(designs)) < 2:
         raise ArgumentError("", "a comparison needs two designs; use sengu run for a single one")
@@ -171,8 +170,7 @@ def compare(
         max_years=max_years,
     ).choose_method()
 
-    design_settings, _ = split_overrides(settings)
-    loaded = [Design.of(design, design_settings) for design in as_list(designs)]
+    loaded = load_designs(designs, settings)
     faults = FaultContrast()
     result, notes = simulate_designs(
         designs,
