@@ -253,4 +253,7 @@ def test_a_monitor_stays_if_its_move_only_harms():
     assert final.hosts[final.mysqlfailover["monitor"].host].site != "north"
 
     moved = Design.of(design, (*plan.settings, *move.settings)).spec
-    assert weigh_year(estimate_year(moved, profile)) > 1.5 * weigh_year(plan.effect.after)
+    effect = AnnualEffect(before=plan.effect.after, after=estimate_year(moved, profile))
+    assert effect.worse and not effect.better
+    assert effect.net_gain_s < -60
+    assert plan.effect.after.mean_of("split_brain_s") < 5
