@@ -1,10 +1,10 @@
-# Every target installs what it needs into .venv; a fresh machine needs make and Python 3.11 or later.
-# To choose the interpreter: make test PYTHON=/path/to/python3.12
+# Every target installs what it needs into .venv; a fresh machine needs make and Python 3.15 or later.
+# To choose the interpreter: make test PYTHON=/path/to/python3.15
 
-CAN_RUN := import sys; sys.exit(sys.version_info < (3, 11))
+CAN_RUN := import sys; sys.exit(sys.version_info < (3, 15))
 
 ifndef PYTHON
-PYTHON := $(shell for p in python3 python3.14 python3.13 python3.12 python3.11; do \
+PYTHON := $(shell for p in python3 python3.15; do \
 	if $$p -c '$(CAN_RUN)' >/dev/null 2>&1; then echo $$p; break; fi; done)
 endif
 
@@ -17,8 +17,8 @@ INSTALL := $(BIN)/pip install -q --no-compile --only-binary numpy,scipy,pandas,p
 	$(if $(PINS),-c $(PINS)) -e
 EXPLAIN_FAILURE = { \
 	echo "The installation failed with $$($(BIN)/python --version); the message of pip is above." >&2; \
-	echo "The pinned versions support Python 3.11 to 3.14. With a newer Python, run make clean, and then" >&2; \
-	echo "  make $(MAKECMDGOALS) PYTHON=python3.14   (an older Python), or" >&2; \
+	echo "The pinned versions support Python 3.15. With a newer Python, run make clean, and then" >&2; \
+	echo "  make $(MAKECMDGOALS) PYTHON=python3.15   (the tested Python), or" >&2; \
 	echo "  make $(MAKECMDGOALS) PINS=               (the newest libraries, which are untested)" >&2; \
 	exit 1; }
 
@@ -121,8 +121,8 @@ clean: ## remove .venv, caches and output
 
 .venv/.sengu: pyproject.toml constraints.txt
 	@$(or $(PYTHON),false) -c '$(CAN_RUN)' || { \
-		echo "sengu needs Python 3.11 or later; found: $$($(or $(PYTHON),python3) --version 2>&1)." >&2; \
-		echo "Install one, or name it: make $(MAKECMDGOALS) PYTHON=/path/to/python3.11" >&2; \
+		echo "sengu needs Python 3.15 or later; found: $$($(or $(PYTHON),python3) --version 2>&1)." >&2; \
+		echo "Install one, or name it: make $(MAKECMDGOALS) PYTHON=/path/to/python3.15" >&2; \
 		exit 1; }
 	@echo "Installing sengu into .venv ..."
 	@$(PYTHON) -m venv .venv

@@ -20,16 +20,11 @@ jobs:
     if: github.event_name != 'schedule'
     runs-on: ubuntu-latest
     timeout-minutes: 120
-    strategy:
-      fail-fast: false
-      matrix:
-        # 3.13.5 is Debian 13's. It stores attributes unlike later patch releases.
-        python: ["3.11", "3.12", "3.13.5", "3.13", "3.14"]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-python@v5
         with:
-          python-version: ${{ matrix.python }}
+          python-version: "3.15"
           cache: pip
           cache-dependency-path: constraints.txt
       - run: .ci/run
@@ -40,14 +35,9 @@ jobs:
     timeout-minutes: 240
     steps:
       - uses: actions/checkout@v4
-      # The packaging tests install the wheel on each of these. The last one runs the suite.
       - uses: actions/setup-python@v5
         with:
-          python-version: |
-            3.14
-            3.13
-            3.12
-            3.11
+          python-version: "3.15"
           cache: pip
           cache-dependency-path: constraints.txt
       - run: .ci/run slow
@@ -67,7 +57,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-python@v5
         with:
-          python-version: "3.12"
+          python-version: "3.15"
       - run: python -m pip wheel --no-deps --wheel-dir dist .
       - run: python -m pip install --constraint constraints.txt dist/*.whl
       - name: Run the README's commands outside the checkout

@@ -1,17 +1,15 @@
 """Install sengu as a package, and run its main commands outside the checkout.
 
 The wheel test is marked slow unless `pyproject.toml` has changed. The slow tests
-install dependencies from the package registry: the newest versions on each Python on the path, and
+install dependencies from the package registry: the newest versions, and
 the lowest versions that `pyproject.toml` allows.
 """
 
 from __future__ import annotations
 
-import subprocess
 import tomllib
 import zipfile
 from pathlib import Path
-from typing import Final
 
 import pytest
 
@@ -27,8 +25,6 @@ from tests.support.virtual_environment import (
     run,
     run_smoke_test,
 )
-
-PYTHONS: Final = ("python3.11", "python3.12", "python3.13", "python3.14")
 
 
 @pytest.fixture(scope="module")
@@ -102,23 +98,10 @@ def test_a_checkout_needs_no_symbolic_links(wheel: Path, repository: Path, tmp_p
     run_smoke_test(environment, tmp_path / "user")
 
 
-def can_run(python: str) -> bool:
-    """Return whether the interpreter runs; a version manager may have shims for missing ones."""
-    try:
-        return (
-            subprocess.run([python, "--version"], capture_output=True, check=False).returncode == 0
-        )
-    except FileNotFoundError:
-        return False
-
-
 @pytest.mark.slow
-@pytest.mark.parametrize("python", PYTHONS)
-def test_the_newest_versions_work(python: str, wheel: Path, tmp_path: Path) -> None:
+def test_the_newest_versions_work(wheel: Path, tmp_path: Path) -> None:
     """Commands would fail with dependencies released after the pins were written."""
-    if not can_run(python):
-        pytest.skip(f"{python} is not installed")
-    environment = Environment(tmp_path / "environment", python)
+    environment = Environment(tmp_path / "environment")
     environment.install(wheel)
     run_smoke_test(environment, tmp_path / "user")
 
@@ -132,7 +115,7 @@ def test_the_lowest_versions_work_together(wheel: Path, tmp_path: Path) -> None:
     requirements = [*project["dependencies"], *extras["dask"], *extras["sensitivity"]]
     environment.install(wheel, *(requirement.replace(">=", "==") for requirement in requirements))
     run_smoke_test(environment, tmp_path / "user")
-    # Exercise Jinja's sandbox, the YAML loaders and tree-sitter (0.26.0 crashes on long scripts).
+    # Exercise Jinja's sandbox, the YAML loaders and tree-sitter, with a long script.
     script = (
         "".join(f"X{n}={n}\n" for n in range(400))
         + "echo 'appendonly yes' >> /etc/redis/redis.conf"

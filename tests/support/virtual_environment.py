@@ -31,9 +31,9 @@ if __name__ == "__main__":
 class Environment:
     """An empty virtual environment in ``place``, without even pip."""
 
-    def __init__(self, place: Path, python: str = sys.executable) -> None:
+    def __init__(self, place: Path) -> None:
         self.place = place
-        run(python, "-m", "venv", "--without-pip", str(place))
+        run(sys.executable, "-m", "venv", "--without-pip", str(place))
         self.python = next(place.glob("*/python"), place / "Scripts" / "python.exe")
         output = run(self.python, "-c", "import sysconfig; print(sysconfig.get_path('purelib'))")
         self.packages = Path(output.strip())
