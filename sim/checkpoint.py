@@ -9,14 +9,14 @@ of another C type, raises SnapshotError. Modules and classes are not saved, so t
 state of a world: a cache at that level may only map immutable values to immutable values.
 
 Objects are handled in batches of one type, so that the loops run in C. Their contents are read
-through their public interfaces, as `gc.get_referents` may omit some: Python 3.13.5 reports nothing
-for the dict of an object's attributes.
+through their public interfaces, as `gc.get_referents` may omit some.
 """
 
 from __future__ import annotations
 
 import builtins
 import copyreg
+from annotationlib import Format, get_annotations
 from collections import defaultdict, deque
 from collections.abc import Callable, Iterable
 from enum import Enum
@@ -32,11 +32,9 @@ from types import (
     ModuleType,
     NoneType,
 )
-from typing import Annotated, Any, Final, NamedTuple, TypeAlias, TypeVar
+from typing import Annotated, Any, Final, NamedTuple
 
-T = TypeVar("T")
-
-AppendOnly: TypeAlias = Annotated[T, "AppendOnly"]
+type AppendOnly[T] = Annotated[T, "AppendOnly"]
 """Marks, in a class body, a dict or list whose entries are never changed or removed.
 
 A checkpoint saves only its length. The attribute may still be assigned another container.
@@ -90,14 +88,14 @@ class Checkpoint:
         """Restore every object to its saved state."""
         for container in filter(None, self._empty):
             container.clear()
-        has_grown = map(ne, map(len, self._append_only), self._lengths)
+        has_grown = map(ne, map(len, self._append_only), self._lengths, strict=True)
         for index in compress(range(len(self._lengths)), has_grown):
             container = self._append_only[index]
             remove_last = container.popitem if isinstance(container, dict) else container.pop
             for _ in range(len(container) - self._lengths[index]):
                 remove_last()
         deque(map(call, self._clears), maxlen=0)
-        deque(map(call, self._fills, self._copies), maxlen=0)
+        deque(map(call, self._fills, self._copies, strict=True), maxlen=0)
         for cell, value in self._cells:
             cell.cell_contents = value
         for write, rows in self._slots.items():
@@ -277,8 +275,8 @@ def _layout(cls: type, unassigned: frozenset[str] = frozenset()) -> _Layout:
     The writer is generated code, as in `state.py`, because a world has ten thousand slots and
     ``setattr`` is three times slower. Each type gets its own, which the interpreter specialises.
     """
-    declared = (vars(base).get("__annotations__", {}) for base in reversed(cls.__mro__))
-    hints = {name: str(hint) for annotations in declared for name, hint in annotations.items()}
+    declared = (get_annotations(base, format=Format.STRING) for base in reversed(cls.__mro__))
+    hints = {name: hint for annotations in declared for name, hint in annotations.items()}
     append_only = [name for name, hint in hints.items() if "AppendOnly[" in hint]
     names = [name for name in _slot_names(cls) if name not in unassigned]
     mutable = [name for name in names if not hints.get(name, "").startswith("Final")]

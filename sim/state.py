@@ -20,16 +20,14 @@ An :class:`Entity` has four kinds of attribute. Any other name raises ``Attribut
 
 from __future__ import annotations
 
+from annotationlib import Format, call_annotate_function, get_annotate_from_class_namespace
 from collections.abc import Callable, Iterable
 from types import FunctionType
-from typing import TYPE_CHECKING, Any, Final, Generic, NamedTuple, Protocol, TypeVar, cast, overload
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, Protocol, cast, overload
 
 if TYPE_CHECKING:
     from sengu.sim.checkpoint import AppendOnly
     from sengu.sim.engine import Kernel
-
-T = TypeVar("T")
-E = TypeVar("E", bound="Entity")
 
 
 class StateError(RuntimeError):
@@ -50,15 +48,12 @@ class Rechecked(Reader, Protocol):
         """Re-evaluate, and return whether the result needs a response."""
 
 
-R = TypeVar("R", bound=Rechecked)
-
-
 # Only one kernel runs at a time in a process (`process_lock`), so a global is enough. An untracked
 # read then costs a single comparison.
 _reader: Reader | None = None
 
 
-def recheck(readers: Iterable[R]) -> list[R]:
+def recheck[R: Rechecked](readers: Iterable[R]) -> list[R]:
     """Re-evaluate the readers with dependency tracking, and return those that must respond."""
     global _reader
     responding = []
@@ -79,12 +74,12 @@ class _Declared(NamedTuple):
     observable: bool
 
 
-def state(default: T) -> T:
+def state[T](default: T) -> T:
     """Declare an observable attribute; its values must be immutable and compare with ``==``."""
     return cast("T", _Declared(default, observable=True))
 
 
-def hidden(default: T) -> T:
+def hidden[T](default: T) -> T:
     """Declare a mutable attribute that no guard may read (caches, handles, bookkeeping)."""
     return cast("T", _Declared(default, observable=False))
 
@@ -180,7 +175,7 @@ _MAYBE_STALE: Final = 1
 _STALE: Final = 2
 
 
-class _Cell(Generic[T]):
+class _Cell[T]:
     """The cached value of a computed attribute, with its dependencies and its readers.
 
     ``sources`` are the cells that it read, in order. When a source goes stale, this cell is only
@@ -271,7 +266,7 @@ class _Cell(Generic[T]):
         return f"computed {self.entity.path}.{getattr(self.compute, '__name__', '?')}"
 
 
-class computed(Generic[E, T]):  # noqa: N801  (used as a decorator, like ``property``)
+class computed[E: Entity, T]:  # noqa: N801  (used as a decorator, like ``property``)
     """Decorator for a pure function of observable state, cached until a dependency changes.
 
     Use this decorator where many guards read a whole collection. If the value changes as often as
@@ -330,6 +325,15 @@ def _make_initializer(defaults: dict[str, object]) -> Callable[[Entity], None]:
     return cast("Callable[[Entity], None]", namespace["fill"])
 
 
+def _read_annotations(body: dict[str, Any]) -> dict[str, str]:
+    """Return the annotations of a class body as text, without evaluating them."""
+    if annotate := get_annotate_from_class_namespace(body):
+        return call_annotate_function(annotate, Format.STRING)
+
+    # A module with ``from __future__ import annotations`` has them as text already.
+    return dict(body.get("__annotations__", {}))
+
+
 class EntityType(type):
     """Metaclass that turns the declarations of an :class:`Entity` into slots and properties."""
 
@@ -344,19 +348,20 @@ class EntityType(type):
         declared = {key: item for key, item in body.items() if isinstance(item, _Declared)}
         cells = {key: item for key, item in body.items() if isinstance(item, computed)}
         constants = []
-        for key, annotation in body.get("__annotations__", {}).items():
+        annotations = body["__annotations__"] = _read_annotations(body)
+        for key, annotation in annotations.items():
             if key in declared:
                 continue
-            if not str(annotation).startswith(("Final", "typing.Final", "ClassVar")):
+            if not annotation.startswith(("Final", "typing.Final", "ClassVar")):
                 raise StateError(f"{name}.{key} is neither state, hidden nor Final")
-            if not str(annotation).startswith("ClassVar"):
+            if not annotation.startswith("ClassVar"):
                 constants.append(key)
         defaults: dict[str, object] = {}
         for key, item in declared.items():
             if item.observable:
                 defaults |= {f"{key}_value": item.default, f"{key}_readers": _NO_READERS}
                 body[key] = _observable_property(key)
-                body.setdefault("__annotations__", {})[f"{key}_readers"] = "AppendOnly[dict]"
+                annotations[f"{key}_readers"] = "AppendOnly[dict]"
             else:
                 defaults[key] = item.default
                 del body[key]
@@ -412,7 +417,7 @@ class Entity(metaclass=EntityType):
         return f"<{type(self).__name__} {self.path}>"
 
 
-class Derived(Entity, Generic[T]):
+class Derived[T](Entity):
     """A `computed` value outside a class, such as one term of a sum over many entities."""
 
     function: Final[Callable[[], Any]]

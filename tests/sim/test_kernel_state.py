@@ -273,3 +273,19 @@ def test_the_audit_finds_a_write_that_bypasses_the_property() -> None:
     untyped.lit_value = True
     with pytest.raises(AuditError, match="any_lit has the stale value False"):
         kernel.settle()
+
+
+def test_an_entity_needs_no_future_import() -> None:
+    """A user's model would lose its constants, and its undeclared attributes would pass."""
+    source = """
+class Pump(Entity):
+    is_on: bool = state(False)
+    tank: Final[DefinedLater]
+"""
+    names = {"Entity": Entity, "Final": Final, "state": state}
+    exec(compile(source, "model.py", "exec", dont_inherit=True), names)
+    assert {*names["Pump"].__slots__} == {"tank", "is_on_value", "is_on_readers"}
+
+    undeclared = compile(source + "    litres: int", "model.py", "exec", dont_inherit=True)
+    with pytest.raises(StateError, match="litres is neither state, hidden nor Final"):
+        exec(undeclared, names)
