@@ -12,6 +12,7 @@ from sengu.experiments.results.margins import MANY_WRITES
 from sengu.experiments.text.conclusion import facts
 from sengu.experiments.text.conclusion.headline import state_choice, state_conclusion
 from sengu.experiments.text.conclusion.names import CAN_LEAVE_DOWN, Names
+from sengu.models.base.spec.host_ranges import natural_key
 
 if TYPE_CHECKING:
     from sengu.experiments.estimate.conclusion.record import Change, Choice, Conclusion, Step
@@ -172,7 +173,8 @@ def describe_leaders(conclusion: Conclusion, names: Names) -> Iterator[str]:
     conditions_by_leaders: dict[str, list[str]] = {}
     for choice in conclusion.choices:
         if choice.leader:
-            options = [each for each in choice.options if each in (choice.leader, *choice.equals)]
+            options = [choice.leader, *choice.equals]
+            options.sort(key=lambda option: natural_key(option.name))
             verb = "leads" if len(options) == 1 else "are tied"
             leaders = f"{names.name_some(options, warn=True)} {verb}"
             conditions_by_leaders.setdefault(leaders, []).append(names.name_condition(choice))
