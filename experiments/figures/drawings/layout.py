@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import combinations
-from os.path import commonprefix
 from typing import Final, NamedTuple
 
 from rich.cells import cell_len
@@ -254,9 +253,16 @@ def _list_shortenings(labels: Sequence[str], max_length: int) -> Iterator[list[s
         yield [_cut_middle(label, head_length, max_length) for label in labels]
 
     long_labels = [label for label in labels if cell_len(label) > max_length]
-    prefix = commonprefix(long_labels)  # noqa: RUF071 - labels are not paths
+    prefix = _find_common_prefix(long_labels)
     rests = {label: f"…{label.removeprefix(prefix)}" for label in long_labels}
     yield [_cut_middle(rests.get(label, label), room, max_length) for label in labels]
+
+
+def _find_common_prefix(labels: Sequence[str]) -> str:
+    prefix = min(labels, default="")
+    while not all(label.startswith(prefix) for label in labels):
+        prefix = prefix[:-1]
+    return prefix
 
 
 def _cut_middle(text: str, head_length: int, max_length: int) -> str:
