@@ -8,10 +8,10 @@ from pathlib import Path
 def path_exists(path: Path) -> bool:
     """Return whether a path exists; raise OSError if it is too long, or access is denied.
 
-    From Python 3.14 on, `Path.exists` and `Path.is_file` return False for those errors too.
+    `Path.exists` and `Path.is_file` return False for those errors too.
     """
     try:
         path.stat()
-    except (FileNotFoundError, NotADirectoryError, ValueError):
+    except FileNotFoundError, NotADirectoryError, ValueError:
         return False
     return True

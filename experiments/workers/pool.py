@@ -22,7 +22,6 @@ from concurrent.futures import (
     BrokenExecutor,
     Executor,
     Future,
-    InvalidStateError,
     ProcessPoolExecutor,
 )
 from contextlib import contextmanager, nullcontext, suppress
@@ -32,7 +31,7 @@ from multiprocessing.connection import Connection
 from multiprocessing.connection import wait as wait_for_any
 from queue import SimpleQueue
 from types import FrameType
-from typing import Any, Final, ParamSpec, TypeVar
+from typing import Any, Final
 
 from sengu.experiments.cache.session import export_settings
 from sengu.experiments.cache.settings import inherit_settings
@@ -43,17 +42,13 @@ from sengu.experiments.workers.container import read_limits, read_machine_memory
 from sengu.experiments.workers.interruption import call_interruptibly, defer_interruptions
 from sengu.experiments.workers.safe_path import safe_path
 
-P = ParamSpec("P")
-T = TypeVar("T")
-R = TypeVar("R")
-
 KILLED: Final = "a worker process was killed (out of memory?)"
 
 _SIGKILL: Final = 9
 """The signal with which a system that is out of memory ends a process; Windows lacks its name."""
 
 _MAX_WINDOWS_WORKERS: Final = 61
-"""The limit of a pool on Windows, from Python 3.11's ``concurrent/futures/process.py``."""
+"""The limit of a pool on Windows, from ``concurrent/futures/process.py``."""
 
 _MEMORY_SHARE: Final = 0.5
 """Heuristic: the share of a machine's memory to use; other programs need the rest."""
@@ -124,7 +119,7 @@ class InlineExecutor(Executor):
     def stop_work(self) -> None:
         """Do nothing: no work can be running when this is called."""
 
-    def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
+    def submit[**P, T](self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         """Call ``fn`` and return its finished future."""
         future: Future[T] = Future()
         try:
@@ -136,19 +131,6 @@ class InlineExecutor(Executor):
 
 class WorkStopped(BaseException):
     """Raised in a worker to abort its work when it is asked to stop."""
-
-
-class _CancellableFuture(Future[Any]):
-    """A future that ignores an exception once it is cancelled.
-
-    When a worker is killed, the pool sets an exception on every pending future before it ends the
-    other workers. In Python 3.11.7, a cancelled future stops it there, and this process never exits
-    (``terminate_broken`` in ``concurrent/futures/process.py``).
-    """
-
-    def set_exception(self, exception: BaseException | None) -> None:
-        with suppress(InvalidStateError):
-            super().set_exception(exception)
 
 
 class WorkerPool(ProcessPoolExecutor):
@@ -171,13 +153,11 @@ class WorkerPool(ProcessPoolExecutor):
         # The base class drops its reference on shutdown.
         self._started = self._processes
 
-    def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
+    def submit[**P, T](self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         """Submit ``fn``; any workers started for it ignore Ctrl-C and SIGTERM."""
         call = pack_call(fn, *args, **kwargs)
         with prepare_spawn(fn):
-            future = super().submit(run_abortable, pickle.dumps(call))
-        future.__class__ = _CancellableFuture
-        return future
+            return super().submit(run_abortable, pickle.dumps(call))
 
     def stop_work(self) -> None:
         """Abort all work with `WorkStopped`."""
@@ -201,7 +181,7 @@ class LocalFirstExecutor(Executor):
         self._pool = pool
         self._spent_s = 0.0
 
-    def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
+    def submit[**P, T](self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         """Run ``fn`` in this process, or submit it to the pool."""
         if self._spent_s >= _STARTUP_S:
             return self._pool.submit(fn, *args, **kwargs)
@@ -269,13 +249,15 @@ def process_pool(workers: int) -> Iterator[WorkerPool]:
         pool.shutdown()
 
 
-def submit(pool: Executor, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
+def submit[**P, T](
+    pool: Executor, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs
+) -> Future[T]:
     """Submit work; Ctrl-C and SIGTERM do not interrupt the pool itself."""
     with defer_interruptions():
         return pool.submit(fn, *args, **kwargs)
 
 
-def wait_for(future: Future[T]) -> None:
+def wait_for[T](future: Future[T]) -> None:
     """Wait until a future is done; Ctrl-C and SIGTERM interrupt the wait."""
     done: SimpleQueue[Future[T]] = SimpleQueue()
     with defer_interruptions():
@@ -283,7 +265,7 @@ def wait_for(future: Future[T]) -> None:
         call_interruptibly(done.get)
 
 
-def map_in_order(pool: Executor, work: Callable[[T], R], items: Iterable[T]) -> Iterator[R]:
+def map_in_order[T, R](pool: Executor, work: Callable[[T], R], items: Iterable[T]) -> Iterator[R]:
     """Submit all the work, and yield the results in the order of the items."""
     futures = deque(submit(pool, work, item) for item in items)
     while futures:
@@ -303,7 +285,7 @@ class _Stop:
     can_abort = False
 
 
-def pack_call(fn: Callable[P, object], /, *args: P.args, **kwargs: P.kwargs) -> object:
+def pack_call[**P](fn: Callable[P, object], /, *args: P.args, **kwargs: P.kwargs) -> object:
     """Return what a worker needs for a call, which includes the caller's cache settings."""
     return fn, args, kwargs, export_settings()
 

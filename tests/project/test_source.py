@@ -70,7 +70,6 @@ UPSTREAM = re.compile(
 ISSUE = re.compile(r"\bissue\s*#?\d+", re.IGNORECASE)
 TEST_MODULE = re.compile(r"tests(\.\w+)*\.test_\w+")
 LEFTOVER_MARKER = re.compile(r"\b(TODO|FIXME|XXX)\b")
-REGEX_TOKEN = re.compile(r"\\.|\[(?:\\.|[^]\\])*]|\((?:\?>)?|\)(?:[*+?]\+)?")
 """An escape, a character class, or the start or the end of a group."""
 
 Function = ast.FunctionDef | ast.AsyncFunctionDef
@@ -232,20 +231,6 @@ def find_stray_randomness(sources: Sequence[Source]) -> Iterator[str]:
                 uses = {name for name in _find_imports(node) if banned.match(name)}
             if uses:
                 yield source.at(node, f"{min(uses)} outside {RANDOM_MODULE}")
-
-
-def find_unsafe_possessive_repeats(sources: Sequence[Source]) -> Iterator[str]:
-    """Python 3.11.2 (Debian 12) keeps a part of a failed last repetition: cpython issue 106052."""
-    for source in sources:
-        for number, line in enumerate(source.text.splitlines(), 1):
-            open_groups = []
-            for token in REGEX_TOKEN.findall(line):
-                if token.startswith("("):
-                    open_groups.append(token)
-                elif token.startswith(")") and open_groups:
-                    start = open_groups.pop()
-                    if token.endswith("+") and start != "(?>":
-                        yield f"{source.path}:{number} write (?>...{token}"
 
 
 def find_wall_clock_calls(sources: Sequence[Source]) -> Iterator[str]:
@@ -466,11 +451,6 @@ def test_randomness_comes_from_keyed_streams_only() -> None:
     assert_clean(find_stray_randomness, read_repository())
 
 
-def test_only_atomic_groups_are_repeated_possessively() -> None:
-    """If this fails, early releases of Python 3.11 may misread a file without an error."""
-    assert_clean(find_unsafe_possessive_repeats, read_repository())
-
-
 def test_simulation_packages_never_read_the_wall_clock() -> None:
     """If this fails, a run may differ from machine to machine and cannot be replayed."""
     assert_clean(find_wall_clock_calls, read_repository())
@@ -536,8 +516,6 @@ BAD: list[tuple[Rule, str, str]] = [
     (find_stray_randomness, "experiments/a.py", "from numpy.random import default_rng"),
     (find_stray_randomness, "experiments/a.py", "rng = np.random.default_rng()"),
     (find_stray_randomness, "experiments/a.py", "def f(rng: numpy.random.Generator): ..."),
-    (find_unsafe_possessive_repeats, "models/a.py", r'A = r"(?:ab?c|[)]|\))*+"'),
-    (find_unsafe_possessive_repeats, "models/a.py", 'A = re.compile("(?>a(?:bc)++)")'),
     (find_wall_clock_calls, "sim/a.py", "now = time.time()"),
     (find_wall_clock_calls, "sim/a.py", "from time import time_ns"),
     (find_wall_clock_calls, "models/a.py", "now = datetime.now()"),
@@ -595,7 +573,6 @@ GOOD: list[tuple[Rule, str, str]] = [
     (find_long_modules, "sim/a.py", "x = 1\n" * MAX_MODULE_LINES),
     (find_stray_randomness, RANDOM_MODULE, "import random\nx = np.random.Philox(1)"),
     (find_stray_randomness, "models/a.py", "from sengu.sim import x\nx = self.random.draw()"),
-    (find_unsafe_possessive_repeats, "models/a.py", r'A = r"((?>a(b|c)|[(])*+)\)++(?:ab)*"'),
     (find_wall_clock_calls, "experiments/a.py", "now = time.time()"),
     (find_wall_clock_calls, "sim/a.py", "now = kernel.time.now()"),
     (find_missing_docstrings, "sim/a.py", DOC + "def _f(): ...\nclass _A:\n    def f(self): ..."),

@@ -25,7 +25,6 @@ _IN_SINGLE_QUOTES: Final = r"(?>\\'|[^'])*+"
 _PIECE: Final = re.compile(rf"""({_BARE})|"({_IN_DOUBLE_QUOTES})"|'({_IN_SINGLE_QUOTES})'""")
 """A part of a Redis argument: bare, in double quotes or in single quotes."""
 
-# A capturing group inside a possessive repeat can raise SystemError in Python 3.11.
 _ARGUMENT: Final = re.compile(
     rf"""\s*((?>{_BARE}|"{_IN_DOUBLE_QUOTES}"|'{_IN_SINGLE_QUOTES}')++)"""
 )

@@ -1,4 +1,4 @@
-"""Quoted arguments in Redis's files are read alike on every supported Python."""
+"""Quoted arguments in Redis's files are read as Redis reads them."""
 
 import pytest
 
@@ -9,7 +9,7 @@ MARK = Mark("redis.conf", 1, 1)
 
 
 def test_the_pieces_of_an_argument_are_joined():
-    """Python 3.11 would raise SystemError for a bare piece before two quoted ones."""
+    """A password with a quoted part would be read as several arguments."""
     assert split_arguments('requirepass a"b"', MARK) == ["requirepass", "ab"]
     assert split_arguments("requirepass a\"b\"'c'", MARK, is_strict=False)[1] == "abc"
 
@@ -29,6 +29,6 @@ def test_escaped_quotes_and_templates_are_accepted(value):
 
 @pytest.mark.parametrize("line", ['requirepass a"b', "requirepass a'b", 'requirepass "a""b'])
 def test_an_unclosed_quote_inside_an_argument_is_refused(line):
-    """Python 3.11.2 would accept a line with which Redis does not start."""
+    """A line with which Redis does not start would be accepted."""
     with pytest.raises(SpecError, match="never closed"):
         split_arguments(line, MARK)
