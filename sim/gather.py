@@ -5,19 +5,16 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from functools import partial
 from math import isqrt
-from typing import Final, TypeVar
+from typing import Final
 
 from sengu.sim.engine import Kernel
 from sengu.sim.state import Derived
-
-T = TypeVar("T")
-V = TypeVar("V")
 
 _MIN_ITEMS: Final = 9
 """Heuristic: fewer items are read faster without a cache."""
 
 
-def gather(
+def gather[T, V](
     kernel: Kernel, path: str, items: Sequence[T], read: Callable[[T], V]
 ) -> Callable[[], tuple[V, ...]]:
     """Return a function that returns ``read`` of each item; ``read`` follows the rules of a guard.

@@ -6,15 +6,12 @@ Meters do not sample. Each is a watch that accumulates when its value changes, s
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Generic, TypeVar
 
 from sengu.sim.engine import Kernel
 from sengu.sim.watch import Watch
 
-Label = TypeVar("Label")
 
-
-class StateMeter(Generic[Label]):
+class StateMeter[Label]:
     """A meter of how long ``read()`` returns each value, in ns.
 
     Listeners receive each completed interval. Call :meth:`close` at the end of a run to complete

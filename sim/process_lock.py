@@ -13,10 +13,7 @@ from contextlib import contextmanager, suppress
 from functools import cached_property, wraps
 from inspect import isfunction, isgeneratorfunction
 from threading import RLock
-from typing import Any, Final, ParamSpec, TypeVar, cast
-
-P = ParamSpec("P")
-T = TypeVar("T")
+from typing import Any, Final, cast
 
 PROCESS_LOCK: Final = RLock()
 
@@ -24,7 +21,7 @@ _LOCK_FREE: Final = ("__eq__", "__hash__")
 """The methods that take no lock, because containers and executors call them from their threads."""
 
 
-def exclusive(function: Callable[P, T]) -> Callable[P, T]:
+def exclusive[**P, T](function: Callable[P, T]) -> Callable[P, T]:
     """Decorate a function so that it holds the lock; a generator holds it for each step."""
 
     @wraps(function)
@@ -74,8 +71,8 @@ class Exclusive:
                 setattr(cls, name, locked)
 
 
-class _ExclusiveCachedProperty(cached_property[T]):
-    """A `cached_property` that takes our lock before Python 3.11's own, to avoid deadlock."""
+class _ExclusiveCachedProperty[T](cached_property[T]):
+    """A `cached_property` that holds the lock, so that two threads cannot both compute it."""
 
     def __get__(self, instance: Any, owner: Any = None) -> Any:
         with PROCESS_LOCK:

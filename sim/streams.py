@@ -24,7 +24,7 @@ from hashlib import blake2b
 from math import factorial
 from random import Random
 from types import ModuleType
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 from sengu.sim.checkpoint import AppendOnly
 
@@ -33,7 +33,6 @@ if TYPE_CHECKING:
 
     ArrayGenerator = Generator
 
-T = TypeVar("T")
 
 KEY_BYTES: Final = 16
 FIRST_BLOCK: Final = 16
@@ -169,13 +168,13 @@ class Stream:
         # In a wide range, the product may round up to the range's length.
         return min(low + int(self.uniform() * (high - low)), high - 1)
 
-    def choice(self, items: Sequence[T]) -> T:
+    def choice[T](self, items: Sequence[T]) -> T:
         """Return a uniformly chosen item. Raises ValueError if there are none."""
         if not items:
             raise ValueError("cannot choose from an empty sequence")
         return items[self.between(0, len(items))]
 
-    def shuffled(self, items: Sequence[T]) -> tuple[T, ...]:
+    def shuffled[T](self, items: Sequence[T]) -> tuple[T, ...]:
         """Return `items` in random order (Fisher-Yates, which consumes n - 1 numbers)."""
         order = list(items)
         for last in range(len(order) - 1, 0, -1):
@@ -222,7 +221,7 @@ class Stream:
         """Return the number inserted by `put` if there is one, or else `uniform_at(index)`."""
         return self._block.pop() if self._block else self.uniform_at(index)
 
-    def shuffled_at(self, index: int, items: Sequence[T]) -> list[T]:
+    def shuffled_at[T](self, index: int, items: Sequence[T]) -> list[T]:
         """Return `items` in the random order for `index`.
 
         The Fisher-Yates choices are the mixed-radix digits of the 512-bit digest, so each order's

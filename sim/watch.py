@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Final, Generic, TypeVar
+from typing import Final
 
 from sengu.sim.engine import Kernel, do_nothing
 
-T = TypeVar("T")
 
-
-class Watch(Generic[T]):
+class Watch[T]:
     """A watch that calls ``react(new)`` after each event that changes the value of ``read()``.
 
     Use a watch for direct consequences of a state change, such as a meter or a broken connection,

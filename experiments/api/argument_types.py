@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from enum import Enum, auto
 from pathlib import Path
-from types import NoneType, UnionType
+from types import NoneType
 from typing import TYPE_CHECKING, Annotated, Any, Final, NamedTuple, Union, get_args, get_origin
 
 if TYPE_CHECKING:
@@ -93,7 +93,7 @@ def analyse_annotation(annotation: str, function: Callable[..., Any]) -> Argumen
     type checkers.
     """
     evaluated = eval(annotation, function.__globals__, globals())
-    is_union = get_origin(evaluated) in (Union, UnionType)
+    is_union = get_origin(evaluated) is Union
     members = get_args(evaluated) if is_union else (evaluated,)
     role = _find_role(evaluated)
     has_collection = any(get_origin(member) in _COLLECTIONS for member in members)

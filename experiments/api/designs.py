@@ -13,7 +13,7 @@ from html import escape
 from inspect import getsource
 from pathlib import Path
 from textwrap import dedent
-from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, Self, TypeVar, cast
+from typing import TYPE_CHECKING, Any, ClassVar, Final, Self, cast
 
 from sengu.experiments.api.argument_types import Script
 from sengu.experiments.api.arguments import (
@@ -60,7 +60,6 @@ if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
     from sengu.experiments.figures.picture import Picture
 
-M = TypeVar("M", bound=StrictModel)
 
 _MAX_CHANGES_LENGTH: Final = 80
 """Heuristic: a caption only counts the changes if their list has more characters."""
@@ -79,7 +78,7 @@ _PROFILE_HINTS: Final = {
 
 
 @unlisted("cache_key", "error_at", "kind", "model", "of", "whole", "word", "written")
-class Loaded(Exclusive, Generic[M]):
+class Loaded[M: StrictModel](Exclusive):
     """A loaded design or profile: its document, and the overrides applied to it.
 
     Attributes:
@@ -646,7 +645,7 @@ def _reject_configuration_file(source: object) -> None:
     try:
         is_file = Path(str(source)).is_file() or is_stream(str(source))
         configs = read_configs(str(source)) if is_file else []
-    except (SpecError, OSError, ValueError):
+    except SpecError, OSError, ValueError:
         return
     if any(config.pod_set for config in configs):
         raise _IsManifestError
@@ -685,7 +684,7 @@ def format_yaml_value(value: object, path: str = "") -> str:
         return "yes" if value else "no"
     try:
         return json.dumps(value, allow_nan=False, ensure_ascii=False)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         kind = type(value).__name__
         raise ArgumentError(
             "", f"value must be a string, number, bool or timedelta, not {kind}"

@@ -99,7 +99,7 @@ def _read_parameters(frozen: Any) -> dict[str, float]:
             # `float` would take a duration's nanoseconds for seconds.
             is_time = np.asarray(value).dtype.kind in "mM"
             number = math.nan if is_time else float(value)
-        except (TypeError, ValueError):
+        except TypeError, ValueError:
             number = math.nan
 
         is_valid = math.isfinite(number) and (number > 0 or name == "loc")

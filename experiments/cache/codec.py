@@ -12,7 +12,7 @@ from enum import Enum
 from functools import cache
 from importlib import import_module
 from ipaddress import IPv4Interface
-from typing import Any, Final, get_args, get_type_hints
+from typing import Any, Final, TypeAliasType, get_args, get_type_hints
 
 from pydantic import BaseModel
 
@@ -108,6 +108,8 @@ class Decoder:
         return self._builders[name]([*map(self.decode, items)])
 
     def _add_records(self, annotation: object) -> None:
+        if isinstance(annotation, TypeAliasType):
+            annotation = annotation.__value__
         for argument in get_args(annotation):
             self._add_records(argument)
         if not isinstance(annotation, type) or annotation in self._records:

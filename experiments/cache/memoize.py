@@ -6,14 +6,11 @@ import json
 from collections.abc import Callable
 from contextlib import suppress
 from functools import cache, partial, wraps
-from typing import Generic, ParamSpec, TypeVar, cast, get_type_hints
+from typing import cast, get_type_hints
 
 from sengu.experiments.cache.codec import Decoder, Uncacheable, encode
 from sengu.experiments.cache.keys import hash_value
 from sengu.experiments.cache.session import Session, find_open_session, find_session
-
-P = ParamSpec("P")
-R = TypeVar("R")
 
 
 class _Calls:
@@ -36,7 +33,7 @@ class CallCounter:
         return _Calls.hits > self._hits and _Calls.misses == self._misses
 
 
-class Shelf(Generic[R]):
+class Shelf[R]:
     """The place on disk of one result; it stays empty if the cache is off.
 
     ``make_key`` returns **everything** that the result depends on, apart from sengu's own files.
@@ -78,7 +75,7 @@ class Shelf(Generic[R]):
         return self._session.get(self._key) if self._session and self._key else None
 
 
-def cached(
+def cached[**P, R](
     make_key: Callable[..., object], *, is_cheap: bool = False, records: tuple[type, ...] = ()
 ) -> Callable[[Callable[P, R]], Callable[P, R]]:
     """Cache a function. Its return annotation lists the records that may be read from the disk.
@@ -116,7 +113,7 @@ def cached(
     return decorate
 
 
-def is_cached(function: Callable[P, object], *args: P.args, **kwargs: P.kwargs) -> bool:
+def is_cached[**P](function: Callable[P, object], *args: P.args, **kwargs: P.kwargs) -> bool:
     """Return whether the cache has the result of this call of a `cached` function."""
     shelf: Shelf[object] = vars(function)["find_shelf"](*args, **kwargs)
     return shelf.is_filled

@@ -182,7 +182,7 @@ def _is_demo_study(out: Path) -> bool:
 
     try:
         points = [(point["design"], point["profile"]) for point in read_document(out)["points"]]
-    except (StudyRefused, KeyError, TypeError):
+    except StudyRefused, KeyError, TypeError:
         return False
     return points == [(_ORIGINAL, PROFILE), (_FIXED, PROFILE)]
 

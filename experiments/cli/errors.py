@@ -198,7 +198,7 @@ def flush_stderr() -> None:
     """
     try:
         sys.stderr.flush()
-    except (OSError, ValueError):
+    except OSError, ValueError:
         _discard_buffered_output(sys.stderr)
 
 

@@ -32,7 +32,7 @@ def report_cancelled_files(paths: Sequence[Path]) -> Iterator[None]:
     before = {path: _identify(path) for path in paths if not _is_stream(path)}
     try:
         yield
-    except (BrokenPipeError, SystemExit):  # rich exits if the pipe is closed
+    except BrokenPipeError, SystemExit:  # rich exits if the pipe is closed
         for path, identity in before.items():
             if _identify(path) == identity:
                 with suppress(OSError):
@@ -53,6 +53,6 @@ def _identify(path: Path) -> tuple[int, int] | None:
     """Return what changes when a path is written; None if it does not exist."""
     try:
         status = path.stat()
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     return status.st_ino, status.st_mtime_ns

@@ -85,7 +85,7 @@ class CompactTable(Table):
         return "\n".join(lines)
 
     def _format_row(self, row: Sequence[str], widths: Sequence[int], gap: int) -> Iterator[str]:
-        for texts in zip_longest(*map(_wrap, row, widths), fillvalue=""):
+        for texts in zip_longest(*map(_wrap, row, widths, strict=True), fillvalue=""):
             cells = []
             for text, width, column in zip(texts, widths, self.columns, strict=True):
                 padding = " " * (width - cell_len(text))
@@ -134,7 +134,7 @@ def _count_lines(rows: Sequence[Sequence[str]], widths: Sequence[int]) -> int:
     """Count the lines of all cells. Those of labels count twice, since they look like new rows."""
     total = 0
     for row in rows:
-        label, *cells = map(_wrap, row, widths)
+        label, *cells = map(_wrap, row, widths, strict=True)
         total += 2 * len(label) + sum(len(lines) for lines in cells)
     return total
 

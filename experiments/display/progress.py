@@ -10,7 +10,7 @@ from contextvars import ContextVar
 from dataclasses import replace
 from functools import lru_cache
 from importlib import import_module
-from typing import TYPE_CHECKING, Any, Final, TypeAlias
+from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.display.terminal import (
     TransientDisplay,
@@ -112,9 +112,9 @@ class Progress:
         )
 
 
-Part: TypeAlias = "Table | str"
+type Part = Table | str
 Listener = Callable[[Part], object]
-_Update: TypeAlias = Callable[..., object]
+type _Update = Callable[..., object]
 
 
 def _ignore_part(part: Part) -> None:

@@ -434,13 +434,14 @@ def _load(directory: Path | None, first: int, points: Sequence[StudyPoint]) -> T
         ]
         version = document.get("version") or read_json_object(directory / SPEC)["version"]
         return Tabulation(_read_tables(document), sources, version=version)
-    except (OSError, EOFError, zlib.error, ValueError, LookupError, TypeError):
+    except OSError, EOFError, zlib.error, ValueError, LookupError, TypeError:
         return None
 
 
 def _read_sources(stored: list[dict[str, Any]], point: StudyPoint) -> Iterator[IncidentSource]:
     for fields in stored:
-        source = IncidentSource(**fields | {"exposed_hosts": tuple(fields["exposed_hosts"])})
+        values: dict[str, Any] = fields | {"exposed_hosts": tuple(fields["exposed_hosts"])}
+        source = IncidentSource(**values)
         if planned := point.profile.planned.get(source.cause):
             yield source._replace(planned=planned)
         elif (fault := point.profile.scaled_faults[source.cause]).every is not None:

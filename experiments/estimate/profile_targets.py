@@ -5,15 +5,12 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import product
-from typing import TypeVar
 
 from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.spec.profile import FaultSpec, PlannedSpec, ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.kinds import resolve_target
 from sengu.models.assembly.faults.targets import Target
-
-Cause = TypeVar("Cause", FaultSpec, PlannedSpec)
 
 _Role = tuple[str, str]
 """The system of a process, and the name of its block."""
@@ -35,7 +32,7 @@ def fit_profile(
     if not others or not listed:
         return profile
 
-    def fit_targets(spec: Cause) -> Iterator[str]:
+    def fit_targets[Cause: (FaultSpec, PlannedSpec)](spec: Cause) -> Iterator[str]:
         for text in spec.on:
             if find_target(design, spec, text):
                 yield text
@@ -51,7 +48,7 @@ def fit_profile(
             if successor is not None and successor not in listed:
                 yield successor
 
-    def fit(specs: dict[str, Cause]) -> dict[str, Cause]:
+    def fit[Cause: (FaultSpec, PlannedSpec)](specs: dict[str, Cause]) -> dict[str, Cause]:
         fitted = {}
         for name, spec in specs.items():
             if isinstance(spec.on, str):

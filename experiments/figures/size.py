@@ -65,7 +65,7 @@ def parse_size(size: str | tuple[float, float]) -> Size:
     sides = [float(side) * MM for side in match.groups()] if match else size
     try:
         width, height = map(float, sides)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         known = ", ".join(SIZES)
         raise NotDrawable(
             f"expected {known}, WIDTHxHEIGHTmm such as 160x90mm, or (width, height) in inches; "

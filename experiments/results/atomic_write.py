@@ -81,7 +81,7 @@ def require_unprotected(path: Path) -> None:
     refuse_foreign_descriptor(path)
     try:
         mode = path.stat().st_mode
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return
 
     if not mode & 0o222 or not os.access(path, os.W_OK):

@@ -3,22 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
-from typing import NoReturn, TypeVar
+from typing import NoReturn
 
 from sengu.models.base.spec.quantities import printable
 
-K = TypeVar("K")
-V = TypeVar("V")
 
-
-class NamedValues(dict[K, V]):
+class NamedValues[K, V](dict[K, V]):
     """Values by the name of a metric or a design."""
 
     def __missing__(self, key: K) -> NoReturn:
         raise KeyError(f"no {printable(repr(key)[:60])}; choose from {', '.join(map(repr, self))}")
 
 
-class LazyValues(Mapping[K, V]):
+class LazyValues[K, V](Mapping[K, V]):
     """Named values, of which those given as functions are computed when they are first read."""
 
     def __init__(self, entries: Mapping[K, V | Callable[[], V]]) -> None:

@@ -65,7 +65,7 @@ def _find_named_descriptor(path: Path) -> _Descriptor | None:
                 is_own = match["pid"] in (None, str(os.getpid()))
                 return _Descriptor(int(match["number"]), is_own)
             path = path.parent / path.readlink()
-        except (OSError, ValueError):
+        except OSError, ValueError:
             break
     return None
 

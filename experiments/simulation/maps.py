@@ -3,16 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
-from typing import Protocol, TypeVar
-
-T = TypeVar("T")
-R = TypeVar("R")
+from typing import Protocol
 
 
 class MapInOrder(Protocol):
     """A map function that returns its results in the order of the items."""
 
-    def __call__(self, work: Callable[[T], R], items: Iterable[T], /) -> Iterable[R]: ...
+    def __call__[R, T](self, work: Callable[[T], R], items: Iterable[T], /) -> Iterable[R]: ...
 
 
 def count_local_workers(map_over: MapInOrder) -> int:
@@ -23,7 +20,9 @@ def count_local_workers(map_over: MapInOrder) -> int:
     return getattr(map_over, "workers", 1)
 
 
-def map_nested(map_over: MapInOrder, work: Callable[..., R], items: Sequence[T]) -> Iterable[R]:
+def map_nested[R, T](
+    map_over: MapInOrder, work: Callable[..., R], items: Sequence[T]
+) -> Iterable[R]:
     """Map ``work``, which can also spread its own parts if it is given the argument ``map_over``.
 
     Items differ in length, so they occupy the workers evenly only if each gets at least two.

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
-from typing import Any, NamedTuple, TypeVar, cast
+from typing import Any, NamedTuple, cast
 
 from pydantic import ValidationError
 
@@ -57,10 +57,8 @@ from sengu.models.base.spec.shapes import (
 from sengu.sim.distributions import ConflictingKeysError
 from sengu.sim.suggestions import nearest
 
-M = TypeVar("M", bound=StrictModel)
 
-
-def parse_spec(
+def parse_spec[M: StrictModel](
     text: str,
     name: str,
     model: type[M],
@@ -82,7 +80,7 @@ def parse_spec(
     return spec
 
 
-def read_spec(
+def read_spec[M: StrictModel](
     document: MappingNode,
     model: type[M],
     overrides: Sequence[str] = (),
@@ -161,7 +159,9 @@ def _reject_conflicts(
                 raise mark.error(f"conflicts with {other}; remove one of them")
 
 
-def override_value(document: MappingNode, model: type[M], override: str) -> MappingNode:
+def override_value[M: StrictModel](
+    document: MappingNode, model: type[M], override: str
+) -> MappingNode:
     """Return the document with one override applied.
 
     If the override changes part of an assumed block, the rest of that block is preserved. If it
@@ -196,7 +196,7 @@ def _has_parents(document: MappingNode, override: str) -> bool:
     return True
 
 
-def _validate(document: MappingNode, model: type[M], folder: Path | None) -> M:
+def _validate[M: StrictModel](document: MappingNode, model: type[M], folder: Path | None) -> M:
     try:
         # Accept only the file's spelling of keys, not the Python field names.
         return model.model_validate_json(
@@ -233,7 +233,7 @@ def _spell_version(node: Node, number: float) -> str | float:
     return node.text if isinstance(node, ScalarNode) and node.text else number
 
 
-def _attribute_error(
+def _attribute_error[M: StrictModel](
     error: SpecError,
     versions: Sequence[MappingNode],
     model: type[M],

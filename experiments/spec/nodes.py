@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any, TypeAlias
+from typing import Any
 
 from sengu.experiments.spec.errors import Mark
 from sengu.experiments.spec.scalars import Scalar
@@ -48,7 +48,7 @@ class MappingNode:
     mark: Mark
 
 
-Node: TypeAlias = ScalarNode | ListNode | MappingNode
+type Node = ScalarNode | ListNode | MappingNode
 
 
 def record_spelling(mark: Mark, key: str, written: str) -> Mark:

@@ -8,9 +8,8 @@ from __future__ import annotations
 
 import math
 import re
-from typing import TypeAlias
 
-Scalar: TypeAlias = str | int | float | bool | None
+type Scalar = str | int | float | bool | None
 
 _WORDS: dict[str, bool | None] = {
     "": None,

@@ -116,7 +116,7 @@ def _refuse_foreign_files(directory: Path) -> None:
         path = directory / name
         try:
             keys = read_json_object(path) if path.suffix == ".json" else read_column_names(path)
-        except (StudyRefused, OSError, ResultsError):
+        except StudyRefused, OSError, ResultsError:
             # The file is missing or damaged; --force may overwrite it.
             continue
         if keys and not {"points", "runs", "design"} & {*keys}:

@@ -67,7 +67,7 @@ def _migrate_format_9(document: Document) -> Document:
             {**point, "values": parse_point_name(point["design"])} for point in document["points"]
         ]
         variants = {(tuple(point["values"]), point["profile"]) for point in points}
-    except (KeyError, TypeError):
+    except KeyError, TypeError:
         return document  # `study_from_document` reports the damage.
 
     is_sweep = len(points) > 1 and len(variants) == 1 and points[0]["values"]
@@ -333,6 +333,6 @@ def _prepare_for_comparison(document: Document, other: Document) -> Document:
             kind: {key: value for key, value in document[kind].items() if key in other[kind]}
             for kind in ("designs", "profiles")
         }
-    except (KeyError, TypeError, AttributeError):
+    except KeyError, TypeError, AttributeError:
         return document
     return {**document, "points": ", ".join(points), **specs}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from sengu.experiments.errors import StudyRefused
 from sengu.experiments.spec.catalogue import load_design, load_profile
@@ -14,8 +14,6 @@ from sengu.experiments.study.serialization import DISTRIBUTION_KEY, from_json, t
 from sengu.experiments.study.spec_json import Document, describe_changes, has_same_source
 from sengu.experiments.study.storage import read_document
 from sengu.models.base.spec.base import StrictModel
-
-M = TypeVar("M", bound=StrictModel)
 
 
 def adopt_fresh_start(study: Study, directory: Path) -> Study:
@@ -46,7 +44,7 @@ def match_stored_study(study: Study, directory: Path) -> tuple[Study, str]:
         )
         if not describe_changes(document, earlier, directory, may_have_fewer_years=True):
             return earlier, difference
-    except (StudyRefused, LookupError, ValueError):
+    except StudyRefused, LookupError, ValueError:
         pass  # `claim_directory` reports a missing or different study.
     return study, ""
 
@@ -65,7 +63,7 @@ def _roll_back(point: StudyPoint, document: Document) -> StudyPoint:
     return replace(point, design=design, profile=profile)
 
 
-def _remove_additions(spec: M, stored: Any, shipped_spec: M) -> M:
+def _remove_additions[M: StrictModel](spec: M, stored: Any, shipped_spec: M) -> M:
     return from_json(_prune(to_json(spec), stored, to_json(shipped_spec)), type(spec))
 
 

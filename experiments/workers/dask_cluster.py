@@ -16,16 +16,13 @@ from concurrent.futures import BrokenExecutor, Executor, Future
 from contextlib import contextmanager
 from functools import partial
 from importlib import import_module
-from typing import Any, Final, ParamSpec, TypeVar
+from typing import Any, Final
 
 from sengu.experiments.errors import StudyRefused
 from sengu.experiments.simulation.recording.garbage import collect_between_runs, freeze_modules
 from sengu.experiments.version import source_digest
 from sengu.experiments.workers.pool import block_signals, pack_call, run_call
 from sengu.experiments.workers.safe_path import safe_path
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 LOCAL: Final = "local"
 _ADDRESS: Final = re.compile(r"((tcp|tls|ucx|wss?)://)?[^\s/]+:\d{1,5}/?")
@@ -139,7 +136,7 @@ class DaskExecutor(Executor):
         self._executor = client.get_executor(pure=False)
         self._digest = source_digest()
 
-    def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
+    def submit[**P, T](self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         """Run ``fn`` on a worker that has the same source."""
         future: Future[T] = Future()
         # Whether a worker has started is unknown here, so the future cannot be cancelled.
@@ -156,7 +153,7 @@ class DaskExecutor(Executor):
         return future
 
 
-def _copy_outcome(future: Future[T], remote: Future[T]) -> None:
+def _copy_outcome[T](future: Future[T], remote: Future[T]) -> None:
     if remote.cancelled():
         future.set_exception(ClusterLost("lost the connection to the Dask scheduler"))
         return

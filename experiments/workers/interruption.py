@@ -12,10 +12,7 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from inspect import currentframe
 from types import FrameType
-from typing import Final, ParamSpec, TypeVar
-
-P = ParamSpec("P")
-T = TypeVar("T")
+from typing import Final
 
 _Handler = Callable[[int, FrameType | None], object]
 
@@ -138,7 +135,7 @@ def defer_interruptions() -> Iterator[None]:
         deferral.handle_pending()
 
 
-def call_interruptibly(call: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
+def call_interruptibly[**P, T](call: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
     """Call a function that is safe to interrupt, with signal handling enabled.
 
     Signals are deferred again afterwards, even within an outer call.

@@ -10,9 +10,7 @@ import time
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from contextvars import ContextVar
-from typing import Final, TypeVar
-
-T = TypeVar("T")
+from typing import Final
 
 _MIN_WINDOW: Final = 0.25
 """Heuristic: a pace that was measured over a smaller share of the elapsed time is not reported."""
@@ -71,7 +69,7 @@ class TaskProgress:
     def __reduce__(self) -> tuple[Callable[[], TaskProgress], tuple[()]]:
         return _make_worker_progress, ()
 
-    def track(self, items: Iterable[T]) -> Iterator[T]:
+    def track[T](self, items: Iterable[T]) -> Iterator[T]:
         """Yield an item for each task, and count the task as finished when the loop continues."""
         for item in items:
             yield item

@@ -15,7 +15,7 @@ from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from multiprocessing.connection import Connection, wait
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from sengu.experiments.cache.memoize import CallCounter
 from sengu.experiments.errors import StudyError
@@ -23,9 +23,6 @@ from sengu.experiments.simulation.recording.garbage import collect_worlds
 from sengu.experiments.workers.interruption import defer_interruptions
 from sengu.experiments.workers.pool import name_module
 from sengu.experiments.workers.worker_process import Reply, WorkerProcess, can_fork, preload
-
-T = TypeVar("T")
-R = TypeVar("R")
 
 _WARM_UP_S: Final = 0.3
 """The minimum time before the pace is estimated; imports would dominate an earlier estimate."""
@@ -121,7 +118,7 @@ class ProcessMap:
         self._spent_s = 0.0
         self._done = 0
 
-    def __call__(self, work: Callable[[T], R], items: Iterable[T]) -> Iterator[R]:
+    def __call__[R, T](self, work: Callable[[T], R], items: Iterable[T]) -> Iterator[R]:
         remaining = deque(items)
         while remaining and not self._needs_pool(len(remaining)):
             self._prepare_pool(work)
@@ -134,7 +131,7 @@ class ProcessMap:
             yield result
         yield from self.map_in_pool(work, remaining)
 
-    def map_in_pool(
+    def map_in_pool[R, T](
         self,
         work: Callable[[T], R],
         items: Iterable[T],

@@ -106,7 +106,7 @@ class WorkerProcess:
         """Return the reply, or the share of the call that is done; raises StudyError as `send`."""
         try:
             message: Reply | float = connection.recv()
-        except (EOFError, OSError):
+        except EOFError, OSError:
             raise StudyError(self._describe_failure()) from None
         return message
 

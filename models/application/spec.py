@@ -136,7 +136,7 @@ def _request_interval(values: dict[str, Any]) -> str:
     try:
         rate_per_s = TypeAdapter(PerSecond).validate_python(rate)
         return f"{1000.0 / rate_per_s:.6f}ms"
-    except (ValidationError, ZeroDivisionError):
+    except ValidationError, ZeroDivisionError:
         # The rate's own validator reports the error.
         return "1s"
 

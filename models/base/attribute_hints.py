@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import Any, TypeVar
+from typing import Any
 
 from sengu.models.base.tracebacks import shorten
 
-C = TypeVar("C", bound=type)
 
-
-def hint_attributes(plural: str, hints: Mapping[str, str]) -> Callable[[C], C]:
+def hint_attributes[C: type](plural: str, hints: Mapping[str, str]) -> Callable[[C], C]:
     """Add a hint to the AttributeError of a class. Each key has names, separated by spaces."""
     by_name = {name: f": {hint}" for names, hint in hints.items() for name in names.split()}
 

@@ -60,5 +60,5 @@ def _identify(path: Path) -> _Identity | None:
     """Return the device and inode of a regular file, or None for anything else."""
     try:
         return (path.stat().st_dev, path.stat().st_ino) if path.is_file() else None
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None

@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, TypeVar
-
-C = TypeVar("C", bound=type)
+from typing import Any
 
 
-def unlisted(*names: str) -> Callable[[C], C]:
+def unlisted[C: type](*names: str) -> Callable[[C], C]:
     """Leave members out of `dir`, for the instances of a class and of its subclasses."""
 
     def decorate(cls: C) -> C:

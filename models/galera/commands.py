@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Final, TypeAlias
+from typing import Final
 
 from sengu.models.base.spec.commands import Command, ServerTarget
 from sengu.models.galera.node import GaleraNode
 from sengu.models.galera.runbook import GaleraRunbook
 
-NodeTarget: TypeAlias = ServerTarget[GaleraNode, GaleraRunbook]
+type NodeTarget = ServerTarget[GaleraNode, GaleraRunbook]
 
 
 def _get_status(target: NodeTarget) -> dict[str, object]:

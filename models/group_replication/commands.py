@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Final, TypeAlias
+from typing import Final
 
 from sengu.models.base.spec.commands import Command, ServerTarget
 from sengu.models.group_replication.member import GroupMember
 from sengu.models.group_replication.runbook import GroupRunbook
 
-MemberTarget: TypeAlias = ServerTarget[GroupMember, GroupRunbook]
+type MemberTarget = ServerTarget[GroupMember, GroupRunbook]
 
 
 def _list_members(target: MemberTarget) -> list[dict[str, str]]:

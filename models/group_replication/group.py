@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from itertools import combinations
 from types import MappingProxyType
-from typing import Final, TypeVar
+from typing import Final
 
 from sengu.models.base.network.tcp_direction import Sender, TcpDirection
 from sengu.models.group_replication.detector import DETECTOR_NS, Detector
@@ -24,8 +24,6 @@ from sengu.sim.grid import Regular
 from sengu.sim.network import Network, Route
 from sengu.sim.state import Entity, computed, state
 from sengu.sim.watch import Watch
-
-T = TypeVar("T")
 
 _NO_VIEW: Final = View(0, (), "")
 _FIRST_RTO_S: Final = (0.218, 0.226, 0.234)
@@ -70,7 +68,7 @@ class Group(Entity):
             source = partial(self._find_source, member)
             Watch(kernel, f"{member.path}/receives", source, member.receive, no_source)
 
-    def _build_per_member(self, part: Callable[[Group, GroupMember], T]) -> Mapping[str, T]:
+    def _build_per_member[T](self, part: Callable[[Group, GroupMember], T]) -> Mapping[str, T]:
         return MappingProxyType({key: part(self, member) for key, member in self.members.items()})
 
     def _build_link(self, address: str, peer: str) -> TcpDirection:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import propose_local_proxies, propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
@@ -14,10 +14,9 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
-_Time = TypeVar("_Time", int, float)
-
-
-def check_connect_timeout(inter: _Time, timeout_connect: _Time, *, timeout_check: object) -> _Time:
+def check_connect_timeout[Time: (int, float)](
+    inter: Time, timeout_connect: Time, *, timeout_check: object
+) -> Time:
     """Return the connect timeout of a health check.
 
     ``timeout_check`` is truthy if ``timeout check`` is set. Source: ``src/check.c``, and ``timeout

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Final, TypeAlias
+from typing import Final
 
 from sengu.models.base.spec.commands import Command, ServerTarget
 from sengu.models.mysql.runbook import MySqlRunbook
 from sengu.models.mysql.server import MySqlServer
 
-MySqlTarget: TypeAlias = ServerTarget[MySqlServer, MySqlRunbook]
+type MySqlTarget = ServerTarget[MySqlServer, MySqlRunbook]
 
 
 def _get_slave_status(target: MySqlTarget) -> dict[str, str] | None:

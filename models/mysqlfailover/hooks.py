@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
-from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias, cast
+from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 from sengu.models.base.fencing.actions import Fencing, HookCall
 from sengu.models.base.fencing.names import ACTIONS
@@ -30,7 +30,7 @@ from sengu.models.mysql.server import MySqlServer
 if TYPE_CHECKING:
     from sengu.models.mysqlfailover.tool import MysqlFailover
 
-Hook: TypeAlias = Callable[["MysqlFailover", MySqlServer, "MySqlServer | None"], Work[int]]
+type Hook = Callable[[MysqlFailover, MySqlServer, MySqlServer | None], Work[int]]
 """``hook(tool, old, new)`` runs a script on the tool's thread, and returns its exit code."""
 
 _TIMED_OUT: Final = 124

@@ -16,7 +16,7 @@ whereas the real one watches only the leader key.
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable
-from typing import Final, TypeVar
+from typing import Final
 
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.hosts.thread import Wait, Work
@@ -26,8 +26,6 @@ from sengu.models.patroni.dcs import LEADER, Dcs, DcsError, Retry, RetryableErro
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.state import hidden, state
 from sengu.sim.watch import Watch
-
-T = TypeVar("T")
 
 
 class ConsulDcs(Dcs):
@@ -82,7 +80,7 @@ class ConsulDcs(Dcs):
 
     # Requests ----------------------------------------------------------------------------------
 
-    def _request(self, apply: Callable[[], T]) -> Work[T]:
+    def _request[T](self, apply: Callable[[], T]) -> Work[T]:
         """Send one request and return its result; raise RetryableError if there is no response."""
         self.request_count += 1
         number, results = self.request_count, list[T]()
@@ -97,7 +95,7 @@ class ConsulDcs(Dcs):
             raise RetryableError
         return results[-1]
 
-    def _request_with_retry(self, apply: Callable[[], T], retry: Retry | None = None) -> Work[T]:
+    def _request_with_retry[T](self, apply: Callable[[], T], retry: Retry | None = None) -> Work[T]:
         """Retry a request until it succeeds; raise DcsError at the deadline."""
         limits = retry or self._new_retry()
         return (yield from limits.repeat(self.kernel, lambda: self._request(apply)))

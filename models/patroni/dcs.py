@@ -10,7 +10,7 @@ the real client, so an unresponsive server costs the full timeouts.
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Mapping
-from typing import Final, TypeVar
+from typing import Final
 
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.hosts.thread import Wait, Work
@@ -22,8 +22,6 @@ from sengu.sim.engine import Kernel
 from sengu.sim.grid import Regular
 from sengu.sim.state import Entity, computed, hidden, state
 from sengu.sim.streams import Stream
-
-T = TypeVar("T")
 
 LEADER: Final = "leader"
 
@@ -53,7 +51,7 @@ class Retry:
         self._delay_s = min(2 * self._delay_s, 1.0)
         return from_seconds(wait_s)
 
-    def repeat(self, kernel: Kernel, call: Callable[[], Work[T]]) -> Work[T]:
+    def repeat[T](self, kernel: Kernel, call: Callable[[], Work[T]]) -> Work[T]:
         """Repeat a call while it raises RetryableError; raise DcsError at the deadline."""
         while True:
             try:

@@ -8,7 +8,7 @@ member holds it** (``_update_leader``). Later versions write it only if it is fr
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Mapping
-from typing import ClassVar, Final, TypeVar
+from typing import ClassVar, Final
 
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.hosts.thread import Wait, Work
@@ -24,8 +24,6 @@ from sengu.models.patroni.versions import (
 )
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.grid import Regular
-
-T = TypeVar("T")
 
 _RETRIED_KEYS: Final = ("sync",)
 """The unleased keys for which Patroni retries a failed write."""
@@ -102,18 +100,18 @@ class Etcd3(Dcs):
 
     # Errors ------------------------------------------------------------------------------------
 
-    def _call(self, call: Callable[[Retry], Work[T]], retry: Retry) -> Work[T]:
+    def _call[T](self, call: Callable[[Retry], Work[T]], retry: Retry) -> Work[T]:
         """Retry a call; raise DcsError at the deadline, or RequestFailed if it is rejected."""
         try:
             return (yield from retry.repeat(self.kernel, lambda: call(retry)))
         except AllMembersFailed as error:
             raise DcsError from error
 
-    def _catch_errors(self, work: Work[T]) -> Work[bool]:
+    def _catch_errors[T](self, work: Work[T]) -> Work[bool]:
         """Run a call, and return False instead of raising (``catch_etcd_errors``)."""
         try:
             return bool((yield from work))
-        except (DcsError, RequestFailed, RetryableError):
+        except DcsError, RequestFailed, RetryableError:
             return False
 
     # The lease ---------------------------------------------------------------------------------
@@ -141,7 +139,7 @@ class Etcd3(Dcs):
         self.refreshed_ns = self.kernel.now
         return is_new
 
-    def _request(self, kind: Kind, apply: Callable[[], T], retry: Retry | None) -> Work[T]:
+    def _request[T](self, kind: Kind, apply: Callable[[], T], retry: Retry | None) -> Work[T]:
         """Send one request and return its result."""
         answers: list[T] = []
         yield from self.client.execute(kind, lambda: answers.append(apply()), retry)

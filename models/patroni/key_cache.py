@@ -74,7 +74,7 @@ class KeyCache(Entity):
         while True:
             try:
                 yield from self._read_all()
-            except (RequestFailed, DcsError):
+            except RequestFailed, DcsError:
                 yield Wait(self.kernel.now + NS_PER_S)
                 yield from self.attempts.skip_failures()
             else:

@@ -36,7 +36,7 @@ def effective_timers(version: str, configured: Timers) -> Timers:
     """
     if not CORRECTS_TIMERS.applies_to(version):
         return configured
-    ttl_ns, loop_wait_ns, retry_timeout_ns = map(max, configured, MIN_TIMERS)
+    ttl_ns, loop_wait_ns, retry_timeout_ns = map(max, configured, MIN_TIMERS, strict=True)
     min_loop_ns = MIN_TIMERS.loop_wait_ns
     if min_loop_ns + 2 * retry_timeout_ns > ttl_ns:
         whole_s = (ttl_ns - min_loop_ns) // NS_PER_S // 2

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Final, TypeAlias
+from typing import Final
 
 from sengu.models.base.spec.commands import Command, ServerTarget
 from sengu.models.postgresql.runbook import PostgresqlRunbook
 from sengu.models.postgresql.server import PostgresqlServer
 
-PostgresqlTarget: TypeAlias = ServerTarget[PostgresqlServer, PostgresqlRunbook]
+type PostgresqlTarget = ServerTarget[PostgresqlServer, PostgresqlRunbook]
 
 
 def _promote(target: PostgresqlTarget) -> bool:

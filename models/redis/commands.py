@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Final, TypeAlias
+from typing import Final
 
 from sengu.models.base.spec.commands import Command, ServerTarget
 from sengu.models.redis.runbook import RedisRunbook
 from sengu.models.redis.server import RedisServer
 
-RedisTarget: TypeAlias = ServerTarget[RedisServer, RedisRunbook]
+type RedisTarget = ServerTarget[RedisServer, RedisRunbook]
 
 
 def _require_loaded(target: RedisTarget) -> RedisServer:

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from functools import partial
-from typing import Final, TypeAlias
+from typing import Final
 
 from sengu.models.redis.good_replicas import count_good_replicas
 from sengu.models.redis.versions import MOVES_TO_PROMOTED, PINGS_ONLY_LINKED
@@ -26,7 +26,7 @@ from sengu.sim.watch import Watch
 _CONVERGENCE_NS: Final = from_seconds(3)
 
 
-Contacts: TypeAlias = tuple[tuple[int, ...], tuple[bool, ...]]
+type Contacts = tuple[tuple[int, ...], tuple[bool, ...]]
 """The incarnation of each node (0 if it is unresponsive), and the connectivity of each pair."""
 
 _ORPHANED_NS: Final = from_seconds(5)

@@ -61,7 +61,7 @@ class Code:
             text = decode_source(file.read_bytes())
         except OSError as error:
             raise CodeError(f"{file}: {str(error.strerror).lower()}") from None
-        except (UnicodeDecodeError, SyntaxError, LookupError):
+        except UnicodeDecodeError, SyntaxError, LookupError:
             cause = "is not UTF-8, and has no valid coding line"
             raise CodeError(f"{file} {cause}; save the file as UTF-8") from None
         return cls.from_text(text, str(file))

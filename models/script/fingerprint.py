@@ -126,7 +126,7 @@ def fingerprint(memory: object, now_ns: int, module_name: str) -> bytes | None:
 def _can_inspect_loops() -> bool:
     """Return whether this interpreter exposes a generator's loop iterators to ``gc``."""
 
-    def loop() -> Generator[None, None, None]:
+    def loop() -> Generator[None]:
         for _ in range(2):
             yield
 

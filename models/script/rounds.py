@@ -9,7 +9,7 @@ recorded replies. The result is identical to simulating every round.
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Final, TypeAlias
+from typing import Final
 
 from sengu.models.script.request import Outcome, Request
 from sengu.sim.engine import Kernel
@@ -25,7 +25,7 @@ MAX_COMPARED_BYTES: Final = 8_000_000
 A script with a growing list reaches this limit quickly, and is then simulated in full.
 """
 
-OutcomesByRequest: TypeAlias = dict[tuple[str, str], tuple[Request, Outcome]]
+type OutcomesByRequest = dict[tuple[str, str], tuple[Request, Outcome]]
 
 
 class Rounds(Entity):

@@ -48,10 +48,10 @@ class Distribution(Protocol):
         `age_s` must be at least 0 and below the largest possible draw.
         """
 
-    def sample_ns(self, stream: "Stream") -> int:
+    def sample_ns(self, stream: Stream) -> int:
         """Return a draw in nanoseconds, consuming one uniform number from `stream`."""
 
-    def first_residual_ns(self, stream: "Stream") -> int:
+    def first_residual_ns(self, stream: Stream) -> int:
         """Draw the residual life, in nanoseconds, of a component that is in service at time 0.
 
         In a stationary renewal process this is U * G, where U is uniform and G is a length-biased
@@ -89,11 +89,11 @@ class SamplingMixin:
         """See `Distribution.value_at`."""
         return self.quantile(u)
 
-    def sample_ns(self, stream: "Stream") -> int:
+    def sample_ns(self, stream: Stream) -> int:
         """See `Distribution.sample_ns`."""
         return from_seconds(min(self.value_at(stream.uniform()), MAX_DURATION_S))
 
-    def first_residual_ns(self, stream: "Stream") -> int:
+    def first_residual_ns(self, stream: Stream) -> int:
         """See `Distribution.first_residual_ns`."""
         u, v = stream.uniform(), stream.uniform()
         return from_seconds(min(self.residual_at(u, v), MAX_DURATION_S))

@@ -195,12 +195,12 @@ class Replay(SamplingMixin):
     def residual_at(self, u: float, v: float) -> float:
         return self.values_s[0]
 
-    def sample_ns(self, stream: "Stream") -> int:
+    def sample_ns(self, stream: Stream) -> int:
         """Return the next value in nanoseconds, consuming one uniform number."""
         stream.uniform()
         return from_seconds(self.values_s[stream.next_ordinal() % len(self.values_s)])
 
-    def first_residual_ns(self, stream: "Stream") -> int:
+    def first_residual_ns(self, stream: Stream) -> int:
         """Return the first value in nanoseconds, consuming two uniform numbers."""
         stream.uniform()
         return self.sample_ns(stream)

@@ -7,7 +7,7 @@ import math
 import re
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from pathlib import Path
-from typing import Final, TypeVar, cast
+from typing import Final, cast
 
 from sengu.sim.clock import YEAR_NS, parse_duration, to_seconds
 from sengu.sim.distributions.base import Distribution
@@ -17,8 +17,6 @@ from sengu.sim.distributions.counted import Counted, Ranged
 from sengu.sim.distributions.parametric import Exponential, Gamma, Lognormal, Weibull
 from sengu.sim.encoding import DecodeError, decode_text
 from sengu.sim.suggestions import did_you_mean, nearest
-
-T = TypeVar("T")
 
 # A form is an accepted set of parameters with its constructor. Parameters in _NUMBERS are plain
 # numbers; all others are durations.
@@ -69,7 +67,7 @@ class ConflictingKeysError(ValueError):
         self.keys = tuple(keys)
 
 
-def rename_distribution_key(data: Mapping[str, T]) -> Mapping[str, T]:
+def rename_distribution_key[T](data: Mapping[str, T]) -> Mapping[str, T]:
     """Return the mapping with `distribution` renamed to `law`; unchanged if it has both."""
     if "law" in data:
         return data

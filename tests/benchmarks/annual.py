@@ -13,7 +13,7 @@ import warnings
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final
 
 import numpy as np
 
@@ -23,14 +23,12 @@ from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 
-T = TypeVar("T")
-
 DESIGN: Final = str(Path(__file__).parent / "inputs/readme.yaml")
 PROFILE: Final = "two-regions"
 QUORUM: Final = "sentinel.shop.quorum"
 
 
-def _timed(work: Callable[[], T]) -> tuple[T, float]:
+def _timed[T](work: Callable[[], T]) -> tuple[T, float]:
     forget_outcomes()
     started_s = time.process_time()
     return work(), time.process_time() - started_s

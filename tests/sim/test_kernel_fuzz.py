@@ -155,7 +155,7 @@ def _is_detected(seed: int) -> bool:
     """Return whether a model exposes the bug, by a different log or a violated invariant."""
     try:
         return run_model(seed, "fast") != naive_log(seed)
-    except (AssertionError, ValueError):
+    except AssertionError, ValueError:
         return True
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TypeVar
 
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
@@ -17,8 +16,6 @@ from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Engine, Kernel
 from sengu.sim.network import Network
 from sengu.sim.trace import Record, Trace
-
-T = TypeVar("T")
 
 TTL_S = 30.0
 RETRY_TIMEOUT_S = 10.0
@@ -49,7 +46,7 @@ class Caller:
         self.client.on_resume()
         self.thread.on_resume()
 
-    def begin(self, call: Callable[[], Work[T]]) -> list[tuple[float, T | str]]:
+    def begin[T](self, call: Callable[[], Work[T]]) -> list[tuple[float, T | str]]:
         """Start a call, and return an empty list.
 
         When the call ends, its duration in seconds and its result or error are appended to it.
@@ -70,7 +67,7 @@ class Caller:
         kernel.settle()
         return results
 
-    def call(self, call: Callable[[], Work[T]]) -> tuple[float, T | str]:
+    def call[T](self, call: Callable[[], Work[T]]) -> tuple[float, T | str]:
         """Run a call to completion; return its duration in seconds and its result or error."""
         results, kernel = self.begin(call), self.process.kernel
         while not results:
@@ -147,7 +144,7 @@ class EtcdWorld:
             path.dropping += by
         self.kernel.settle()
 
-    def call(self, name: str, call: Callable[[], Work[T]]) -> tuple[float, T | str]:
+    def call[T](self, name: str, call: Callable[[], Work[T]]) -> tuple[float, T | str]:
         """Run a call to completion; return its duration in seconds and its result or error."""
         return self.callers[name].call(call)
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Set
 from typing import NamedTuple
 
-from sengu.experiments.estimate.profile_targets import Cause, find_target, fit_profile, list_moves
+from sengu.experiments.estimate.profile_targets import find_target, fit_profile, list_moves
 from sengu.experiments.spec.profile import FaultSpec, PlannedSpec, ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 
@@ -45,7 +45,7 @@ def extend_profile(profile: ProfileSpec, before: DesignSpec, after: DesignSpec) 
         *_pair_processes(before, after, listed),
     ]
 
-    def extend(causes: Mapping[str, Cause]) -> dict[str, Cause]:
+    def extend[Cause: (FaultSpec, PlannedSpec)](causes: Mapping[str, Cause]) -> dict[str, Cause]:
         return {name: _extend_cause(cause, after, twins) for name, cause in causes.items()}
 
     faults = extend(fitted.faults)
@@ -66,7 +66,9 @@ def _list_ends(cause: FaultSpec | PlannedSpec, design: DesignSpec) -> Iterator[_
             yield target.names if target.sort == "pair" else (target.text,)
 
 
-def _extend_cause(cause: Cause, design: DesignSpec, twins: list[_Twin]) -> Cause:
+def _extend_cause[Cause: (FaultSpec, PlannedSpec)](
+    cause: Cause, design: DesignSpec, twins: list[_Twin]
+) -> Cause:
     """Return a fault or planned work that also targets the twins of its targets."""
     original = list(_list_ends(cause, design))
     is_common_cause = _fails_together(cause)

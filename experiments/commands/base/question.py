@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from difflib import get_close_matches
 from functools import wraps
 from pathlib import Path
-from typing import Any, Final, NamedTuple, ParamSpec, TypeVar
+from typing import Any, Final, NamedTuple
 
 from sengu.experiments.api.argument_types import (
     ArgumentType,
@@ -23,9 +23,6 @@ from sengu.experiments.api.argument_types import (
     analyse_annotation,
 )
 from sengu.experiments.phrases import capitalise_first
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 _COMMON_USAGE: Final[Mapping[str, str]] = {
     "settings": "--set PATH=VALUE",
@@ -275,7 +272,7 @@ def get_usage(parameter: str) -> str:
     return _COMMON_USAGE.get(parameter, f"--{parameter.replace('_', '-')}")
 
 
-def question(
+def question[**P, T](
     *,
     examples: Sequence[str],
     also: Sequence[str] = (),

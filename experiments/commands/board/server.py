@@ -228,7 +228,7 @@ class _Handler(BaseHTTPRequestHandler):
 def _parse_object(content: bytes) -> dict[str, Any] | None:
     try:
         body = json.loads(content)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     return body if isinstance(body, dict) else None
 

@@ -11,7 +11,7 @@ from collections import OrderedDict, deque
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import CancelledError, Future
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.commands.faults.answer import TRIALS
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
@@ -30,8 +30,6 @@ if TYPE_CHECKING:
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec
 
-T = TypeVar("T")
-R = TypeVar("R")
 Pool = WorkerPool | InlineExecutor
 
 _CACHED_BATCHES: Final = 20_000
@@ -68,7 +66,7 @@ class Simulator:
         for thread in self._shutdown_threads:
             thread.join()
 
-    def call(self, pool: str, function: Callable[[], R]) -> R:
+    def call[R](self, pool: str, function: Callable[[], R]) -> R:
         """Run a function in the named pool, and return its result."""
         return self._wait(pool, self._get_pool(pool).submit(function))
 
@@ -118,12 +116,12 @@ class Simulator:
         )
         self._shutdown_threads[-1].start()
 
-    def _wait(self, name: str, future: Future[R]) -> R:
+    def _wait[R](self, name: str, future: Future[R]) -> R:
         pool = self._pools.get(name)
         try:
             with suspend_lock():
                 return future.result()
-        except (CancelledError, WorkStopped):
+        except CancelledError, WorkStopped:
             raise OutdatedError from None
         except Exception:
             # A library may wrap the `WorkStopped` that interrupts it in an error of its own.
@@ -131,7 +129,9 @@ class Simulator:
                 raise OutdatedError from None
             raise
 
-    def _map(self, sent_at: float, function: Callable[[T], R], items: Iterable[T]) -> Iterator[R]:
+    def _map[R, T](
+        self, sent_at: float, function: Callable[[T], R], items: Iterable[T]
+    ) -> Iterator[R]:
         """Map in order, queueing only a few items so that a later request need not wait long."""
         pending: deque[Future[R]] = deque()
         design, design_key = None, ""
@@ -150,7 +150,7 @@ class Simulator:
         for future in pending:
             yield self._wait("faults", future)
 
-    def _submit_cached(self, key: object, submit: Callable[[], Future[R]]) -> Future[R]:
+    def _submit_cached[R](self, key: object, submit: Callable[[], Future[R]]) -> Future[R]:
         if key not in self._batches:
             self._batches[key] = submit()
             if len(self._batches) > _CACHED_BATCHES:

@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 from pathlib import Path
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.commands.incidents.listing import IncidentError
@@ -29,8 +29,6 @@ from sengu.experiments.simulation.recording.driven_world import build_run
 from sengu.experiments.simulation.world.patch_days import is_independent
 from sengu.sim.clock import from_seconds, to_seconds
 from sengu.sim.recorded_faults import RecordedFault
-
-T = TypeVar("T")
 
 _CLASSES: Final = {"downtime": "down", "split-brain": "split-brain"}
 
@@ -213,7 +211,7 @@ class _SubsetRunner:
         return lost if self.keep == "writes-lost" else to_seconds(total_ns[0])
 
 
-def ddmin(items: Sequence[T], predicate: Callable[[Sequence[T]], bool]) -> list[T]:
+def ddmin[T](items: Sequence[T], predicate: Callable[[Sequence[T]], bool]) -> list[T]:
     """Return a 1-minimal subsequence of ``items`` that satisfies ``predicate``.
 
     ``predicate`` must hold for all of ``items``, and is called once for each subset that is tried.
@@ -234,7 +232,7 @@ def ddmin(items: Sequence[T], predicate: Callable[[Sequence[T]], bool]) -> list[
     return remaining if not predicate([]) else []
 
 
-def _reduce_once(
+def _reduce_once[T](
     items: list[T], pieces: int, predicate: Callable[[Sequence[T]], bool]
 ) -> tuple[list[T], int] | None:
     """Return a piece or a complement that satisfies ``predicate``, and the next granularity."""

@@ -81,7 +81,7 @@ def run_other_seeds(config: TrialConfig, max_events: int = MAX_EVENTS) -> dict[i
     for seed in range(config.seed + 1, config.seed + 1 + MAX_SEEDS):
         try:
             trial = run_trial(replace(config, seed=seed), partial(_limit_events, remaining))
-        except (_OverBudgetError, SenguError):  # a user's script may fail with another seed only
+        except _OverBudgetError, SenguError:  # a user's script may fail with another seed only
             break
         rows[seed] = outcome(trial)
         remaining -= trial.world.kernel.events - _CHECKPOINTS

@@ -216,6 +216,6 @@ def _parse_date(name: str, text: str | None) -> datetime | None:
         # Reject a date whose day and month are ambiguous.
         detect_date_order([Cell(text, name, 0)], None)
         return read_date(text)
-    except (SpecError, ValueError):
+    except SpecError, ValueError:
         message = f"expected a date such as 2024-01-31, got {format_value(text)}"
         raise ArgumentError(name, message) from None

@@ -147,7 +147,7 @@ def _parse_free_form(text: str) -> datetime:
         moment, other = (
             parser.parse(text, default=day, tzinfos=_resolve_zone) for day in _DEFAULTS
         )
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         moment, other = _DEFAULTS
     if moment != other:
         raise ValueError(f"{format_value(text)} is not a date; use the format 2026-01-31 14:30")

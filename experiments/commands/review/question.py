@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import wraps
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, ParamSpec
+from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.argument_types import DefaultIncidents, Output, Price, Share
 from sengu.experiments.commands.base.question import question
@@ -15,7 +15,6 @@ if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
     from sengu.experiments.commands.review.answer import Page
 
-P = ParamSpec("P")
 
 _OTHER_FORMATS = (".pdf", ".png", ".jpg", ".jpeg", ".svg", ".docx", ".pptx", ".md", ".json", ".csv")
 """Suffixes that indicate a format other than HTML."""
@@ -24,7 +23,7 @@ _OTHER_FORMATS = (".pdf", ".png", ".jpg", ".jpeg", ".svg", ".docx", ".pptx", ".m
 _INCIDENTS: Final = DefaultIncidents(2)
 
 
-def _return_page_path(function: Callable[P, Page]) -> Callable[P, Path]:
+def _return_page_path[**P](function: Callable[P, Page]) -> Callable[P, Path]:
     """Decorate a function to return the page's path instead of the `Page`."""
 
     @wraps(function)

@@ -8,7 +8,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass, field, replace
 from itertools import product
 from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.advice.advise import add_details, plan_changes
 from sengu.experiments.advice.plan import Plan
@@ -61,8 +61,6 @@ if TYPE_CHECKING:
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.experiments.study.execution import Execution
     from sengu.models.assembly.design.design import DesignSpec
-
-Key = TypeVar("Key")
 
 
 class DesignReview(NamedTuple):
@@ -311,7 +309,7 @@ def _review_design(
     )
 
 
-def _estimate_years(
+def _estimate_years[Key](
     specs: Mapping[Key, DesignSpec],
     profiles: Iterable[str],
     plan: PagePlan,

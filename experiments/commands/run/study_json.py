@@ -82,5 +82,5 @@ def _read_value(text: str) -> object:
     value = read_value(f"value={text}")
     try:
         return json.loads(json.dumps(value, allow_nan=False))
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return text

@@ -178,7 +178,7 @@ class _DesignBuilder:
             with warnings.catch_warnings():
                 warnings.simplefilter("error")
                 candidate = Design.of(self.design, settings)
-        except (SpecError, UserWarning):
+        except SpecError, UserWarning:
             return None
         return candidate.spec if self._list_findings(candidate) <= self.baseline_findings else None
 

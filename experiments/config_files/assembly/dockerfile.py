@@ -139,7 +139,7 @@ def _parse_exec_form(text: str) -> list[str]:
         return []
     try:
         return [str(word) for word in json.loads(text)]
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return []
 
 

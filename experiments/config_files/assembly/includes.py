@@ -80,7 +80,7 @@ def _resolve(pattern: str, directory: Path) -> list[Path]:
 
     try:
         matches = sorted(file for file in path.parent.glob(path.name) if file.is_file())
-    except (OSError, ValueError):
+    except OSError, ValueError:
         matches = []
     if matches:
         return matches

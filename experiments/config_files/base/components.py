@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import TypeVar
-
-T = TypeVar("T")
 
 
-def find_components(items: Sequence[T], are_linked: Callable[[T, T], bool]) -> list[list[T]]:
+def find_components[T](items: Sequence[T], are_linked: Callable[[T, T], bool]) -> list[list[T]]:
     """Return the components in the order of their first items. ``are_linked`` is symmetric."""
     components = []
     remaining = list(items)

@@ -52,7 +52,8 @@ class KnownOptions:
     def _table(self) -> dict[str, Any]:
         import tomllib
 
-        table = {"defaults": {}} | tomllib.loads(self._path.read_text(encoding="utf-8"))
+        table = tomllib.loads(self._path.read_text(encoding="utf-8"))
+        table.setdefault("defaults", {})
         for other in map(KnownOptions, table.get("includes", ())):
             table["harmless"] += other._table["harmless"]
             table["defaults"] |= other._table["defaults"]

@@ -26,7 +26,7 @@ from sengu.experiments.estimate.annual.routes import Subjects
 from sengu.experiments.estimate.annual.setup import Setup
 from sengu.experiments.simulation.maps import MapInOrder, count_local_workers
 
-Steps = Generator[list[Incident], list[Outcome], None]
+Steps = Generator[list[Incident], list[Outcome]]
 """Work that yields a batch of incidents whenever it needs their outcomes to continue."""
 
 

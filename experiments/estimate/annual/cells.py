@@ -303,7 +303,8 @@ class Cell:
         is_random = np.full(harms.shape[1], self._has_random_hosts or has_few_responses)
         is_random[LOST] = True
         error = self.weights @ harms * _MISSED / (len(harms) + 1)
-        return np.where(is_random & harms.all(axis=0), error, 0.0)
+        errors: Floats = np.where(is_random & harms.all(axis=0), error, 0.0)
+        return errors
 
     @property
     def is_race(self) -> bool:

@@ -141,7 +141,8 @@ class Columns(NamedTuple):
 
     def widen(self, harms: Floats) -> Floats:
         """Convert harm vectors of the smaller design."""
-        return harms @ _embedding(self.simulated, self.stores)
+        widened: Floats = harms @ _embedding(self.simulated, self.stores)
+        return widened
 
 
 @cache

@@ -192,7 +192,8 @@ class Walk:
         """Return the source of each earlier fault in the life of a moment."""
         times, sources, _ = self._faults
         first, end = np.searchsorted(times, [moment - moment % SERVICE_LIFE_YEARS, moment])
-        return sources[first:end]
+        earlier: Ints = sources[first:end]
+        return earlier
 
     def _spread_moments(self, years: float) -> Floats:
         """Return `_LOOKS` times in the first ``years`` of each life."""
@@ -293,7 +294,8 @@ def _draw_renewals(source: IncidentSource, lives: int, generator: ArrayGenerator
     starts = SERVICE_LIFE_YEARS * np.arange(lives)
     times = [np.zeros(0)]
     if source.every is None:
-        return np.add.outer(starts, np.array(source.windows_ns) / YEAR_NS).ravel()
+        windows: Floats = np.add.outer(starts, np.array(source.windows_ns) / YEAR_NS)
+        return windows.ravel()
     quantiles = (np.arange(_UPTIME_QUANTILES) + 0.5) / _UPTIME_QUANTILES
     uptimes = np.array([source.every.value_at(quantile) for quantile in quantiles.tolist()])
     gaps = uptimes * source.every.mean_s / (uptimes.mean() or 1.0) / YEAR_S

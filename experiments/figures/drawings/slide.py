@@ -49,9 +49,10 @@ class _Canvas(NamedTuple):
     def add_box(self, box: Box, fill: str, **style: Any) -> None:
         from matplotlib.patches import FancyBboxPatch
 
-        defaults = {"boxstyle": "round,pad=0,rounding_size=4", "edgecolor": "none"}
+        style.setdefault("boxstyle", "round,pad=0,rounding_size=4")
+        style.setdefault("edgecolor", "none")
         corner = (box.x, box.y)
-        patch = FancyBboxPatch(corner, box.width, box.height, facecolor=fill, **defaults | style)
+        patch = FancyBboxPatch(corner, box.width, box.height, facecolor=fill, **style)
         self.ax.add_patch(patch)
 
     def add_text(self, x: float, y: float, text: str, size: float = 12, **style: Any) -> None:

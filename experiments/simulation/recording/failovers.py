@@ -9,7 +9,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Final, TypeAlias
+from typing import Final
 
 from sengu.experiments.simulation.world.world import World
 from sengu.models.base.network.server import Server
@@ -49,7 +49,7 @@ SHORT_NS: Final = from_seconds(120)
 The value is a design choice.
 """
 
-FailoverCallback: TypeAlias = Callable[[Store, Server | None], object]
+type FailoverCallback = Callable[[Store, Server | None], object]
 """Called on each failover with the store and the old master (None if it could no longer serve)."""
 
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from contextlib import suppress
-from typing import Final, Generic, TypeVar
+from typing import Final
 
 from sengu.experiments.simulation.recording.driven_world import DrivenWorld
 from sengu.experiments.simulation.recording.garbage import freeze_reused_world
@@ -15,8 +15,6 @@ from sengu.models.assembly.faults.kinds import build_effect
 from sengu.sim.checkpoint import Checkpoint, SnapshotError
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.faults import SCRIPT, ScriptedFault
-
-T = TypeVar("T")
 
 _PROBE_FAULT_NS: Final = 90 * NS_PER_S
 """Heuristic: long enough for a failover with the default timers of most systems."""
@@ -28,7 +26,7 @@ class _Restores:
     are_exact: bool | None = None
 
 
-class Resettable(Generic[T]):
+class Resettable[T]:
     """An object that can be reset to the state in which ``build`` returned it.
 
     Pass ``once=True`` if it will probably be used only once; no checkpoint is taken then.

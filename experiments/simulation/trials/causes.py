@@ -10,7 +10,7 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from operator import attrgetter
-from typing import Final, Literal, NamedTuple, TypeVar
+from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.simulation.trials.harm import Harm, measure_store
 from sengu.experiments.simulation.trials.master_terms import master_cause
@@ -36,8 +36,6 @@ from sengu.models.base.stores.stages import Stage
 from sengu.models.haproxy.proxy import CheckedServer
 from sengu.sim.clock import NS_PER_S, to_seconds
 from sengu.sim.metering import StateMeter
-
-T = TypeVar("T")
 
 HarmKind = Literal["split brain", "lost writes", "outage", "lost redundancy"]
 
@@ -216,7 +214,7 @@ class CauseRecorder:
         """Return the data stores for which users waited notably, and "" for the applications."""
         return self._select_lasting(lambda outage: dict(outage.by_store))
 
-    def _select_lasting(self, read: Callable[[_Outage], Iterable[T]]) -> list[T]:
+    def _select_lasting[T](self, read: Callable[[_Outage], Iterable[T]]) -> list[T]:
         """Return the values that hold for a notable part of the outage, the longest first."""
         durations_ns = Counter[T]()
         total_ns = 0

@@ -63,7 +63,7 @@ _REPAIR_AFTER_S: Final = 60.0
 _POLL_S: Final = 0.5
 _FAST_POLL_S: Final = 0.05
 
-_Activity = Generator[Any, Any, None]
+_Activity = Generator[Any, Any]
 
 
 class RolloutPolicy(NamedTuple):

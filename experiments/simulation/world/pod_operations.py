@@ -154,7 +154,7 @@ class RollingUpdate:
             self.is_running = True
             self.env.process(self._update(cause))
 
-    def _update(self, cause: str) -> Generator[Any, Any, None]:
+    def _update(self, cause: str) -> Generator[Any, Any]:
         remaining = [*self.runbook.store.servers.values()]
         cluster = self.world.service.design.cloudnative_pg.get(self.runbook.store.name)
         is_supervised = cluster is not None and cluster.primary_update_strategy == "supervised"

@@ -96,7 +96,7 @@ def locate_in_tree(tree: Tree, place: Path) -> tuple[Any, str | int]:
         for key in parents:
             container = container[key]
         container[last]
-    except (KeyError, IndexError, TypeError):
+    except KeyError, IndexError, TypeError:
         raise ValueError(f"{'.'.join(map(str, place))} is not in the design file") from None
     return container, last
 

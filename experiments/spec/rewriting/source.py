@@ -84,7 +84,7 @@ def is_same(first: Any, second: Any) -> bool:
 
 def _has_order_of(first: Any, second: Any) -> bool:
     if isinstance(second, list):
-        return all(map(_has_order_of, first, second))
+        return all(map(_has_order_of, first, second, strict=True))
     if not isinstance(second, dict):
         return True
     if isinstance(second, OrderedTable) and [*first] != [*second]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Iterable
 from functools import partial
-from typing import Final, TypeVar
+from typing import Final
 
 from sengu.models.assembly.faults.registry import FaultContext, combine_effects, register_effect
 from sengu.models.assembly.faults.targets import Target
@@ -20,8 +20,6 @@ from sengu.sim.network import Path
 from sengu.sim.streams import Stream
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
-
-T = TypeVar("T")
 
 _LOSSY: Final = "each packet is lost with probability `p-loss`, which delays replies"
 
@@ -321,7 +319,7 @@ def flap(fault: FaultContext) -> Effect:
     return Effect(toggle, end)
 
 
-def _lazy(find: Callable[[], Iterable[T]]) -> Callable[[], tuple[T, ...]]:
+def _lazy[T](find: Callable[[], Iterable[T]]) -> Callable[[], tuple[T, ...]]:
     """Defer a lookup of paths or routes, which creates them, until the fault first occurs.
 
     Unlike with ``functools.cache``, restoring a checkpoint discards the result with the paths.

@@ -9,14 +9,12 @@ nothing is wrong, a program's endless loop is therefore replaced by a ticker; se
 from __future__ import annotations
 
 from collections.abc import Callable, Generator
-from typing import Final, NamedTuple, TypeAlias, TypeVar
+from typing import Final, NamedTuple
 
 from sengu.models.base.hosts.process import Process
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
-
-T = TypeVar("T")
 
 
 class Wait(NamedTuple):
@@ -29,7 +27,7 @@ class Wait(NamedTuple):
     condition: Callable[[], object] | None = None
 
 
-Work: TypeAlias = Generator[Wait, None, T]
+type Work[T] = Generator[Wait, None, T]
 
 
 class ProgramExit(Exception):

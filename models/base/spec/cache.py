@@ -4,14 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import wraps
-from typing import TypeVar
 from weakref import ref
 
-T = TypeVar("T")
-R = TypeVar("R")
 
-
-def cache_per_design(function: Callable[[T], R]) -> Callable[[T], R]:
+def cache_per_design[T, R](function: Callable[[T], R]) -> Callable[[T], R]:
     """Cache a function of a frozen model for as long as that model is alive.
 
     Models are keyed by identity, because comparing two designs costs more than most such functions.

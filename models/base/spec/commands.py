@@ -5,12 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Sequence
 from functools import lru_cache
-from typing import Any, Generic, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from sengu.sim.suggestions import did_you_mean
-
-S = TypeVar("S")
-R = TypeVar("R")
 
 
 class Command(NamedTuple):
@@ -31,7 +28,7 @@ class Command(NamedTuple):
     takes_ns: Callable[[Any], int] = lambda target: 0
 
 
-class ServerTarget(NamedTuple, Generic[S, R]):
+class ServerTarget[S, R](NamedTuple):
     """The server that a command is sent to, and the runbook that can change its role."""
 
     server: S

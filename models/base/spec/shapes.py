@@ -8,16 +8,23 @@ location accepts, with unions and `Annotated` unwrapped.
 from __future__ import annotations
 
 import enum
-import types
 from collections.abc import Mapping
 from functools import cache, lru_cache
-from typing import Annotated, Any, Final, Literal, TypeAlias, TypeVar, Union, get_args, get_origin
-
-from typing_extensions import TypeAliasType
+from typing import (
+    Annotated,
+    Any,
+    Final,
+    Literal,
+    TypeAliasType,
+    TypeVar,
+    Union,
+    get_args,
+    get_origin,
+)
 
 from sengu.models.base.spec.base import StrictModel
 
-Shape: TypeAlias = tuple[Any, ...]
+type Shape = tuple[Any, ...]
 
 _MAX_KEYS: Final = 8192
 """The size of the caches by key; keys include the names of hosts."""
@@ -32,7 +39,7 @@ def get_shape(annotation: Any) -> Shape:
     origin = get_origin(annotation)
     if origin is Annotated:
         return get_shape(get_args(annotation)[0])
-    if origin in (Union, types.UnionType):
+    if origin is Union:
         return tuple(part for arm in get_args(annotation) for part in get_shape(arm))
     return () if annotation is type(None) else (annotation,)
 

@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Final, Protocol, TypeVar
+from typing import Final, Protocol
 
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.resolution import Resolution
 from sengu.models.base.network.server import Server
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, hidden
-
-S = TypeVar("S", bound=Server)
 
 
 class Client(Protocol):
@@ -39,7 +37,7 @@ class ClientAccess(Entity):
         super().__init__(network.kernel, f"access/{store}")
         self.network = network
 
-    def select(self, servers: Iterable[S]) -> list[S]:
+    def select[S: Server](self, servers: Iterable[S]) -> list[S]:
         """Return the servers that are not cut off, in the same order."""
         return [server for server in servers if not self.is_cut_off(server)]
 

@@ -15,7 +15,6 @@ from typing import (
     Generic,
     NamedTuple,
     Self,
-    TypeAlias,
     TypeVar,
 )
 
@@ -334,5 +333,5 @@ def describe_lost_majority(members: Collection[Process], voters: str) -> Cause:
     return describe_shortfall(running, len(members), voters)
 
 
-Manager: TypeAlias = ManagerOf[Store]
+type Manager = ManagerOf[Store]
 """The failover manager of any data store."""

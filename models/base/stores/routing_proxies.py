@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from types import MappingProxyType
-from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
@@ -97,10 +97,7 @@ class RoutingProxy(Entity):
         """Resume after a pause, with all connections intact."""
 
 
-P = TypeVar("P", bound=RoutingProxy)
-
-
-class RoutingProxies(dict[str, list[P]], Generic[P]):
+class RoutingProxies[P: RoutingProxy](dict[str, list[P]]):
     """The proxies of one kind, keyed by store name. ``lane`` is their kind of timeline lane."""
 
     def __init__(

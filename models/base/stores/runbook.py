@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import Final, Generic, TypeAlias, TypeVar
+from typing import Final, Generic, TypeVar
 
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.failover import Manager
@@ -210,5 +210,5 @@ class RunbookOf(Entity, Generic[D_co]):
         raise NotImplementedError
 
 
-Runbook: TypeAlias = RunbookOf[Store]
+type Runbook = RunbookOf[Store]
 """The runbook of any data store."""

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from typing import Final, Literal, TypeVar
+from typing import Final, Literal
 
 Stage = Literal[
     "detect",
@@ -42,10 +42,7 @@ STAGES: Final[dict[Stage, str]] = {
 """The description of each stage, in the order used by figures and tables."""
 
 
-S = TypeVar("S", bound=str)
-
-
-class StageSeconds(dict[S, float]):
+class StageSeconds[S: str](dict[S, float]):
     """The seconds spent in each stage; 0 for a stage that did not occur."""
 
     def __missing__(self, stage: S) -> float:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Mapping
 from functools import partial
 from types import MappingProxyType
-from typing import Any, ClassVar, Final, Generic, Literal, TypeAlias, TypeVar
+from typing import Any, ClassVar, Final, Generic, Literal, TypeVar
 
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.branches import Branches
@@ -23,7 +23,7 @@ from sengu.sim.state import Entity, computed
 Role = Literal["master", "slave", "down", "hung"]
 """The role of a server, as a script on its host sees it."""
 
-Clusters: TypeAlias = Mapping[str, Any]
+type Clusters = Mapping[str, Any]
 """The consensus clusters of a world, keyed by their block in the design, such as ``consul``.
 
 Callers know the type of the cluster that they need.
@@ -219,7 +219,7 @@ class StoreOf(Entity, Generic[S_co]):
         """Update the counters at the end of a run."""
 
 
-Store: TypeAlias = StoreOf[Server]
+type Store = StoreOf[Server]
 """Any data store."""
 
 

@@ -9,7 +9,6 @@ from contextlib import suppress
 from enum import Enum
 from functools import partial
 from types import FunctionType, ModuleType
-from typing import TypeVar
 
 import pytest
 from pydantic import BaseModel
@@ -32,8 +31,6 @@ from sengu.models.assembly.faults.targets import TargetNames
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.faults import SCRIPT, Effect, ScriptedFault
 from tests.support.shipped_specs import design_of
-
-T = TypeVar("T")
 
 HORIZON_NS = 400 * NS_PER_S
 
@@ -73,7 +70,7 @@ def references_of(obj: object) -> list[object]:
     return sorted(obj, key=id) if isinstance(obj, set) else gc.get_referents(obj)
 
 
-def assert_restored_equals_new(build: Callable[[], T], trials: Sequence[Callable[[T], object]]):
+def assert_restored_equals_new[T](build: Callable[[], T], trials: Sequence[Callable[[T], object]]):
     """Run each trial in one shared world, after itself and all others, and in a new world."""
     shared = Resettable(build)
     assert shared.reset() is shared.reset(), "the world cannot be restored"

@@ -162,7 +162,7 @@ def test_a_study_resumes_under_a_version_with_the_same_results(
     """If this fails, after every update a week of computing would be thrown away."""
     run_as_other_version(tmp_path, monkeypatch, 4)
     resumed = resume_study(tmp_path, Execution()).tables
-    assert all(map(pd.DataFrame.equals, resumed, run_study(study()).tables))
+    assert all(map(pd.DataFrame.equals, resumed, run_study(study()).tables, strict=True))
 
 
 @pytest.mark.parametrize(

@@ -4,16 +4,13 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Callable
-from typing import Generic, TypeVar
 
 from sengu.experiments.simulation.trials.trial import Trial
 from sengu.sim.clock import NS_PER_S, from_seconds
 from sengu.sim.metering import StateMeter
 
-T = TypeVar("T")
 
-
-class Durations(Generic[T]):
+class Durations[T]:
     """A time-weighted histogram of ``read()``, starting ``after_s`` after the first fault.
 
     ``seconds`` maps each value to its total duration, and ``starts`` to the number of times it was

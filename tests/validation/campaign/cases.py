@@ -8,15 +8,13 @@ from copy import deepcopy
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from ruamel.yaml import YAML
 
 import sengu
 from sengu.sim.streams import Stream, Streams
 from tests.support.generated_designs import Block, to_yaml
-
-T = TypeVar("T")
 
 PROFILES: Final = (
     *("evidence-2026", "own-rooms", "two-regions", "cloud-2026"),
@@ -66,9 +64,10 @@ class Case:
         """Return random numbers that depend only on the seed and the purpose."""
         return Streams(self.seed, 0).stream("campaign", purpose)
 
-    def shuffled(self, purpose: str, items: Sequence[T]) -> list[T]:
+    def shuffled[T](self, purpose: str, items: Sequence[T]) -> list[T]:
         """Return the items in random order."""
-        return [items[index] for index in self.stream(purpose).generator().permutation(len(items))]
+        order = self.stream(purpose).generator().permutation(len(items))
+        return [items[index] for index in order.tolist()]
 
     def profile(self) -> sengu.Profile:
         """Return one of `PROFILES`."""
@@ -94,7 +93,8 @@ def run_afresh(
 ) -> sengu.Results:
     """Call `sengu.run`, by default with one worker, without the outcomes of earlier calls."""
     forget_incidents()
-    return sengu.run(designs, profile, seed=seed, **{"workers": 1} | options)
+    options.setdefault("workers", 1)
+    return sengu.run(designs, profile, seed=seed, **options)
 
 
 def forget_incidents() -> None:

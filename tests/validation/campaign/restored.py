@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import partial
 from itertools import zip_longest
-from typing import Final, TypeVar
+from typing import Final
 
 from sengu.experiments.outcomes.consequences import ConsequenceRecorder
 from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, FailureMode, possible_faults
@@ -22,8 +22,6 @@ from sengu.experiments.spec.profile import DAY_NS, ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import NS_PER_S
 from tests.validation.campaign.cases import Case, Disagreement, Figures
-
-T = TypeVar("T")
 
 _AFTER_NS: Final = 600 * NS_PER_S
 _TRIALS: Final = 4
@@ -108,7 +106,7 @@ def _check_incidents(case: Case, design: DesignSpec, profile: ProfileSpec) -> in
     )
 
 
-def _compare(
+def _compare[T](
     case: Case,
     trials: dict[str, T],
     in_restored: Callable[[T], Iterable[object]],

@@ -97,7 +97,7 @@ class OutageSample:
         quantiles = uniforms(streams.stream(*name, "outages"), years)
         counts = poisson.ppf(quantiles, per_year).astype(np.int64)
         self.lengths = lengths(
-            scenario.distribution, uniforms(streams.stream(*name, "length"), counts.sum())
+            scenario.distribution, uniforms(streams.stream(*name, "length"), int(counts.sum()))
         )
         self.ends = np.concatenate([[0], np.cumsum(counts)])
         totals = np.bincount(np.repeat(np.arange(years), counts), self.lengths, years)

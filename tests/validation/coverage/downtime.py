@@ -118,7 +118,8 @@ def uniforms(stream: Stream, count: int) -> Floats:
     """
     digest = hashlib.shake_256(stream.key).digest(8 * count)
     cells = (np.frombuffer(digest, dtype="<u8") >> np.uint64(12)).astype(np.float64)
-    return (cells + 0.5) * 2.0**-52
+    centres: Floats = (cells + 0.5) * 2.0**-52
+    return centres
 
 
 def lengths(distribution: str, quantiles: Floats) -> Floats:

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Hashable, Iterable
-from typing import Any, Final, Generic, TypeVar
+from typing import Any, Final
 
 import numpy as np
 from numpy.typing import NDArray
@@ -17,14 +17,13 @@ from scipy.sparse import csc_matrix, csr_matrix, diags, identity
 from scipy.sparse.linalg import splu
 from scipy.stats import poisson
 
-S = TypeVar("S", bound=Hashable)
 Vector = NDArray[np.float64]
 
 _NEGLIGIBLE: Final = 1e-15
 """The Poisson tail probability at which the sum is truncated."""
 
 
-class Chain(Generic[S]):
+class Chain[S: Hashable]:
     """A Markov chain; ``states`` are in order of discovery, starting with the initial state."""
 
     def __init__(

@@ -124,7 +124,7 @@ def _make_year_rows(samples: Samples) -> list[Row]:
         return downtime_cdf(down_min / 60, YEAR_H, YEARLY_MTTF_H, YEARLY_MTTR_H)
 
     p_no_downtime = math.exp(-YEAR_H / YEARLY_MTTF_H)
-    share, error = share_of(minutes == 0, p_no_downtime)
+    share, error = share_of((minutes == 0).astype(float), p_no_downtime)
     rows = [Row("P(no downtime in a year)", p_no_downtime, share, error, printed="0.135335")]
     mean = 60 * YEAR_H * (1 - availability_until(YEAR_H, YEARLY_MTTF_H, YEARLY_MTTR_H))
     rows.append(Row("mean annual downtime", mean, *mean_of(minutes), "min", "479.344"))

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from sengu.experiments.cache.keys import hash_design, name_function
 from sengu.experiments.cache.memoize import cached
@@ -22,9 +22,6 @@ from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.experiments.spec.errors import SpecError
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.script.code import CodeError
-
-T = TypeVar("T")
-R = TypeVar("R")
 
 WORLDS: Final = 4
 """Heuristic: the number of seeds in a search. Seeds vary timer phases and elected leaders."""
@@ -76,7 +73,7 @@ class Experiment(NamedTuple):
         config = self.build_trial_config(chain)
         try:
             harm, phases = _run_trial(config, self.goal)
-        except (SpecError, CodeError):
+        except SpecError, CodeError:
             raise  # the user's own script is wrong
         except Exception as error:
             _RUNNERS.clear()
@@ -101,7 +98,7 @@ class Experiment(NamedTuple):
         """Return the number of seeds with which a chain is harmful."""
         return sum(self.causes_harm(chain._replace(seed=seed)) for seed in self.seeds)
 
-    def map(
+    def map[R, T](
         self,
         map_over: MapInOrder,
         work: Callable[[Experiment, T], R],
@@ -143,7 +140,7 @@ def release_worlds() -> None:
     _RUNNERS.clear()
 
 
-def _run_batch(
+def _run_batch[T, R](
     experiment: Experiment, work: Callable[[Experiment, T], R], items: Iterable[T]
 ) -> tuple[list[R], list[Run]]:
     """Apply ``work`` to each item; return the results, and the runs in which a model crashed."""

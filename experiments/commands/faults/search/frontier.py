@@ -16,7 +16,7 @@ from collections.abc import Callable, Collection, Hashable, Sequence
 from dataclasses import dataclass, field
 from itertools import accumulate
 from math import prod
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from sengu.experiments.commands.faults.search.chain import (
     TICK_NS,
@@ -31,8 +31,6 @@ from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.commands.faults.search.states import Phase, ServerState, State
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.streams import Streams
-
-T = TypeVar("T")
 
 P_REPAIR_ONLY: Final = 0.15
 """Heuristic: the share of moves that repair a fault earlier instead of adding one."""
@@ -275,7 +273,7 @@ class Frontier:
         timer_ns = self._random.choice((any_timer_ns, self._space.detection_ns))
         return round_to_seconds(timer_ns * self._random.choice(AROUND_TIMER))
 
-    def _choose(self, items: Sequence[T], weight: Callable[[T], float]) -> T:
+    def _choose[T](self, items: Sequence[T], weight: Callable[[T], float]) -> T:
         """Draw an item with a probability that is proportional to its weight."""
         cumulative = list(accumulate(weight(item) for item in items))
         point = self._random.uniform() * cumulative[-1]

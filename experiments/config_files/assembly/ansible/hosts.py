@@ -210,7 +210,7 @@ def read_hosts(
             _add_yaml(inventory, text)
         else:
             _add_ini(inventory, text, terraform)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
 
     # The test inventory of a role has only localhost.

@@ -157,7 +157,7 @@ class Renderer:
             if self.oversized_template:
                 raise LimitExceeded
             return self._budget.measure(self._evaluate(text, scope, marked=marked))
-        except (LimitExceeded, MemoryError):
+        except LimitExceeded, MemoryError:
             self.oversized_template = self.oversized_template or text
             raise OverflowError from None
 

@@ -224,7 +224,7 @@ class _Chart:
                     name = node.action.split()[-1].strip('"')
                     self.named_templates[name] = node.body
 
-        self.functions = FUNCTIONS | {
+        self.functions: dict[str, Any] = FUNCTIONS | {
             "include": self._include,
             "template": self._include,
             "tpl": lambda text, dot: self.run(_parse(text), dot),

@@ -150,7 +150,8 @@ def _indent(count: int, text: str) -> str:
     return re.sub("(?m)^", " " * min(count, 99), text)
 
 
-FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
+# With `Callable[..., Any]`, mypy 2.5 cannot infer the types of these lambdas.
+FUNCTIONS: Final[dict[str, Any]] = {
     # Logic and comparison.
     "default": lambda default, value=None: value or default,
     "required": _required,

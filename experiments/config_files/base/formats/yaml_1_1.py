@@ -46,5 +46,5 @@ def load(text: str, name: str) -> Any:
             if node is None or exceeds_limit(node, name):
                 return None
             return yaml.constructor.construct_document(node)
-    except (YAMLError, ValueError, TypeError, RecursionError):
+    except YAMLError, ValueError, TypeError, RecursionError:
         return None

@@ -100,7 +100,7 @@ def compile_pattern(pattern: str, *, extended: bool = True) -> re.Pattern[str] |
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")
             return re.compile(pattern)
-    except (re.error, OverflowError):
+    except re.error, OverflowError:
         return None
 
 
@@ -308,7 +308,7 @@ class Expander:
 
         try:
             number = self._evaluate(ast.parse(source, mode="eval").body)
-        except (SyntaxError, ValueError, LookupError, ZeroDivisionError, MemoryError):
+        except SyntaxError, ValueError, LookupError, ZeroDivisionError, MemoryError:
             return None
         return number if abs(number) < 2**63 else None
 

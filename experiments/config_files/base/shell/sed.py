@@ -118,5 +118,5 @@ def _apply_edit(text: Text, edit: re.Match[str], mark: Mark, *, extended: bool) 
                 edited = old.sub(new, line.text, count)
                 gap = mark.gap if edited != line.text else None
                 yield from lines_at(edited, attach_gap(line.mark, gap))
-            except (re.error, IndexError):
+            except re.error, IndexError:
                 yield line

@@ -275,7 +275,7 @@ def _matches(pattern: str, name: str) -> bool:
 
     try:
         return re.search(pattern, name) is not None
-    except (re.error, OverflowError):
+    except re.error, OverflowError:
         return False
 
 

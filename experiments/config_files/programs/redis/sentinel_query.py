@@ -48,7 +48,7 @@ def _has_variable_role(container: Container) -> bool:
     starts = find_start_commands(container)
     if len({_join(command.spans) for command in starts}) != 1:
         return True
-    if any(map(_may_be_role_flags, starts[0].spans[1:], starts[0].spans)):
+    if any(map(_may_be_role_flags, starts[0].spans[1:], starts[0].spans, strict=False)):
         return True
 
     for step in (*container.before, container):
