@@ -43,7 +43,7 @@ A checkpoint saves only its length. The attribute may still be assigned another 
 _STATELESS: Final = (str, bytes, int, float, NoneType, type, ModuleType, Enum)
 """Types at which the traversal stops. It also stops at frozen pydantic models, such as a design."""
 
-_IMMUTABLE_CONTAINERS: Final = (tuple, frozenset, MappingProxyType)
+_IMMUTABLE_CONTAINERS: Final = (tuple, frozenset, frozendict, MappingProxyType)
 
 _BOUND_ATTRIBUTES: Final[dict[type, tuple[str, ...]]] = {
     MethodType: ("__self__", "__func__"),
@@ -193,7 +193,7 @@ def _list_contents(containers: list[Any]) -> list[object]:
     """Return the items of some containers; those of a mapping are its keys and its values."""
     contents = [*chain.from_iterable(containers)]
     for container in containers:
-        if isinstance(container, (dict, MappingProxyType)):
+        if isinstance(container, (dict, frozendict, MappingProxyType)):
             contents += container.values()
     return contents
 

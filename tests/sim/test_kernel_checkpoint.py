@@ -202,6 +202,7 @@ HOLDERS: dict[str, Callable[[list[int]], object]] = {
     "keyword": lambda items: partial(dict, items=items),
     "key": lambda items: {Plain(items): 1},
     "set": lambda items: frozenset({Plain(items)}),
+    "frozen dict": lambda items: frozendict(items=items),
     "view": lambda items: MappingProxyType({"items": items}),
     "factory": lambda items: defaultdict(items.copy),
 }
