@@ -15,7 +15,6 @@ through their public interfaces, as `gc.get_referents` may omit some.
 from __future__ import annotations
 
 import builtins
-import copyreg
 from annotationlib import Format, get_annotations
 from collections import defaultdict, deque
 from collections.abc import Callable, Iterable
@@ -28,6 +27,7 @@ from types import (
     CellType,
     FunctionType,
     MappingProxyType,
+    MemberDescriptorType,
     MethodType,
     ModuleType,
     NoneType,
@@ -298,7 +298,13 @@ def _layout(cls: type, unassigned: frozenset[str] = frozenset()) -> _Layout:
     return _Layout(read, namespace.get("write"))
 
 
+@cache
 def _slot_names(cls: type) -> list[str]:
     """Return the slot names of a type and its bases, except ``__dict__`` and ``__weakref__``."""
-    names: list[str] = copyreg._slotnames(cls)  # type: ignore[attr-defined]
-    return names
+    return [
+        name
+        for base in cls.__mro__
+        if "__slots__" in vars(base)
+        for name, member in vars(base).items()
+        if isinstance(member, MemberDescriptorType)
+    ]

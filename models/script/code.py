@@ -22,6 +22,7 @@ from typing import Any, Final
 
 from sengu.models.base.errors import SenguError
 from sengu.models.script.static_checks import find_unsimulated_calls, may_have_external_state
+from sengu.models.script.visible_state import ITER, expose_state, find_opaque_lines
 
 PREFIX: Final = "sha256:"
 
@@ -86,6 +87,11 @@ class Code:
         """
         return may_have_external_state(self.tree)
 
+    @cached_property
+    def opaque_lines(self) -> frozenset[int]:
+        """The lines at which a waiting generator has state that a fingerprint cannot see."""
+        return find_opaque_lines(self.tree)
+
     def load(self, function: str, builtins: ModuleType = builtins) -> Callable[..., Any]:
         """Execute the code in a fresh namespace, and return one of its functions.
 
@@ -93,7 +99,7 @@ class Code:
         """
         assert self.text is not None
         module_globals = {"__name__": function, "__file__": self.file, "__builtins__": builtins}
-        namespace: dict[str, Any] = dict(module_globals)
+        namespace: dict[str, Any] = {**module_globals, ITER: iter}
         exec(_compile(self.text, self.file), namespace)
         entry_point: Callable[..., Any] = namespace[function]
         return entry_point
@@ -113,7 +119,7 @@ def _compile(text: str, file: str) -> CodeType:
     # Let tracebacks show the source even without the file, as on another machine or in a notebook.
     linecache.cache[file] = len(text), None, text.splitlines(keepends=True), file
     try:
-        return compile(text, file, "exec", dont_inherit=True)
+        return compile(expose_state(ast.parse(text, file)), file, "exec", dont_inherit=True)
     except SyntaxError as error:
         raise CodeError(f"{file}:{error.lineno}: {error.msg}") from None
 

@@ -203,7 +203,9 @@ class ScriptEnvironment(simpy.Environment):
             self._processes = [process for process in self._processes if process.is_alive]
             events = [event for *_, event in planned]
             snapshot = waits, events, self._processes, self._memory, self._user_attributes()
-            return fingerprint(snapshot, now_ns, self._memory.get("__name__", ""))
+            code = self._script.spec.code
+            assert code is not None
+            return fingerprint(snapshot, now_ns, code, self._memory.get("__name__", ""))
 
         waits = tuple(int(at_ns) - now_ns for at_ns, *_ in planned)
         return bool(waits) and self._rounds.has_repeated(waits, fingerprint_state)
