@@ -27,7 +27,6 @@ from types import (
     CellType,
     FunctionType,
     MappingProxyType,
-    MemberDescriptorType,
     MethodType,
     ModuleType,
     NoneType,
@@ -301,10 +300,12 @@ def _layout(cls: type, unassigned: frozenset[str] = frozenset()) -> _Layout:
 @cache
 def _slot_names(cls: type) -> list[str]:
     """Return the slot names of a type and its bases, except ``__dict__`` and ``__weakref__``."""
-    return [
-        name
-        for base in cls.__mro__
-        if "__slots__" in vars(base)
-        for name, member in vars(base).items()
-        if isinstance(member, MemberDescriptorType)
-    ]
+    names = []
+    for base in cls.__mro__:
+        slots = vars(base).get("__slots__", ())
+        for name in [slots] if isinstance(slots, str) else slots:
+            if not name.startswith("__"):
+                names.append(name)
+            elif not name.endswith("__"):  # Python mangles a private name.
+                names.append(f"_{base.__name__.lstrip('_')}{name}")
+    return names
