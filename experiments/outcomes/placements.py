@@ -10,6 +10,11 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.outcomes.master_addresses import (
+    MasterMove,
+    can_clients_follow,
+    move_addresses,
+)
 from sengu.experiments.phrases import join_words
 from sengu.models.base.override import format_names, quote_name
 
@@ -171,38 +176,29 @@ def list_exposed_masters(design: DesignSpec, placement: Placement) -> set[str]:
 
 def _move_master(design: DesignSpec, store: str, host: str) -> list[str]:
     """Return the overrides that make a replica the initial master; none if that is impossible."""
-    promotion = _promote(design, store, host)
-    if not promotion:
+    move = MasterMove(design, store, old=_find_master(design, store, replica=host), new=host)
+    promotion = _promote(move)
+    if not promotion or not can_clients_follow(move):
         return []
 
-    return [
-        *promotion,
-        *_restart_monitors(design, store, master=host),
-        *_move_addresses(design, store, master=host),
-        *_correct_hosts_file(design, store, master=host),
-    ]
+    return [*promotion, *_restart_monitors(design, store, master=host), *move_addresses(move)]
 
 
-def _promote(design: DesignSpec, store: str, host: str) -> list[str]:
+def _promote(move: MasterMove) -> list[str]:
     """Return the overrides of a store's own block; the old master takes the new one's place."""
-    old_master = _find_master(design, store, replica=host)
+    design, store, old_master, host = move
     if not old_master:
         return []
 
-    def swap(hosts: Iterable[str]) -> str:
-        partners = {host: old_master, old_master: host}
-        return format_names(partners.get(each, each) for each in hosts)
-
     if store in design.group_replication:
-        return [
-            f"group-replication.{store}.members={swap(design.group_replication[store].members)}"
-        ]
+        members = move.swap(design.group_replication[store].members)
+        return [f"group-replication.{store}.members={format_names(members)}"]
 
     for place, name, block in design.blocks():
         if name == store and place[0] in ("redis", "mysql", "postgresql"):
             master_key, replicas_key, *_ = block.short_form
             path = ".".join(str(key) for key in place)
-            replicas = swap(getattr(block, replicas_key))
+            replicas = format_names(move.swap(getattr(block, replicas_key)))
             return [f"{path}.{master_key}={quote_name(host)}", f"{path}.{replicas_key}={replicas}"]
     return []
 
@@ -260,28 +256,3 @@ def _move_sentinels(design: DesignSpec, store: str, master: str) -> list[str]:
     entries = [f"{quote_name(process)}: {quote_name(host)}" for process, host in hosts.items()]
     mapping = "{" + ", ".join(entries) + "}"
     return [f"sentinel.{store}.processes={mapping}"]
-
-
-def _move_addresses(design: DesignSpec, store: str, master: str) -> Iterator[str]:
-    """Yield the overrides that move the addresses of a store's clients with its master."""
-    used_addresses = set()
-    for application in design.applications.values():
-        use = application.stores.get(store)
-        if use and use.resolver == "address" and not use.haproxy:
-            # Without a lookup, a client uses the design's first address.
-            used_addresses.add(use.lookup or next(iter(design.address)))
-
-    old_master = _find_master(design, store, replica=master)
-    for name, address in design.address.items():
-        if name in used_addresses and address.hosts[0] == old_master and master in address.hosts:
-            master_first = sorted(address.hosts, key=lambda host: host != master)
-            yield f"address.{name}.hosts={format_names(master_first)}"
-
-
-def _correct_hosts_file(design: DesignSpec, store: str, master: str) -> Iterator[str]:
-    """Yield the override that points a store's first line in a static hosts file to its master."""
-    if design.hosts_file is None or store not in design.hosts_file.entries:
-        return
-
-    lines = dict.fromkeys([master, *design.hosts_file.entries[store]])
-    yield f"hosts-file.entries.{store}={format_names(lines)}"

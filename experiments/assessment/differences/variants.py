@@ -18,6 +18,7 @@ from sengu.experiments.outcomes.failure_modes import (
     vary_restarts,
 )
 from sengu.experiments.outcomes.fault import Fault
+from sengu.experiments.outcomes.placement_check import check_placement
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.simulation.trials.trial import parse_script
 from sengu.experiments.spec.catalogue import load_profile
@@ -89,7 +90,7 @@ class Variants:
         """
         if scenario not in self._designs:
             overrides = self._list_overrides(scenario)
-            self._designs[scenario] = self._load(overrides)
+            self.keep(scenario, self._load(overrides))
 
             is_placed = scenario.placement != INITIAL and overrides is not None
             if is_placed and self._designs[scenario] is None:
@@ -145,7 +146,7 @@ class Variants:
             for scenario, design in zip(share, designs, strict=True):
                 # `build` reports a placement that fails.
                 if design is not None or scenario.placement == INITIAL:
-                    self._designs[scenario] = design
+                    self.keep(scenario, design)
 
     def require(self, scenario: Scenario) -> DesignSpec:
         """Return the design of a scenario that is known to be valid."""
@@ -196,8 +197,10 @@ class Variants:
             return None
         return mode if script == mode.script else None
 
-    def keep(self, scenario: Scenario, design: DesignSpec) -> None:
-        """Keep the design of a scenario that a worker has built."""
+    def keep(self, scenario: Scenario, design: DesignSpec | None) -> None:
+        """Keep the design of a scenario; raises StudyError if clients miss its moved master."""
+        if design is not None and scenario.placement != INITIAL:
+            check_placement(scenario.placement, self.require(Scenario(scenario.settings)), design)
         self._designs.setdefault(scenario, design)
 
     def list_steps(self, change: ProposedChange) -> tuple[Step, ...]:
