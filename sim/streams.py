@@ -26,11 +26,11 @@ from random import Random
 from types import ModuleType
 from typing import TYPE_CHECKING, Any, Final
 
+lazy from numpy.random import Generator, Philox, default_rng
+
 from sengu.sim.checkpoint import AppendOnly
 
 if TYPE_CHECKING:
-    from numpy.random import Generator, Philox
-
     ArrayGenerator = Generator
 
 
@@ -73,8 +73,6 @@ def _philox_python(key: int, drawn: int) -> list[float]:
 @cache
 def _generator() -> tuple[Philox, Generator]:
     """Return the shared generator. Only one kernel runs at a time in a process."""
-    from numpy.random import Generator, Philox
-
     philox = Philox(key=0)
     return philox, Generator(philox)
 
@@ -184,8 +182,6 @@ class Stream:
 
     def generator(self) -> ArrayGenerator:
         """Return a NumPy generator with this stream's key, for draws of whole arrays."""
-        from numpy.random import default_rng
-
         return default_rng(int.from_bytes(self.key))
 
     def branch(self, number: int) -> None:

@@ -25,6 +25,8 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final, NamedTuple
 
+lazy from PIL import Image
+
 from docs.writers.markdown import BLOCK, LINK, ROOT, fenced
 
 PAGES: Final = {
@@ -133,8 +135,6 @@ def _select_excerpt(printed: str, selector: str) -> str:
 
 
 def _compress_image(drawn: Path, image: Path) -> None:
-    from PIL import Image
-
     with Image.open(drawn) as full:
         small = full.convert("RGB").quantize(
             _COLOURS, method=Image.Quantize.MAXCOVERAGE, dither=Image.Dither.NONE

@@ -7,6 +7,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
+lazy import pandas as pd
+
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.arguments import ArgumentTypeError
 from sengu.experiments.estimate.analysis.sweep.grid import (
@@ -35,8 +37,6 @@ from sengu.experiments.results.named_values import NamedValues
 from sengu.experiments.results.statistics.interval import PROBABILITY, Interval
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from sengu.experiments.results.summary import DesignSummary
 
 _HEADLINE_COLUMNS: Final = (DOWNTIME.number, SPLIT_BRAIN_RISK.number, WRITES_LOST.number)
@@ -79,8 +79,6 @@ class Estimates(NamedValues[Any, Interval]):
         return self._collect("high")
 
     def _collect(self, attribute: str) -> pd.Series[float]:
-        import pandas as pd
-
         values = {key: getattr(value, attribute) for key, value in self.items()}
         return pd.Series(values, dtype=float, name=self.unit)
 
@@ -132,8 +130,6 @@ class AnnualResults(Answer):
         Lost writes add up to the design's total; split brains can overlap, so they need not. Whole
         years have no columns for the risk, and studies from before sengu 0.4.0 have no rows.
         """
-        import pandas as pd
-
         names: dict[str, list[str]] = {"design": [], "profile": []}
         values = []
         stores = []
@@ -166,8 +162,6 @@ class AnnualResults(Answer):
         self, requested: Sequence[Metric] = (), required: Sequence[Metric] = ()
     ) -> pd.DataFrame:
         """Return a row for each design and profile; `sengu.Results.frame` describes it."""
-        import pandas as pd
-
         points = self._list_points()
         names = {key: [getattr(point, key) for point in points] for key in ("design", "profile")}
         rows = [_build_row(point.numbers, [*SWEPT, *requested], required) for point in points]

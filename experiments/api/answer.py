@@ -9,11 +9,12 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
+lazy import pandas as pd
+
 from sengu.experiments.display.rendering import Renderable
 from sengu.models.base.unlisted import unlisted
 
 if TYPE_CHECKING:
-    import pandas as pd
     from rich.table import Table
 
 
@@ -83,8 +84,6 @@ class Rows(Answer):
     @property
     def frame(self) -> pd.DataFrame:
         """The rows as a pandas DataFrame."""
-        import pandas as pd
-
         return pd.DataFrame(self.rows)
 
     def csv(self) -> str:

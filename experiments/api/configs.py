@@ -36,6 +36,10 @@ from sengu.experiments.spec.contents import read_bytes
 from sengu.experiments.spec.errors import SpecError
 from sengu.models.base.spec.remarks import warn_once
 from sengu.sim.process_lock import exclusive
+lazy from sengu.experiments.config_files.assembly.from_design import design_to_deployments
+lazy from sengu.experiments.config_files.inputs.drafts.build import draft_yaml
+lazy from sengu.experiments.spec.positions import locate
+lazy from sengu.experiments.spec.yaml_document import decode
 
 if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design
@@ -102,8 +106,6 @@ def draft(
     Raises SpecError as :func:`check` does, and if there is nothing in the files to simulate. Files
     of other programs are skipped, and listed in the design.
     """
-    from sengu.experiments.config_files.inputs.drafts.build import draft_yaml
-
     return draft_yaml(read_deployment(files, sites, versions, clients, places))
 
 
@@ -131,8 +133,6 @@ def _explain_skipped(file: str) -> ForeignFileError:
         return ForeignFileError(file, 0, 0, "the file is empty")
 
     if is_yaml(file):
-        from sengu.experiments.spec.yaml_document import decode  # It loads slowly.
-
         try:
             read_documents(decode(data, file), file)
         except SpecError as error:
@@ -197,9 +197,6 @@ def check_configs(
 
 def check_design(design: Design, ignore: Iterable[str] = ()) -> Findings:
     """Run the rules of :func:`check` on a design."""
-    from sengu.experiments.config_files.assembly.from_design import design_to_deployments
-    from sengu.experiments.spec.positions import locate
-
     completed, rules = design.whole(), _select_rules(ignore)
     findings = {
         (finding.rule.name, finding.breach.mark): finding

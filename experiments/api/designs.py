@@ -53,6 +53,19 @@ from sengu.models.base.unlisted import unlisted
 from sengu.models.script.code import Code, code_warnings, format_script_args, use_code
 from sengu.sim.distributions import distribution_from_mapping, distribution_to_text
 from sengu.sim.process_lock import Exclusive, exclusive
+lazy from sengu.experiments.api.configs import read_deployment
+lazy from sengu.experiments.config_files.assembly.reading import read_configs
+lazy from sengu.experiments.config_files.inputs.drafts.build import draft_yaml
+lazy from sengu.experiments.estimate.analysis.sweep.grid import label
+lazy from sengu.experiments.estimate.size_limit import MAX_HOSTS
+lazy from sengu.experiments.figures.drawings.drawing import draw
+lazy from sengu.experiments.figures.drawings.html import drawing_html
+lazy from sengu.experiments.figures.drawings.slide import plot_drawing
+lazy from sengu.experiments.figures.picture import make_target, to_picture
+lazy from sengu.experiments.simulation.trials.quiet_minute import failure_without_faults
+lazy from sengu.experiments.simulation.trials.trial import list_targets
+lazy from sengu.experiments.spec.resolved import resolved_yaml
+lazy from sengu.experiments.spec.rewriting.editing import apply_settings, format_document
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -150,8 +163,6 @@ class Loaded[M: StrictModel](Exclusive):
 
         Raises SpecError if a path does not exist or a value is invalid.
         """
-        from sengu.experiments.estimate.analysis.sweep.grid import label
-
         if isinstance(path, Mapping) != (value is ...):
             raise ArgumentTypeError(
                 "set() takes a path and a value, or one mapping from paths to values"
@@ -210,8 +221,6 @@ class Loaded[M: StrictModel](Exclusive):
     @property
     def yaml(self) -> str:
         """The whole file, with every default filled in and every assumption marked."""
-        from sengu.experiments.spec.resolved import resolved_yaml
-
         return resolved_yaml(self.spec, assumption_comments(self.assumptions), ranges=True)
 
     @property
@@ -320,8 +329,6 @@ class Design(Loaded[DesignSpec]):
     @property
     def short_yaml(self) -> str:
         """The YAML that was read, with the changes made by `set`; comments and order are kept."""
-        from sengu.experiments.spec.rewriting.editing import apply_settings, format_document
-
         text = self.text if self._document.has_lines else format_document(self._document.root())
         return apply_settings(text, self._changes) if self._changes else text
 
@@ -338,16 +345,11 @@ class Design(Loaded[DesignSpec]):
 
     @classmethod
     def _draft(cls, source: str | Path) -> Self:
-        from sengu.experiments.api.configs import read_deployment
-
         path = Path(source)
         name = path.name if path.is_dir() else path.stem
         return cls(draft_document(read_deployment([source]), name, str(source)))
 
     def _check_buildable(self) -> None:
-        from sengu.experiments.estimate.size_limit import MAX_HOSTS
-        from sengu.experiments.simulation.trials.trial import list_targets
-
         if not all(script.has_code for script in self.spec.scripts.values()):
             return  # Without its code, the design can be inspected but not run.
         self._overrides += self._script_pins
@@ -360,8 +362,6 @@ class Design(Loaded[DesignSpec]):
 
     def require_service(self) -> Self:
         """Return this design; raise SpecError if its service is down even without faults."""
-        from sengu.experiments.simulation.trials.quiet_minute import failure_without_faults
-
         if failure := failure_without_faults(self.spec):
             message = f"{self.name} is down without any fault: {failure.reason}"
             raise self.error_at(failure.path, message)
@@ -386,10 +386,6 @@ class Design(Loaded[DesignSpec]):
 
         The arguments are as in :meth:`sengu.Results.figure`.
         """
-        from sengu.experiments.figures.drawings.drawing import draw
-        from sengu.experiments.figures.drawings.slide import plot_drawing
-        from sengu.experiments.figures.picture import make_target, to_picture
-
         heading = get_display_title(self)
         axes = make_target(ax, size, subtitle, footnote, title).axes()
         name = "" if heading == self.name else self.name
@@ -398,8 +394,6 @@ class Design(Loaded[DesignSpec]):
 
     def _repr_html_(self) -> str:
         """Render the topology diagram of the review page."""
-        from sengu.experiments.figures.drawings.html import drawing_html
-
         assumed = describe_assumptions(self)
         note = f"<p><small>Assumed: {escape(assumed)}</small></p>" if assumed else ""
         heading = ": ".join(dict.fromkeys((self.name, get_display_title(self))))
@@ -417,8 +411,6 @@ def _suggest_profile_prefix(error: SpecError) -> None:
 
 def draft_document(deployment: Deployment, name: str, label: str) -> Document:
     """Draft a design from configuration files, which the document keeps for the text of fixes."""
-    from sengu.experiments.config_files.inputs.drafts.build import draft_yaml
-
     return Document(name, label, draft_yaml(deployment), None, deployment=deployment)
 
 
@@ -466,8 +458,6 @@ def _is_untitled(design: Design) -> bool:
 
 def _append_changes(title: str, overrides: Sequence[str]) -> str:
     """Return a title with the overrides that came after it: ``Shop, with quorum=1``."""
-    from sengu.experiments.estimate.analysis.sweep.grid import label
-
     changes: dict[str, str] = {}
     for override in overrides:
         path = read_override(override, DesignSpec).path
@@ -640,8 +630,6 @@ class _IsManifestError(Exception):
 
 def _reject_configuration_file(source: object) -> None:
     """Raise a helpful error if a configuration file was given as a design."""
-    from sengu.experiments.config_files.assembly.reading import read_configs
-
     try:
         is_file = Path(str(source)).is_file() or is_stream(str(source))
         configs = read_configs(str(source)) if is_file else []

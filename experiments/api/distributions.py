@@ -5,6 +5,8 @@ from __future__ import annotations
 import math
 from typing import Any, Final
 
+lazy import numpy as np
+
 from sengu.experiments.api.arguments import ArgumentError, Durations
 from sengu.sim.clock import format_duration, from_seconds
 
@@ -87,8 +89,6 @@ def _read_family(value: Any) -> str:
 
 def _read_parameters(frozen: Any) -> dict[str, float]:
     """Return the shape, ``loc`` and ``scale``, whether they were given by position or by name."""
-    import numpy as np
-
     family = frozen.dist.name
     names = filter(None, (frozen.dist.shapes, "loc", "scale"))
     given = {"loc": 0, "scale": 1} | dict(zip(names, frozen.args, strict=False)) | frozen.kwds

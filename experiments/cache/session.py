@@ -11,11 +11,13 @@ from __future__ import annotations
 import atexit
 import time
 from hashlib import sha256
+from importlib import import_module
 from threading import RLock
 from typing import Final
 
 from sengu.experiments.cache.fingerprint import read_fingerprint
 from sengu.experiments.cache.settings import DISABLED, Settings, read_settings
+lazy from sengu.experiments.cache.database import Database
 
 _INTERVAL_S: Final = 3.0
 """Heuristic: the time between two checks of the source, which take about 15 ms each."""
@@ -36,8 +38,6 @@ class Session:
     """A database and its write buffer."""
 
     def __init__(self, directory: str, fingerprint: bytes) -> None:
-        from sengu.experiments.cache.database import Database
-
         self._database = Database(directory)
         self._fingerprint = fingerprint
         self.unsaved: dict[bytes, bytes] = {}
@@ -110,7 +110,7 @@ def _check_source() -> bytes | None:
 def _has_sqlite() -> bool:
     """Return whether this Python was built with its optional module ``sqlite3``."""
     try:
-        import sqlite3  # noqa: F401
+        import_module("sqlite3")
     except ImportError:
         return False
     return True

@@ -1,7 +1,7 @@
 """The `sengu` command line: parses arguments, calls the public functions, prints their answers.
 
 Most commands are generated from questions (`commands/base/question.py`). Each command imports its
-dependencies only when it runs, so ``--help`` never waits for pandas. A user error prints one line
+dependencies lazily, so ``--help`` never waits for pandas. A user error prints one line
 on stderr and exits with code 2. Exit code 1 means that the command ran and found a problem. Any
 other exception is a bug.
 """
@@ -29,6 +29,7 @@ from sengu.experiments.cli.errors import (
 from sengu.experiments.commands.base.question import FILES
 from sengu.experiments.simulation.recording.garbage import collect_between_runs
 from sengu.models.base.local_shell import expand_wildcards
+lazy from sengu.experiments.version import program_version
 
 PANELS: Final[Mapping[str, Sequence[str]]] = {
     "Get started": ("demo", "design", FILES, "list", "show"),
@@ -79,8 +80,6 @@ def application(only: str = "") -> typer.Typer:
 
 def _print_version(requested: bool) -> None:
     if requested:
-        from sengu.experiments.version import program_version
-
         typer.echo(f"sengu {program_version()}")
         raise typer.Exit
 

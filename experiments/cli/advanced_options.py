@@ -8,6 +8,10 @@ from typing import Annotated, Any, Final, get_args
 import typer
 
 from sengu.experiments.cli.options import extend_options
+lazy from sengu.experiments.api.arguments import read_choice
+lazy from sengu.experiments.commands.base.planning import ADVANCED_OPTIONS
+lazy from sengu.experiments.study.execution import OnError
+lazy from sengu.sim.engine import Engine
 
 _EXECUTION: Final = {
     "on_error": ("record", "--on-error", "record|raise", "Record a failed run, or abort the study"),
@@ -41,10 +45,6 @@ def add_execution_options(command: Callable[..., None]) -> Callable[..., None]:
     """Add the hidden options that control how a study is executed."""
 
     def run_with_execution(*, on_error: str, chunk_runs: int | None, **options: Any) -> None:
-        from sengu.experiments.api.arguments import read_choice
-        from sengu.experiments.commands.base.planning import ADVANCED_OPTIONS
-        from sengu.experiments.study.execution import OnError
-
         policy = read_choice("on_error", on_error, get_args(OnError))
         advanced = ADVANCED_OPTIONS.get()._replace(on_error=policy, chunk_runs=chunk_runs)
         token = ADVANCED_OPTIONS.set(advanced)
@@ -60,10 +60,6 @@ def add_engine_option(command: Callable[..., None]) -> Callable[..., None]:
     """Add the hidden option that chooses another engine."""
 
     def run_with_engine(*, engine: str, **options: Any) -> None:
-        from sengu.experiments.api.arguments import read_choice
-        from sengu.experiments.commands.base.planning import ADVANCED_OPTIONS
-        from sengu.sim.engine import Engine
-
         name = read_choice("engine", engine, get_args(Engine))
         token = ADVANCED_OPTIONS.set(ADVANCED_OPTIONS.get()._replace(engine=name))
         try:

@@ -7,6 +7,8 @@ from typing import Annotated
 import typer
 
 from sengu.experiments.cli.options import REPEATABLE
+lazy from sengu.experiments.api.arguments import parse_pairs, read_choice
+lazy from sengu.models.application.clients import CLIENTS
 
 Sites = Annotated[
     list[str] | None,
@@ -45,23 +47,16 @@ Clients = Annotated[
 
 def parse_clients(names: list[str]) -> list[str]:
     """Parse ``--client``; raise ArgumentError for an unknown client library."""
-    from sengu.experiments.api.arguments import read_choice
-    from sengu.models.application.clients import CLIENTS
-
     return [read_choice("clients", name, tuple(CLIENTS)) for name in names]
 
 
 def parse_versions(texts: list[str]) -> dict[str, str]:
     """Parse ``--version PROGRAM=VERSION`` into a mapping from program to version."""
-    from sengu.experiments.api.arguments import parse_pairs
-
     return {name.lower(): version for name, version in parse_pairs("versions", texts, "redis=7.0")}
 
 
 def parse_places(texts: list[str]) -> dict[str, list[str]]:
     """Parse ``--place PROGRAM=HOST,HOST`` into a mapping from program to hosts."""
-    from sengu.experiments.api.arguments import parse_pairs
-
     places: dict[str, list[str]] = {}
     for program, hosts in parse_pairs("places", texts, "haproxy=lb1,lb2"):
         places.setdefault(program, []).extend(host.strip() for host in hosts.split(","))
@@ -70,7 +65,5 @@ def parse_places(texts: list[str]) -> dict[str, list[str]]:
 
 def parse_sites(texts: list[str]) -> dict[str, str]:
     """Parse ``--site SITE=HOST,HOST`` into a mapping from host to site."""
-    from sengu.experiments.api.arguments import parse_pairs
-
     pairs = parse_pairs("sites", texts, "east=db1,db2")
     return {host: site for site, hosts in pairs for host in hosts.split(",")}

@@ -20,6 +20,39 @@ from sengu.experiments.cli.reporting import print_note, stream_output
 from sengu.experiments.display.progress import emit, show_annual_progress
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.models.base.local_shell import quote
+lazy from sengu.experiments.api.designs import parse_design
+lazy from sengu.experiments.assessment.assess import assess_design
+lazy from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+lazy from sengu.experiments.commands.base.default_outputs import require_own_file
+lazy from sengu.experiments.commands.base.planning import StudyRequest, build_study
+lazy from sengu.experiments.commands.base.studies import (
+    build_execution,
+    derive_exit_status,
+    finish_study,
+    simulate_study,
+)
+lazy from sengu.experiments.commands.faults.answer import analyse_design
+lazy from sengu.experiments.commands.inject.question import inject
+lazy from sengu.experiments.commands.run.answer import Results
+lazy from sengu.experiments.display.fields import Field, format_fields, format_heading
+lazy from sengu.experiments.display.number_table import compact_table
+lazy from sengu.experiments.display.rendering import Verbatim
+lazy from sengu.experiments.display.stages import ProgressDisplay
+lazy from sengu.experiments.errors import StudyRefused
+lazy from sengu.experiments.estimate.annual.amounts import write_mean
+lazy from sengu.experiments.estimate.annual_study import read_levels
+lazy from sengu.experiments.estimate.annual_tables import TableMaps, TableTask, estimate_study
+lazy from sengu.experiments.estimate.context import StudyContext
+lazy from sengu.experiments.results.metrics import DOWNTIME, HARM, LONG_SPLIT_BRAIN_S, STORE_METRICS
+lazy from sengu.experiments.spec.catalogue import load_profile
+lazy from sengu.experiments.study.claiming import claim_directory
+lazy from sengu.experiments.study.spec_json import SPEC
+lazy from sengu.experiments.study.storage import is_unfinished, read_document
+lazy from sengu.experiments.text.advice.brief_findings import format_brief_findings
+lazy from sengu.experiments.text.estimates.year_table import read_summary
+lazy from sengu.experiments.text.outcomes.annual_rows import ANNUAL_HEADING, list_annual_rows
+lazy from sengu.experiments.text.outcomes.outcome_table import CHANGED, NOW
+lazy from sengu.experiments.workers.worker_map import worker_map
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -109,19 +142,6 @@ def demo(
 
     Example: `sengu demo`
     """
-    from sengu.experiments.api.designs import parse_design
-    from sengu.experiments.commands.base.planning import StudyRequest, build_study
-    from sengu.experiments.commands.base.studies import (
-        build_execution,
-        derive_exit_status,
-        simulate_study,
-    )
-    from sengu.experiments.commands.inject.question import inject
-    from sengu.experiments.commands.run.answer import Results
-    from sengu.experiments.study.claiming import claim_directory
-    from sengu.experiments.study.spec_json import SPEC
-    from sengu.experiments.study.storage import is_unfinished
-
     _require_own_files(out)
 
     original = parse_design(DESIGN).named(_ORIGINAL)
@@ -163,8 +183,6 @@ def demo(
 
 def _require_own_files(out: Path) -> None:
     """Raise ArgumentError if the demo would replace a file that the user wrote or edited."""
-    from sengu.experiments.commands.base.default_outputs import require_own_file
-
     advice = "move it, or choose another directory"
     for name, text in _DESIGNS.items():
         require_own_file(out / name, advice, partial(_has_text, text))
@@ -177,9 +195,6 @@ def _has_text(text: str, content: bytes) -> bool:
 
 
 def _is_demo_study(out: Path) -> bool:
-    from sengu.experiments.errors import StudyRefused
-    from sengu.experiments.study.storage import read_document
-
     try:
         points = [(point["design"], point["profile"]) for point in read_document(out)["points"]]
     except StudyRefused, KeyError, TypeError:
@@ -200,12 +215,6 @@ def _estimate_in_order(study: Study, execution: Execution, out: Path) -> StudyRe
     All workers share one design at a time, so that the original does not wait for the fixed one.
     As in ``sengu FILE``, the fixed one is estimated at the original's absolute precision.
     """
-    from sengu.experiments.commands.base.studies import finish_study
-    from sengu.experiments.estimate.annual_study import read_levels
-    from sengu.experiments.estimate.annual_tables import TableMaps, TableTask, estimate_study
-    from sengu.experiments.estimate.context import StudyContext
-    from sengu.experiments.workers.worker_map import worker_map
-
     levels: list[float] = []
 
     def on_estimate(point: StudyPoint, year: YearlyTotal) -> None:
@@ -226,23 +235,12 @@ def _estimate_in_order(study: Study, execution: Execution, out: Path) -> StudyRe
 
 
 def _print_original_year(year: YearlyTotal) -> None:
-    from sengu.experiments.estimate.annual.amounts import write_mean
-    from sengu.experiments.results.metrics import HARM
-
     means = [f"{metric.name} {write_mean(year, metric).estimate}" for metric in HARM]
     emit(f"Its average year: {', '.join(means)}.")
 
 
 def _print_findings(design: Design, year: YearlyTotal | None, workers: int) -> None:
     """Print the worst findings of a design. Without a year, single faults alone rank them."""
-    from sengu.experiments.assessment.assess import assess_design
-    from sengu.experiments.assessment.differences.evaluator import FixEvaluator
-    from sengu.experiments.commands.faults.answer import analyse_design
-    from sengu.experiments.display.stages import ProgressDisplay
-    from sengu.experiments.spec.catalogue import load_profile
-    from sengu.experiments.text.advice.brief_findings import format_brief_findings
-    from sengu.experiments.workers.worker_map import worker_map
-
     _, profile = load_profile(PROFILE)
     outcomes = analyse_design(design, workers=workers, profile=profile).outcomes
     with worker_map(workers) as map_over:
@@ -255,19 +253,12 @@ def _print_findings(design: Design, year: YearlyTotal | None, workers: int) -> N
 
 
 def _print_changes() -> None:
-    from sengu.experiments.display.fields import Field, format_fields, format_heading
-
     steps = [Field(str(number), [step]) for number, step in enumerate(_STEPS, 1)]
     emit("", format_heading("Changes that `sengu FILE` found (apply all, in this order)"))
     emit(*format_fields(steps), *format_fields([Field("Cost", [_COST])]))
 
 
 def _print_comparison(result: StudyResult) -> None:
-    from sengu.experiments.display.number_table import compact_table
-    from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
-    from sengu.experiments.text.outcomes.annual_rows import ANNUAL_HEADING, list_annual_rows
-    from sengu.experiments.text.outcomes.outcome_table import CHANGED, NOW
-
     totals = result.estimates.totals
     if totals:
         rows = list_annual_rows([totals[_ORIGINAL, PROFILE], totals[_FIXED, PROFILE]])
@@ -280,10 +271,6 @@ def _print_comparison(result: StudyResult) -> None:
 
 def _compare_whole_years(summaries: list[DesignSummary]) -> Table:
     """Return both designs' figures, each with its interval, since few years make it wide."""
-    from sengu.experiments.display.number_table import compact_table
-    from sengu.experiments.results.metrics import DOWNTIME, STORE_METRICS
-    from sengu.experiments.text.estimates.year_table import read_summary
-
     heads = ["An average year", "now (95 % CI)", "with changes (95 % CI)"]
     original, fixed = (read_summary(summary) for summary in summaries)
     original = original._replace(risk_label="split-brain risk")
@@ -295,9 +282,6 @@ def _compare_whole_years(summaries: list[DesignSummary]) -> Table:
 
 
 def _print_next_steps(out: Path) -> None:
-    from sengu.experiments.display.fields import Field, format_fields
-    from sengu.experiments.display.rendering import Verbatim
-
     arguments = f"{quote(str(out / DESIGN_FILE))} --profile {PROFILE}"
     fields = [
         Field("Saved", [f"in {out}: {FIXED_FILE}, incident.png and downtime.png"]),

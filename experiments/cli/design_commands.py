@@ -23,11 +23,28 @@ from sengu.experiments.commands.base.edited_file import (
     has_byte_order_mark,
     relocate,
 )
+lazy from sengu.experiments.api.arguments import read_choice
+lazy from sengu.experiments.commands.check.documents import describe_document, document_of, kind_of
+lazy from sengu.experiments.commands.review.assumptions import list_operator_tasks
+lazy from sengu.experiments.config_files.inputs.drafts.build import templates
+lazy from sengu.experiments.display.rendering import Verbatim, width
+lazy from sengu.experiments.simulation.world.faults import resolve_targets
+lazy from sengu.experiments.spec.catalogue import find, load_design, load_profile, split_overrides
+lazy from sengu.experiments.spec.completion import assumption_comments
+lazy from sengu.experiments.spec.json_schema import editor_schema
+lazy from sengu.experiments.spec.load import read_spec
+lazy from sengu.experiments.spec.profile import ProfileSpec
+lazy from sengu.experiments.spec.provenance import find_provenance
+lazy from sengu.experiments.spec.rewriting.source import BYTE_ORDER_MARK, detect_newline
+lazy from sengu.experiments.spec.shipped import shipped
+lazy from sengu.experiments.study.spec_json import SPEC, study_from_document
+lazy from sengu.experiments.study.storage import read_document
+lazy from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.sim.distributions import distribution_to_text
 
 if TYPE_CHECKING:
     from sengu.experiments.spec.catalogue import Document
-    from sengu.experiments.spec.profile import FaultSpec, PeopleSpec, ProfileSpec
-    from sengu.models.assembly.design.design import DesignSpec
+    from sengu.experiments.spec.profile import FaultSpec, PeopleSpec
 
 
 _Short = Annotated[
@@ -51,11 +68,6 @@ def list_shipped() -> None:
 
     Example: `sengu list`
     """
-    from sengu.experiments.config_files.inputs.drafts.build import templates
-    from sengu.experiments.display.rendering import Verbatim
-    from sengu.experiments.spec.catalogue import load_design, load_profile
-    from sengu.experiments.spec.shipped import shipped
-
     designs = {name: load_design(name)[1].title for name in shipped("design")}
     profiles = {name: load_profile(name)[1].title for name in shipped("profile")}
     output.show(["designs: which programs run on which hosts (deck-* are from the case study)"])
@@ -74,8 +86,6 @@ def list_shipped() -> None:
 
 
 def _print_titles(titles: Mapping[str, str]) -> None:
-    from sengu.experiments.display.rendering import width
-
     longest = max(map(len, titles))
     for name, title in titles.items():
         line = f"  {name:{longest}}  {title}"
@@ -105,14 +115,6 @@ def show(
 
     Example: `sengu show deck-redis --profile cloud-2015 > my-design.yaml`
     """
-    from sengu.experiments.commands.check.documents import document_of, kind_of
-    from sengu.experiments.spec.catalogue import find, load_profile, split_overrides
-    from sengu.experiments.spec.completion import assumption_comments
-    from sengu.experiments.spec.load import read_spec
-    from sengu.experiments.spec.shipped import shipped
-    from sengu.experiments.study.spec_json import SPEC
-    from sengu.models.assembly.design.design import DesignSpec
-
     use_utf_8_if_redirected()
     if design not in shipped("design") and os.path.isfile(os.path.join(design, SPEC)):
         if overrides or short:
@@ -142,8 +144,6 @@ def show(
 
 def _show_profile(word: str, document: Document, *, short: bool) -> None:
     """Print a profile's file; raise SpecError if it is invalid."""
-    from sengu.experiments.commands.check.documents import describe_document
-
     describe_document(word)
     if short:
         _print_file(document, relocate(document.text, document.folder))
@@ -153,10 +153,6 @@ def _show_profile(word: str, document: Document, *, short: bool) -> None:
 
 def _format_study(directory: Path, profile: str) -> Iterator[str]:
     """Yield each design of a study as YAML, followed by all its profiles or only ``profile``."""
-    from sengu.experiments.api.arguments import read_choice
-    from sengu.experiments.study.spec_json import study_from_document
-    from sengu.experiments.study.storage import read_document
-
     points = study_from_document(read_document(directory), directory).points
     if profile:
         read_choice("profile", profile, list(dict.fromkeys(point.profile_name for point in points)))
@@ -175,8 +171,6 @@ def _format_study(directory: Path, profile: str) -> Iterator[str]:
 
 def _print_file(document: Document, text: str, appendix: Sequence[str] = ()) -> None:
     """Print a version of a document exactly as it is, followed by the lines of ``appendix``."""
-    from sengu.experiments.spec.rewriting.source import BYTE_ORDER_MARK, detect_newline
-
     newline = detect_newline(text)
     is_terminal = sys.stdout.isatty()
     if (appendix or is_terminal) and not text.endswith(("\n", "\r")):
@@ -207,9 +201,6 @@ def _format_profile(name: str, profile: ProfileSpec, design: DesignSpec) -> Iter
 
 
 def _format_fault(cause: str, fault: FaultSpec, design: DesignSpec, scale: float) -> Iterator[str]:
-    from sengu.experiments.simulation.world.faults import resolve_targets
-    from sengu.experiments.spec.provenance import find_provenance
-
     yield ""
     yield f"{cause}: {fault.summary}"
     targets = resolve_targets(fault, design)
@@ -222,10 +213,6 @@ def _format_fault(cause: str, fault: FaultSpec, design: DesignSpec, scale: float
 
 
 def _format_operators(people: PeopleSpec) -> Iterator[str]:
-    from sengu.experiments.commands.review.assumptions import list_operator_tasks
-    from sengu.experiments.spec.provenance import find_provenance
-    from sengu.sim.distributions import distribution_to_text
-
     yield ""
     yield f"people: a crew of {people.crew}"
     yield from (
@@ -246,10 +233,6 @@ def schema(
 
     Example: `sengu schema design > design.schema.json`
     """
-    from sengu.experiments.spec.json_schema import editor_schema
-    from sengu.experiments.spec.profile import ProfileSpec
-    from sengu.models.assembly.design.design import DesignSpec
-
     models: dict[str, type[DesignSpec | ProfileSpec]] = {
         "design": DesignSpec,
         "profile": ProfileSpec,

@@ -19,6 +19,12 @@ from sengu.experiments.commands.base.question import get_usage
 from sengu.experiments.display.terminal import print_to_stderr
 from sengu.models.base import local_shell
 from sengu.models.base.errors import SenguError
+lazy from sengu.experiments.api.arguments import ArgumentError
+lazy from sengu.experiments.simulation.world.faults import first_store_host
+lazy from sengu.experiments.spec.catalogue import load_design
+lazy from sengu.experiments.spec.credentials import redact_secrets
+lazy from sengu.experiments.spec.errors import SpecError
+lazy from sengu.experiments.version import program_version
 
 _READERS: Final = "sengu.experiments.config_files."
 """The package that handles the text of configuration files."""
@@ -51,8 +57,6 @@ def report_error(error: Exception) -> int | None:
 
 
 def _format_error(error: SenguError) -> str:
-    from sengu.experiments.api.arguments import ArgumentError
-
     if isinstance(error, ArgumentError) and error.argument:
         return f"sengu: {get_usage(error.argument).partition(' ')[0]}: {error.why}"
     return str(error) if error.has_location else f"sengu: {error}"
@@ -83,10 +87,6 @@ def _find_design(context: Any) -> str | None:
 
 def _suggest_fault(design: str | None) -> str:
     """Suggest a fault to inject. If the design can be loaded, target one of its hosts."""
-    from sengu.experiments.simulation.world.faults import first_store_host
-    from sengu.experiments.spec.catalogue import load_design
-    from sengu.experiments.spec.errors import SpecError
-
     try:
         host = first_store_host(load_design(design)[1]) if design else ""
     except SpecError:
@@ -135,9 +135,6 @@ def report_os_error(error: OSError) -> int:
 
 def report_bug(error: Exception, argv: Sequence[str]) -> int:
     """Report an internal error in one line, save its traceback, and return the exit code."""
-    from sengu.experiments.spec.credentials import redact_secrets
-    from sengu.experiments.version import program_version
-
     if _may_quote_config(error):
         summary = type(error).__name__
         details = _format_without_messages(error)

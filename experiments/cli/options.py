@@ -14,6 +14,8 @@ import typer
 
 from sengu.experiments.cli.completion import complete_profile
 from sengu.experiments.cli.errors import UsageError
+lazy from sengu.experiments.spec.catalogue import read_path
+lazy from sengu.models.base.override import parse_override
 
 MORE_OPTIONS_PANEL: Final = "More options"
 """The title of the help panel for rarely needed options."""
@@ -126,9 +128,6 @@ def refuse_repeated_paths(option: str, texts: Sequence[str]) -> None:
     """Raise UsageError if two ``path=value`` arguments of ``option`` have the same path."""
     if len(texts) < 2:
         return
-    from sengu.experiments.spec.catalogue import read_path
-    from sengu.models.base.override import parse_override
-
     values: dict[str, str] = {}
     for text in texts:
         typed = parse_override(text)

@@ -10,8 +10,17 @@ from io import TextIOWrapper
 from typing import TYPE_CHECKING
 
 import typer
+lazy from rich.console import Console
 
 from sengu.experiments.display.terminal import wrap_softly
+lazy from sengu.experiments.display.rendering import (
+    Labelled,
+    Verbatim,
+    YamlText,
+    fit_parts,
+    print_part,
+    width,
+)
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -19,15 +28,6 @@ if TYPE_CHECKING:
 
 def show(parts: Iterable[Table | str]) -> None:
     """Print tables and paragraphs, fitted to the width of the terminal."""
-    from sengu.experiments.display.rendering import (
-        Labelled,
-        Verbatim,
-        YamlText,
-        fit_parts,
-        print_part,
-        width,
-    )
-
     for part in fit_parts(parts, width()):
         if isinstance(part, YamlText):
             use_utf_8_if_redirected()
@@ -38,8 +38,6 @@ def show(parts: Iterable[Table | str]) -> None:
                 text = typer.style(text[:end], bold=True) + text[end:]
             typer.echo(text)  # rich is slow to import
         else:
-            from rich.console import Console
-
             print_part(Console(width=width()), part)
 
 

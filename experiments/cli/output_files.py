@@ -8,13 +8,13 @@ from contextlib import contextmanager, redirect_stdout, suppress
 from pathlib import Path
 
 from sengu.experiments.cli.reporting import print_note
+lazy from sengu.experiments.results.atomic_write import is_special_file
+lazy from sengu.experiments.results.open_streams import is_standard_output
 
 
 @contextmanager
 def reserve_stdout(paths: Sequence[Path], *, as_json: bool) -> Iterator[None]:
     """Print the report on stderr if one of the outputs is stdout. JSON stays on stdout."""
-    from sengu.experiments.results.open_streams import is_standard_output
-
     shared = next(filter(is_standard_output, paths), None)
     if shared is None:
         yield
@@ -42,8 +42,6 @@ def report_cancelled_files(paths: Sequence[Path]) -> Iterator[None]:
 
 def _is_stream(path: Path) -> bool:
     """Return whether a path is a descriptor, a device or a pipe. An invalid path is none."""
-    from sengu.experiments.results.atomic_write import is_special_file
-
     with suppress(OSError, ValueError):
         return is_special_file(path) and not path.is_dir()
     return False

@@ -64,6 +64,12 @@ from sengu.experiments.commands.tune.question import tune
 from sengu.experiments.display.progress import emit
 from sengu.experiments.text.provenance import add_provenance, collect_provenance
 from sengu.models.base.local_shell import join, quote
+lazy from sengu.experiments.api.arguments import ArgumentError, as_list, report_write_errors
+lazy from sengu.experiments.api.designs import Design, draft_document
+lazy from sengu.experiments.commands.base.design_input import DesignInput, is_design
+lazy from sengu.experiments.commands.base.outputs import guard_outputs
+lazy from sengu.experiments.results.atomic_write import atomic_write
+lazy from sengu.experiments.spec.draft_location import suggest_directory
 
 if TYPE_CHECKING:
     from sengu.experiments.api.answer import Answer
@@ -173,10 +179,6 @@ def _build_command(question: Question) -> Callable[..., None]:
 
 def _load_design(files: list[str], config_options: Mapping[str, list[str]]) -> object:
     """Return the name of a design, or a design drafted from configuration files."""
-    from sengu.experiments.api.designs import Design, draft_document
-    from sengu.experiments.commands.base.design_input import DesignInput
-    from sengu.experiments.spec.draft_location import suggest_directory
-
     argv = [*files]
     for name, values in config_options.items():
         argv += (f"{get_usage(name).partition(' ')[0]}={value}" for value in values)
@@ -290,9 +292,6 @@ def _check_options(
 def _check_file_option(file: FileOption, inputs: Any) -> None:
     """Raise UsageError if a file option does not apply to these inputs."""
     if file.of_files:
-        from sengu.experiments.api.arguments import as_list
-        from sengu.experiments.commands.base.design_input import is_design
-
         sources = as_list(inputs)
         if not Path(sources[0]).is_dir() and is_design(sources):
             raise UsageError(f"{file.flag} applies to configuration files, not to a design")
@@ -300,22 +299,16 @@ def _check_file_option(file: FileOption, inputs: Any) -> None:
 
 def _list_own_outputs(question: Question, values: Mapping[str, Any]) -> list[Path]:
     """Return the files that the question's function writes itself; an option may name several."""
-    from sengu.experiments.api.arguments import as_list
-
     named = (path for name in question.outputs for path in as_list(values.get(name)))
     return [Path(path) for path in named if path]
 
 
 def _guard_files(outputs: Mapping[FileOption, Path]) -> AbstractContextManager[None]:
-    from sengu.experiments.commands.base.outputs import guard_outputs
-
     return guard_outputs([(file.name, path, file.kind) for file, path in outputs.items()])
 
 
 def _write_files(answer: Answer, outputs: Mapping[FileOption, Path]) -> None:
     """Write the requested files, and print the next steps."""
-    from sengu.experiments.api.arguments import report_write_errors
-
     if outputs and answer.has_files:
         for file, path in outputs.items():
             with report_write_errors(file.name, path):
@@ -325,8 +318,6 @@ def _write_files(answer: Answer, outputs: Mapping[FileOption, Path]) -> None:
 
 
 def _write_file(answer: Answer, file: FileOption, path: Path) -> None:
-    from sengu.experiments.results.atomic_write import atomic_write
-
     member = getattr(answer, file.attribute)
     if file.kind is Output.FOLDER:
         member(path)
@@ -342,8 +333,6 @@ def _write_file(answer: Answer, file: FileOption, path: Path) -> None:
 @contextmanager
 def _reword_argument_errors(options: Sequence[Argument]) -> Iterator[None]:
     """Reword an ArgumentError raised in the ``with`` block to use command-line flags."""
-    from sengu.experiments.api.arguments import ArgumentError
-
     try:
         yield
     except ArgumentError as error:

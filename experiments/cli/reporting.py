@@ -14,6 +14,10 @@ from sengu.experiments.display.terminal import print_to_stderr
 from sengu.experiments.workers.command_scope import share_workers
 from sengu.experiments.workers.interruption import Terminated
 from sengu.models.base.local_shell import join
+lazy from sengu.experiments.errors import StudyError, StudyRefused
+lazy from sengu.experiments.study.chunk_files import count_saved_runs
+lazy from sengu.experiments.study.storage import is_unfinished
+lazy from sengu.models.script.code import available_files, format_script_args
 
 
 def print_note(line: str) -> None:
@@ -46,8 +50,6 @@ def stream_output(*, silent: bool = False) -> Iterator[list[Part]]:
 @contextmanager
 def report_early_end() -> Iterator[None]:
     """Report an interrupted or failed study in one line, with the command that resumes it."""
-    from sengu.experiments.errors import StudyError, StudyRefused
-
     try:
         yield
     except StudyRefused:
@@ -61,10 +63,6 @@ def report_early_end() -> Iterator[None]:
 
 
 def _suggest_resume(stop: BaseException) -> str:
-    from sengu.experiments.study.chunk_files import count_saved_runs
-    from sengu.experiments.study.storage import is_unfinished
-    from sengu.models.script.code import available_files, format_script_args
-
     if kept := getattr(stop, "kept", ""):
         return f"; {kept}"
 

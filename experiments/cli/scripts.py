@@ -10,6 +10,7 @@ import typer
 
 from sengu.experiments.cli.options import MORE_OPTIONS_PANEL, REPEATABLE, extend_options
 from sengu.experiments.cli.reporting import print_note
+lazy from sengu.models.script.code import Code, code_warnings, unused_code_warnings, use_code
 
 _Scripts = Annotated[
     list[Path] | None,
@@ -26,8 +27,6 @@ def add_script_option(command: Callable[..., None]) -> Callable[..., None]:
     """Add ``--script`` to a command, making the code available to the designs that it loads."""
 
     def run_with_scripts(*args: Any, scripts: list[Path] | None, **options: Any) -> None:
-        from sengu.models.script.code import Code, code_warnings, unused_code_warnings, use_code
-
         codes = [Code.read(file) for file in scripts or ()]
         for warning in code_warnings(codes):
             print_note(f"note: {warning}")

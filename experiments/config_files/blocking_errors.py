@@ -8,6 +8,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
+lazy from sengu.experiments.config_files.assembly.from_design import design_to_deployments
+lazy from sengu.experiments.config_files.assembly.rules.registry import FILE_RULES
+lazy from sengu.experiments.config_files.base.findings import find
+lazy from sengu.experiments.spec.errors import Mark
+
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
     from sengu.models.assembly.design.design import DesignSpec
@@ -41,11 +46,6 @@ def find_design_errors(
     design: DesignSpec, files: Deployment | None = None
 ) -> tuple[BlockingError, ...]:
     """Return the errors of a design's files, and its own: programs that would not start."""
-    from sengu.experiments.config_files.assembly.from_design import design_to_deployments
-    from sengu.experiments.config_files.assembly.rules.registry import FILE_RULES
-    from sengu.experiments.config_files.base.findings import find
-    from sengu.experiments.spec.errors import Mark
-
     errors = {error.rule: error for error in list_blocking_errors(design.provenance, files)}
     rules = [rule for rule in FILE_RULES if rule.prevents_start]
     for deployment in design_to_deployments(design, lambda path: Mark(".".join(path), 0, 0)):
@@ -67,9 +67,6 @@ def list_blocking_errors(
     """Return the errors that a draft records. Only its ``files`` can supply their fixes."""
     if provenance is None or not provenance.assumed_fixes:
         return ()
-
-    from sengu.experiments.config_files.assembly.rules.registry import FILE_RULES
-    from sengu.experiments.config_files.base.findings import find
 
     rules = {rule.name: rule for rule in FILE_RULES}
     errors = []

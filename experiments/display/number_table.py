@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+lazy from rich import box
+lazy from rich.table import Table
 
 from sengu.experiments.display.wrapping import wrap
 from sengu.experiments.results.formatting import Formatter, short_number
 from sengu.experiments.results.statistics.interval import MIN_RELIABLE_EVENTS, Interval
-
-if TYPE_CHECKING:
-    from rich.table import Table
-
+lazy from sengu.experiments.display.compact_table import CompactTable
 
 ROUGH_NOTE: Final = f"Rough: based on fewer than {MIN_RELIABLE_EVENTS} events."
 """The caption line for a table that contains rough estimates."""
@@ -31,9 +31,6 @@ MAX_ROWS_WITH_INTERVALS: Final = 8
 
 def number_table(title: str, heads: Iterable[str], caption: str | None = None) -> Table:
     """Return an empty table with an unwrapped label column and one column per heading."""
-    from rich import box
-    from rich.table import Table
-
     table = Table(
         box=box.SIMPLE_HEAD,
         title=title,
@@ -51,8 +48,6 @@ def compact_table(
     heads: Sequence[str], *rows: Sequence[str], text_columns: int | None = 1
 ) -> Table:
     """Return a `CompactTable`. It is imported only here, because rich is slow to import."""
-    from sengu.experiments.display.compact_table import CompactTable
-
     return CompactTable(heads, rows, text_columns)
 
 

@@ -12,6 +12,11 @@ from functools import lru_cache
 from importlib import import_module
 from typing import TYPE_CHECKING, Any, Final
 
+lazy from rich.console import Console
+lazy from rich.progress import BarColumn, MofNCompleteColumn, TaskProgressColumn, TextColumn
+lazy from rich.progress import Progress as RichProgress
+lazy from rich.spinner import Spinner
+
 from sengu.experiments.display.terminal import (
     TransientDisplay,
     hide_display,
@@ -270,9 +275,6 @@ def _display_status(status: str, *, in_pipe: bool) -> Iterator[_Update]:
         finally:
             handle.update({}, raw=True)
     elif sys.stderr.isatty():
-        from rich.console import Console
-        from rich.spinner import Spinner
-
         display = TransientDisplay(Console(stderr=True), Spinner("line", status))
         with show_display(display):
             yield _InterimResults(display).update
@@ -306,10 +308,6 @@ def _is_jupyter() -> bool:
 
 @contextmanager
 def _show_in_terminal(total: int, label: str) -> Iterator[Progress]:
-    from rich.console import Console
-    from rich.progress import BarColumn, MofNCompleteColumn, TaskProgressColumn, TextColumn
-    from rich.progress import Progress as RichProgress
-
     columns = (
         TextColumn(label),
         BarColumn(),

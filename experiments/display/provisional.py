@@ -6,6 +6,9 @@ import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 
+lazy from rich.console import Console
+lazy from rich.text import Text
+
 from sengu.experiments.display.progress import Part, is_printing
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.display.terminal import TransientDisplay, pin_details
@@ -22,9 +25,6 @@ def show_provisional(status: str = "") -> Iterator[Callable[[Sequence[Part]], No
     if not is_watched():
         yield lambda parts: None
         return
-
-    from rich.console import Console
-    from rich.text import Text
 
     console = Console(stderr=True)
     heading = f"Provisional: {status}" if status else "Provisional:"

@@ -15,16 +15,17 @@ from collections.abc import Iterable, Iterator, Sequence
 from html import escape
 from io import StringIO
 from textwrap import dedent
-from typing import TYPE_CHECKING, Final, Self
+from typing import Final, Self
+
+lazy from rich.console import Console
+lazy from rich.table import Table
+lazy from rich.text import Text
 
 from sengu.experiments.display.hints import reword_hints
 from sengu.experiments.display.wrapping import fill
 from sengu.models.base.unlisted import unlisted
 from sengu.sim.process_lock import Exclusive
-
-if TYPE_CHECKING:
-    from rich.console import Console
-    from rich.table import Table
+lazy from sengu.experiments.display.compact_table import CompactTable
 
 WIDTH: Final = 100
 """The width, in columns, that tables are designed for."""
@@ -109,8 +110,6 @@ def format_notes(notes: Sequence[str]) -> Iterable[str]:
 
 def render_text(parts: Iterable[Table | str], width: int = WIDTH) -> str:
     """Render parts as plain text, wrapped to ``width`` unless they are `Verbatim`."""
-    from rich.console import Console
-
     out = StringIO()
     # In a kernel, rich would display the text instead of writing it.
     console = Console(
@@ -158,10 +157,6 @@ def _wrap_text(text: str, width: int) -> str:
 
 def _narrow_table(table: Table, width: int) -> Iterator[Table | str]:
     """Yield the table without its title and caption, rearranged if it is wider than ``width``."""
-    from rich.console import Console
-
-    from sengu.experiments.display.compact_table import CompactTable
-
     if isinstance(table, CompactTable) and (text := table.format(width)):
         yield Verbatim(text)
         return
@@ -211,9 +206,6 @@ def _rebuild_table(
     table: Table, columns: Sequence[Sequence[str]], *, pad_edge: bool | None = None
 ) -> Table:
     """Build a table in the style of ``table`` from columns that each start with a header."""
-    from rich.table import Table
-    from rich.text import Text
-
     edge = table.pad_edge if pad_edge is None else pad_edge
     rebuilt = Table(box=table.box, pad_edge=edge, show_header=table.show_header)
     heads, *rows = zip(*columns, strict=True)
@@ -226,9 +218,6 @@ def _rebuild_table(
 
 def _transpose_rows(columns: Sequence[Sequence[str]], width: int) -> Iterator[Table | str]:
     """Yield each row as a list: its first cell, then a line for each other cell."""
-    from rich.table import Table
-    from rich.text import Text
-
     (_, *heads), *rows = zip(*columns, strict=True)
     free_width = width - _measure_width(heads) - _LIST_PADDING
     for label, *cells in rows:

@@ -10,9 +10,15 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Final, TextIO
 
+lazy from rich.cells import cell_len
+lazy from rich.console import Group
+lazy from rich.live import Live
+lazy from rich.segment import SegmentLines
+
+lazy from sengu.experiments.display.wrapping import keep_units_attached
+
 if TYPE_CHECKING:
     from rich.console import Console, RenderableType
-    from rich.live import Live
 
 _WORD: Final = re.compile(r"""( *)((?:(?<!\w)'[^']*'|"[^"]*"|\\.|[^ ])+)""")
 """Matches spaces and the next word. As in a shell, quoted or escaped spaces do not end a word."""
@@ -31,9 +37,6 @@ class TransientDisplay:
 
     def show_below(self, details: RenderableType) -> None:
         """Show the top of ``details`` below the heading; what scrolls away cannot be erased."""
-        from rich.console import Group
-        from rich.segment import SegmentLines
-
         free_lines = max(0, self._console.height - 3)
         lines = self._console.render_lines(details, pad=False)[:free_lines]
         self._content = Group(self._heading, SegmentLines(lines, new_lines=True))
@@ -42,8 +45,6 @@ class TransientDisplay:
 
     def start(self) -> None:
         """Draw the display."""
-        from rich.live import Live
-
         # Rich would send stdout to this console, even if the user has redirected it to a file.
         self._live = Live(
             self._content, console=self._console, transient=True, redirect_stdout=False
@@ -136,10 +137,6 @@ def wrap_softly(text: str, stream: TextIO) -> str:
 
 def pad_line(line: str, columns: int) -> str:
     """Insert spaces before each word that would cross the right margin."""
-    from rich.cells import cell_len
-
-    from sengu.experiments.display.wrapping import keep_units_attached
-
     if cell_len(line) <= columns or not line.isprintable():
         return line
     indent = len(line) - len(line.lstrip()) + _HANGING_INDENT

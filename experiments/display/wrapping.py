@@ -7,6 +7,8 @@ import textwrap
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
+lazy from rich.cells import cell_len
+
 _UNIT: Final = r"(?:(?:ms|s|min|h|d|days?|years?|million|billion|writes?)\b|[%秒分時日年回件])"
 _BEFORE_UNIT: Final = re.compile(
     rf"(?<=\d) (?={_UNIT})|(?<=\d h) (?=\d+ min)|(?<=\d min) (?=\d+ s\b)|(?<=,) (?={_UNIT}$)"
@@ -77,8 +79,6 @@ def is_wide(character: str) -> bool:
 
 
 def _count_columns(text: str) -> int:
-    from rich.cells import cell_len  # `sengu check` wraps text, and starts faster without Rich.
-
     return cell_len(text)
 
 

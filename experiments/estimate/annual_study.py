@@ -24,6 +24,7 @@ from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.stored_years import StoredYears
 from sengu.experiments.workers.pace import TaskProgress
 from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.study.execution import Execution, run_study
 
 
 def estimate_year(
@@ -69,8 +70,6 @@ def read_levels(year: YearlyTotal) -> tuple[float, ...]:
 
 
 def _simulate_years(study: Study, on_progress: OnProgress) -> StoredYears:
-    from sengu.experiments.study.execution import Execution, run_study
-
     chunks: list[int] = []
 
     def count(runs: int) -> None:

@@ -8,6 +8,9 @@ from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import numpy as np
+lazy import pandas as pd
+lazy import pyarrow as pa
+lazy from scipy.optimize import isotonic_regression
 
 from sengu.experiments.figures.labels import (
     LINE_EMS,
@@ -31,9 +34,10 @@ from sengu.experiments.results.formatting import Formatter, short_number
 from sengu.experiments.results.metrics import FAILED_REQUESTS, HARM, RECOVERY_DEBT, REQUEST_SUCCESS
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.wording import choose_formatter, metric_title
+lazy from sengu.experiments.results.sample import NEEDED, read_sample
+lazy from sengu.experiments.results.summary import summarise_sample
 
 if TYPE_CHECKING:
-    import pandas as pd
     from matplotlib.axes import Axes
 
     from sengu.experiments.estimate.annual.harm import Floats
@@ -95,12 +99,6 @@ def convergence_table(
         metric: a key of `LABELS`.
         allow_for_rare_causes: widens or marks the intervals of a summary, as the profile requires.
     """
-    import pandas as pd
-    import pyarrow as pa
-
-    from sengu.experiments.results.sample import NEEDED, read_sample
-    from sengu.experiments.results.summary import summarise_sample
-
     finished = runs[runs["status"] == "ok"]
     rows = []
     for (design, profile), point_runs in finished.groupby(["design", "profile"], sort=False):
@@ -341,8 +339,6 @@ def spread_labels(preferred: Sequence[float], heights: Sequence[float], availabl
 
     The order is preserved, and all labels lie between 0 and ``available`` if they fit.
     """
-    from scipy.optimize import isotonic_regression
-
     middles = np.asarray(preferred, dtype=float)
     sizes = np.asarray(heights, dtype=float)
     order = np.argsort(middles, kind="stable")

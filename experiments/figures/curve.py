@@ -5,6 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
+lazy from matplotlib.ticker import MaxNLocator
+lazy from matplotlib.transforms import offset_copy
+
 from sengu.experiments.estimate.analysis.sweep.labels import HYPOTHETICAL
 from sengu.experiments.estimate.analysis.sweep.metrics import (
     FAILOVER_LIMIT,
@@ -227,8 +230,6 @@ def _set_y_axis(
 
     A compact panel has the unit at its ticks, which keeps its heading short.
     """
-    from matplotlib.ticker import MaxNLocator
-
     values = [point.estimates[metric] for point in record.points if metric in point.estimates]
     if not values:  # Every outage outlasts its trials.
         ax.set_yticks([])
@@ -276,8 +277,6 @@ def _draw_lines(
     positions: Mapping[str, float],
     is_joined: bool,
 ) -> list[_Curve]:
-    from matplotlib.transforms import offset_copy
-
     figure = ax.get_figure(root=True)
     middle = (len(lines) - 1) / 2
 
@@ -317,8 +316,6 @@ def _mark_endless(
     ax: Axes, record: SweepRecord, metric: Metric, parameter: str, positions: Mapping[str, float]
 ) -> None:
     """Write the limit of the trials at the top, above each value whose outage outlasts them."""
-    from matplotlib.transforms import offset_copy
-
     for value, x in positions.items():
         points = [point for point in record.points if point.values[parameter] == value]
         if all(record.outlasts_trials(point, metric) for point in points):

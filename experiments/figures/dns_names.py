@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
+lazy from matplotlib.patches import Patch
+
 from sengu.experiments.figures.bars import Bar, choose_hatch, draw_bars, set_up_bar_axes
 from sengu.experiments.figures.labels import (
     add_legend_below,
@@ -97,8 +99,6 @@ def plot_name_states(
 
 
 def _add_legend(ax: Axes, names: Sequence[str]) -> None:
-    from matplotlib.patches import Patch
-
     handles = []
     for number, name in enumerate(names):
         colour, _ = series_style(number)

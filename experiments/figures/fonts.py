@@ -15,11 +15,13 @@ from itertools import chain
 from typing import TYPE_CHECKING
 from unicodedata import category
 
+lazy from matplotlib.font_manager import FontEntry, findfont, findSystemFonts, fontManager, get_font
+lazy from matplotlib.text import Text
+
 from sengu.experiments.figures.style import FONT
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure
-    from matplotlib.text import Text
 
 Weight = str | int
 """A font weight, such as "bold" or 700."""
@@ -62,8 +64,6 @@ def choose_fonts(text: str, weight: Weight = "normal") -> list[str]:
 
 
 def _all_texts(figure: Figure) -> Iterable[Text]:
-    from matplotlib.text import Text
-
     for ax in figure.axes:
         # Tick labels get their text only when they are requested.
         ax.get_xticklabels()
@@ -79,8 +79,6 @@ def _missing_characters(text: str) -> str:
 
 @cache
 def _is_missing(letter: str) -> bool:
-    from matplotlib.font_manager import findfont, get_font
-
     # Control characters and spaces are not drawn.
     if category(letter).startswith(("Z", "Cc", "Cf")):
         return False
@@ -107,15 +105,11 @@ def _find_covering_fonts(letters: frozenset[str], weight: Weight) -> tuple[list[
 
 @cache
 def _read_code_points(path: str) -> frozenset[int]:
-    from matplotlib.font_manager import get_font
-
     return frozenset(get_font(path).get_charmap())
 
 
 def _rescan_fonts(weight: Weight) -> Iterator[tuple[str, str]]:
     """Rescan the system and yield all fonts; matplotlib's cache misses newly installed ones."""
-    from matplotlib.font_manager import findSystemFonts, fontManager
-
     installed = set(findSystemFonts())
     known = {font.fname for font in fontManager.ttflist}
     for path in installed - known:
@@ -130,7 +124,6 @@ def _upright_fonts(weight: Weight) -> Iterator[tuple[str, str]]:
 
     The faces of a family can have different characters, and that of the nearest weight is drawn.
     """
-    from matplotlib.font_manager import FontEntry, fontManager
 
     def rank(face: FontEntry) -> tuple[float, str]:
         # matplotlib lists the faces in an order that differs between machines.

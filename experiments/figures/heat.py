@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
+lazy from matplotlib.colors import LinearSegmentedColormap, LogNorm, Normalize, to_hex
 
 from sengu.experiments.estimate.analysis.sweep.labels import HYPOTHETICAL
 from sengu.experiments.figures.labels import set_footnote, set_heading
@@ -114,8 +115,6 @@ def _shade_cells(
     ax: Axes, cells: Mapping[_Cell, SweepPoint], metric: Metric, shape: tuple[int, int]
 ) -> dict[_Cell, str]:
     """Draw the grid, and return the colour of each cell."""
-    from matplotlib.colors import LinearSegmentedColormap, LogNorm, Normalize, to_hex
-
     estimates = np.zeros(shape)
     for cell, point in cells.items():
         value = point.estimates[metric]

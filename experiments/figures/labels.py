@@ -15,6 +15,9 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 from rich.cells import cell_len
+lazy from matplotlib.offsetbox import AnnotationBbox, DrawingArea
+lazy from matplotlib.patches import Patch
+lazy from matplotlib.transforms import Affine2D, blended_transform_factory, offset_copy
 
 from sengu.experiments.display.wrapping import wrap
 from sengu.experiments.estimate.analysis.sweep.labels import label_name, label_names
@@ -234,8 +237,6 @@ def _text_column(ax: Axes) -> tuple[float, float]:
 
 def _anchor(ax: Axes, left_px: float, up_points: float) -> Transform:
     """Return a transform in which x = 0 is the left edge of the texts, and y follows the axes."""
-    from matplotlib.transforms import Affine2D, blended_transform_factory, offset_copy
-
     figure = ax.get_figure(root=True)
     assert figure is not None
     across = Affine2D().translate(left_px / figure.bbox.width, 0) + figure.transFigure
@@ -248,8 +249,6 @@ def _reserve_space(ax: Axes, edge: float, up_points: float) -> None:
 
     An empty box does so without a width, whereas a long note would push the next panel aside.
     """
-    from matplotlib.offsetbox import AnnotationBbox, DrawingArea
-
     spacer = AnnotationBbox(
         DrawingArea(1, 1),
         xy=(0, edge),
@@ -360,8 +359,6 @@ def set_footnote(ax: Axes, note: str = "") -> None:
 
 def add_legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> None:
     """Add a legend below the panels, with as many columns as fit. ``ax`` is the first panel."""
-    from matplotlib.patches import Patch
-
     apply_layout(ax)
     left_px, available_px = _text_column(ax)
     lowest, depth = _find_bottom(ax)

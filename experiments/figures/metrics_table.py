@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+lazy import pandas as pd
+
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.results.wording import choose_formatter, required_sample_size
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
 
@@ -41,8 +41,6 @@ def metrics_table(summaries: Sequence[DesignSummary]) -> pd.DataFrame:
     (for a valid estimate; NaN if there are enough), p_any_high (NaN unless the metric was never
     observed), and text (all of this, formatted).
     """
-    import pandas as pd
-
     rows = []
     for summary in summaries:
         for metric, value in summary.numbers.items():

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+lazy from matplotlib.patheffects import withStroke
+
 from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_LIMIT, TRIAL_METRICS
 from sengu.experiments.figures.labels import (
     SECONDARY_TEXT,
@@ -344,8 +346,6 @@ def _draw_cell(
 
 
 def _draw_interval(ax: Axes, value: Interval, y: float, *, gid: str) -> None:
-    from matplotlib.patheffects import withStroke
-
     if value.low is None or value.high is None or not value.estimate:
         return
 

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+lazy from matplotlib.ticker import MaxNLocator
+
 from sengu.experiments.estimate.analysis.sweep.metrics import name_briefly
 from sengu.experiments.figures.ticks import format_tick, log_tick_values
 from sengu.experiments.phrases import capitalise_first
@@ -109,8 +111,6 @@ class PanelUnit(NamedTuple):
 
     def set_ticks(self, axis: Axis) -> None:
         """Put ticks at round numbers of this unit, within the current limits of an axis."""
-        from matplotlib.ticker import MaxNLocator
-
         factor = self.amounts.factor
         low, high = (factor * limit for limit in axis.get_view_interval())
         if axis.get_scale() == "linear":

@@ -7,12 +7,13 @@ from collections.abc import Sequence
 from itertools import product
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+lazy from matplotlib.transforms import Bbox
+
 from sengu.experiments.figures.palette import MUTED
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.text import Annotation
-    from matplotlib.transforms import Bbox
 
 _LEADER_POINTS: Final = 20.0
 """The distance from its marker beyond which a label gets a leader line."""
@@ -132,7 +133,5 @@ def _is_inside(box: Bbox, area: Bbox) -> bool:
 
 
 def _enclose_marker(ax: Axes, position: tuple[float, float]) -> Bbox:
-    from matplotlib.transforms import Bbox
-
     centre_px = ax.transData.transform(position)
     return Bbox([centre_px, centre_px]).padded(_MARKER_RADIUS_PX)

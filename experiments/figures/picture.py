@@ -13,6 +13,10 @@ from io import BytesIO
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, cast
 
+lazy from matplotlib.backends.backend_agg import FigureCanvasAgg
+lazy from matplotlib.figure import Figure
+lazy from PIL import Image
+
 from sengu.experiments.figures.captions import GENERATED, Captions, attach_captions
 from sengu.experiments.figures.errors import NotDrawable as NotDrawable  # noqa: PLC0414
 from sengu.experiments.figures.fonts import use_system_fonts
@@ -30,10 +34,12 @@ from sengu.experiments.figures.style import figure_style
 from sengu.models.base.attribute_hints import hint_attributes
 from sengu.models.base.spec.remarks import user_stacklevel
 from sengu.sim.process_lock import Exclusive
+lazy from sengu.experiments.figures.layout_engine import SpanningTitleLayout
+lazy from sengu.experiments.results.atomic_write import atomic_write
+lazy from sengu.experiments.results.seal import add_seal
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
-    from matplotlib.figure import Figure
 
 MARGIN: Final = 1.1
 """The margin around a figure, in ems."""
@@ -47,11 +53,6 @@ PNG_COLOURS: Final = 64
 
 def new_figure(size: Size = SLIDE) -> tuple[Figure, Axes]:
     """Create an empty figure and its axes on the Agg backend, outside pyplot."""
-    from matplotlib.backends.backend_agg import FigureCanvasAgg
-    from matplotlib.figure import Figure
-
-    from sengu.experiments.figures.layout_engine import SpanningTitleLayout
-
     points = choose_font_size(size.width_inches)
     margin = MARGIN * points / 72
     with figure_style(points):
@@ -87,8 +88,6 @@ class PlotTarget:
         The caller's axes are cleared. If their figure has no layout engine, it gets constrained
         layout, which reserves space for titles and notes.
         """
-        from sengu.experiments.figures.layout_engine import SpanningTitleLayout
-
         if self.ax is None:
             _, ax = new_figure(self.size)
             return attach_captions(ax, self.captions)
@@ -119,9 +118,6 @@ def save(fig: Figure, path: Path | str) -> Path:
     Raises:
         ValueError: for any other suffix.
     """
-    from sengu.experiments.results.atomic_write import atomic_write
-    from sengu.experiments.results.seal import add_seal
-
     target = Path(path)
     suffix = target.suffix.lower().lstrip(".")
 
@@ -217,8 +213,6 @@ class Picture(Exclusive):
 
 def _reduce_palette(png: BytesIO) -> bytes:
     """Return the same PNG with at most `PNG_COLOURS` colours."""
-    from PIL import Image
-
     with Image.open(png) as image:
         original = image.convert("RGB")
 

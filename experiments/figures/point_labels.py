@@ -7,6 +7,7 @@ from itertools import product
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 import numpy as np
+lazy from matplotlib.transforms import Bbox
 
 from sengu.experiments.figures.size import SMALL, em, em_px
 from sengu.experiments.figures.text_size import wrap_text
@@ -15,7 +16,6 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.lines import Line2D
     from matplotlib.text import Annotation
-    from matplotlib.transforms import Bbox
 
 
 class _Side(NamedTuple):
@@ -199,8 +199,6 @@ class LabelPlacer:
             self._taken.pop()
 
     def _enclose(self, points: Sequence[np.ndarray] | np.ndarray, padding_ems: float) -> Bbox:
-        from matplotlib.transforms import Bbox
-
         corners = [np.min(points, axis=0), np.max(points, axis=0)]
         return Bbox(corners).padded(padding_ems * self._em_px)
 

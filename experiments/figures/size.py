@@ -6,13 +6,13 @@ import re
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 import numpy as np
+lazy from matplotlib.transforms import Bbox
 
 from sengu.experiments.figures.errors import NotDrawable
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.figure import Figure
-    from matplotlib.transforms import Bbox
 
 MM: Final = 1 / 25.4
 """One millimetre in inches, the unit that matplotlib uses."""
@@ -97,8 +97,6 @@ def _interpolate(width_inches: float, document: float, slide: float) -> float:
 
 def cell_bbox(ax: Axes) -> Bbox:
     """Return the pixel bounding box of the figure column that contains the axes."""
-    from matplotlib.transforms import Bbox
-
     # Inside a subfigure, this is the subfigure's bounding box.
     bounds = ax.figure.bbox
     spec = ax.get_subplotspec()

@@ -8,12 +8,14 @@ from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+lazy import pandas as pd
+
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.plot_options import PlotOptions
+lazy from sengu.experiments.figures.sample_text import describe_study
+lazy from sengu.experiments.results.parquet import read_columns
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from sengu.experiments.estimate.result import StudyResult
     from sengu.experiments.figures.sample_text import SampleText
     from sengu.experiments.results.summary import DesignSummary
@@ -65,8 +67,6 @@ class StoredStudy:
 
     def select(self, table: pd.DataFrame) -> pd.DataFrame:
         """Return the rows of the selected profile and designs, in the order of the selection."""
-        import pandas as pd
-
         if self.choice.profile is not None:
             table = table[table["profile"] == self.choice.profile]
         if not self.choice.designs:
@@ -76,8 +76,6 @@ class StoredStudy:
 
     def table(self, name: str, columns: Sequence[str]) -> pd.DataFrame:
         """Return the selected rows of a table, with design, profile and the given columns."""
-        from sengu.experiments.results.parquet import read_columns
-
         return self.select(read_columns(self.directory, name, ["design", "profile", *columns]))
 
     def runs(self, *columns: str) -> pd.DataFrame:
@@ -91,8 +89,6 @@ class StoredStudy:
     @cached_property
     def sample(self) -> SampleText:
         """A description of the sample, for the subtitle and the footnote."""
-        from sengu.experiments.figures.sample_text import describe_study
-
         return describe_study(self.finished_summaries, self.seed)
 
     @cached_property

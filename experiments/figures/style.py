@@ -12,6 +12,8 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Final
 
+lazy import matplotlib
+
 from sengu.experiments.figures import palette
 from sengu.experiments.figures.size import SLIDE_POINTS
 from sengu.experiments.simulation.timeline.states import STATES
@@ -128,8 +130,6 @@ def figure_style(points: float = SLIDE_POINTS) -> Iterator[None]:
 
     ``points`` is the font size, as returned by `size.em`.
     """
-    import matplotlib
-
     with matplotlib.rc_context(RC | {"font.size": points}), warnings.catch_warnings():  # type: ignore[arg-type]
         # `fonts.use_system_fonts` warns once, when the figure is saved.
         warnings.filterwarnings("ignore", r"Glyph .* missing from")

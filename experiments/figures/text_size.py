@@ -10,6 +10,9 @@ from functools import lru_cache
 from typing import TYPE_CHECKING
 
 from rich.cells import cell_len
+lazy import numpy as np
+lazy from matplotlib.font_manager import FontProperties
+lazy from matplotlib.textpath import TextPath
 
 from sengu.experiments.display.wrapping import wrap
 from sengu.experiments.figures.fonts import choose_fonts
@@ -98,10 +101,6 @@ def fit_xlim_to_labels(starts: Sequence[float], widths_px: Sequence[float], ax: 
 @lru_cache(maxsize=1024)
 def _width_ems(text: str, weight: str) -> float:
     """Return the width of one line of text, measured from the outlines of its glyphs."""
-    import numpy as np
-    from matplotlib.font_manager import FontProperties
-    from matplotlib.textpath import TextPath
-
     if not text.strip():
         return 0.0
 

@@ -11,6 +11,8 @@ from dataclasses import replace
 from itertools import chain
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+lazy from matplotlib.patches import Patch
+
 from sengu.experiments.figures import palette
 from sengu.experiments.figures.labels import (
     add_legend_below,
@@ -262,8 +264,6 @@ def _min_height_ems(lanes: Sequence[Lane]) -> float:
 
 def _add_legend(ax: Axes, lanes: Sequence[Lane]) -> None:
     """Add a legend of the state colours that appear in the figure."""
-    from matplotlib.patches import Patch
-
     styles = [state_style(lane.kind, bar.state) for lane in lanes for bar in lane.bars]
     styles_by_fill = {style.face: style for style in styles}
 

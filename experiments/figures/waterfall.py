@@ -10,6 +10,8 @@ from collections.abc import Mapping, Sequence
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
+lazy from matplotlib.patches import Patch
+
 from sengu.experiments.display.wrapping import wrap
 from sengu.experiments.figures.bars import Bar, choose_hatch, draw_bars, set_up_bar_axes
 from sengu.experiments.figures.cause_names import PartNames, label_part
@@ -315,8 +317,6 @@ def _draw_stacks(
 
 
 def _add_legend(ax: Axes, fills: Mapping[str, _Fill]) -> None:
-    from matplotlib.patches import Patch
-
     handles = [
         Patch(facecolor=fill.colour, hatch=fill.hatch, edgecolor=WHITE, label=name)
         for name, fill in fills.items()

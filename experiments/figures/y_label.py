@@ -6,6 +6,9 @@ from collections.abc import Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
+lazy from matplotlib.artist import getp
+lazy from matplotlib.transforms import offset_copy
+
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.text import Text
@@ -16,9 +19,6 @@ _PROPERTIES: Final = ("transform", "position", "rotation", "ha", "va", "weight")
 
 def move_y_label_above(ax: Axes, up_points: float) -> None:
     """Turn the y label into a heading above the axes; the next ``ax.set_ylabel`` undoes that."""
-    from matplotlib.artist import getp
-    from matplotlib.transforms import offset_copy
-
     # matplotlib's own method would centre the heading, and so write it across the plot.
     original = {name: getp(ax.yaxis.label, name) for name in _PROPERTIES}
     vars(ax).setdefault("set_ylabel", partial(_set_axis_label, ax, original))

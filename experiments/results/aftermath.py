@@ -14,6 +14,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, NamedTuple, cast
 
 import numpy as np
+lazy import pyarrow as pa
+lazy from pyarrow import compute
 
 from sengu.experiments.results.parquet import arrow_schema, iter_points
 from sengu.experiments.results.schema import AFTERMATH
@@ -79,8 +81,6 @@ def iter_attributed_points(
 
 def read_attributed_incidents(directory: Path, columns: Sequence[str]) -> pd.DataFrame:
     """Read columns of ``incidents`` for all points; see `iter_attributed_points`."""
-    import pyarrow as pa
-
     pieces = [arrow_schema("incidents").empty_table().select(list(columns))]
     for _, batches in iter_attributed_points(directory, {"runs": (), "incidents": columns}):
         pieces += (batch.select(list(columns)) for batch in batches["incidents"])
@@ -109,9 +109,6 @@ class _LateEffects:
 
     def relabel(self, incidents: Any) -> Any:
         """Give each late effect in a batch of ``incidents`` the cause and target of its origin."""
-        import pyarrow as pa
-        from pyarrow import compute
-
         is_late = _find_aftermath(incidents)
         keys = incidents.select(["replication", "incident"]).filter(is_late).to_pylist()
         origins = [self._origins.get((key["replication"], key["incident"])) for key in keys]
@@ -127,8 +124,6 @@ class _LateEffects:
 
     def divide(self, sums: Any) -> Any:
         """Divide the aftermath in a batch of ``causes`` or ``stores`` among its origins."""
-        import pyarrow as pa
-
         is_aftermath = _find_aftermath(sums)
         rows = sums.filter(is_aftermath).to_pylist()
         parts = [part for row in rows for part in self._divide_row(row)]
@@ -181,9 +176,6 @@ def _measure_gap_s(earlier: dict[str, Any] | None, later: dict[str, Any]) -> flo
 
 def _iter_sequels(runs: Iterable[Any], incidents: Iterable[Any]) -> Iterator[dict[str, Any]]:
     """Yield each aftermath and the incident before it, with the columns of their runs."""
-    import pyarrow as pa
-    from pyarrow import compute
-
     all_runs = pa.concat_tables(runs)
     for batch in incidents:
         is_aftermath = _find_aftermath(batch)
@@ -199,6 +191,4 @@ def _iter_sequels(runs: Iterable[Any], incidents: Iterable[Any]) -> Iterator[dic
 
 def _find_aftermath(rows: Any) -> Any:
     """Return a NumPy mask of the rows whose cause is `AFTERMATH`."""
-    from pyarrow import compute
-
     return np.array(compute.equal(rows["cause"], AFTERMATH), dtype=bool)

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
+
+lazy import pandas as pd
 
 from sengu.experiments.results.aftermath import iter_attributed_points
 from sengu.experiments.results.estimates import estimate_minutes_by_cause
@@ -13,10 +15,6 @@ from sengu.experiments.results.sample import NEEDED, Sample, read_sample
 from sengu.experiments.results.statistics.differences import difference
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.models.base.stores.stages import STAGES
-
-if TYPE_CHECKING:
-    import pandas as pd
-
 
 COLUMNS: Final = ("downtime_min_per_year", "is_rough", "is_largest")
 
@@ -56,8 +54,6 @@ def tabulate_parts(
     points: Mapping[tuple[str, str], Mapping[str, Interval]], part: str
 ) -> pd.DataFrame:
     """Return the table of `downtime_by_stage` from each point's parts, in minutes."""
-    import pandas as pd
-
     rows = []
     for point, means in points.items():
         for name, mean in means.items():
@@ -74,8 +70,6 @@ def leads_all_others(name: str, means: Mapping[str, Interval]) -> bool:
 
 def _read_breakdown(directory: Path, table: str, part: str) -> pd.DataFrame:
     """Read the downtime by ``part`` (stage or cause) from a stored table."""
-    import pandas as pd
-
     rows: list[tuple[Any, ...]] = []
     for point, sample in _iter_samples(directory, table, part):
         rows += [(*point, *row) for row in _breakdown_rows(sample, part)]

@@ -14,6 +14,10 @@ from pathlib import Path
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Final, NamedTuple, Self, cast
 
+lazy import pyarrow as pa
+lazy from pyarrow import compute, parquet
+lazy from pyarrow.lib import ArrowException
+
 from sengu.experiments.results.checksums import belongs_to_study, matches_checksum
 from sengu.experiments.results.schema import ADDED, ADDED_TABLES, RENAMED, TABLES, ResultsError
 from sengu.experiments.results.tables import Tables, conform, table_from_rows
@@ -33,15 +37,11 @@ ROWS_PER_GROUP: Final = 1 << 15
 @cache
 def arrow_schema(name: str) -> Any:
     """Return a table's Arrow schema, including the metadata that restores pandas types."""
-    import pyarrow as pa
-
     return pa.Table.from_pandas(table_from_rows(name, []), preserve_index=False).schema
 
 
 def to_arrow(name: str, table: pd.DataFrame) -> Any:
     """Convert a conforming data frame to an Arrow table."""
-    import pyarrow as pa
-
     return pa.Table.from_pandas(table, schema=arrow_schema(name), preserve_index=False)
 
 
@@ -49,8 +49,6 @@ class TableWriter:
     """Context manager that writes one table from batches of any size; may raise OSError."""
 
     def __init__(self, path: Path, name: str) -> None:
-        from pyarrow import parquet
-
         self.name = name
         self.rows = 0
         self._file = parquet.ParquetWriter(path, arrow_schema(name), compression="snappy")
@@ -90,8 +88,6 @@ class TableWriter:
         self._pending_rows = joined.num_rows - first
 
     def _merge_pending(self) -> Any:
-        import pyarrow as pa
-
         # The writer ends a page at each chunk boundary, so merge the chunks.
         return pa.concat_tables(self._pending).combine_chunks()
 
@@ -104,8 +100,6 @@ def fill_added_columns(name: str, table: Any, columns: Sequence[str]) -> Any:
 
     Those that an older study lacks are filled in; see `ADDED`.
     """
-    import pyarrow as pa
-
     schema = arrow_schema(name)
     table = table.rename_columns([RENAMED.get(column, column) for column in table.column_names])
     for column in columns:
@@ -118,8 +112,6 @@ def fill_added_columns(name: str, table: Any, columns: Sequence[str]) -> Any:
 
 def _derive_downtime(table: Any) -> Any:
     """Compute ``total_downtime_s``; it is null where the downtime in a split brain is unknown."""
-    from pyarrow import compute
-
     if "split_brain_downtime_s" in table.column_names:
         return compute.add(table["class_down_s"], table["split_brain_downtime_s"])
 
@@ -136,8 +128,6 @@ def iter_batches(
     that was added after the study was stored has no rows. Raises ResultsError if the file is
     missing, damaged or has the wrong schema.
     """
-    import pyarrow as pa
-
     if rows == 0:
         return
     if name in ADDED_TABLES and not belongs_to_study(directory / f"{name}.parquet"):
@@ -181,9 +171,6 @@ def count_rows(directory: Path, name: str) -> int:
 
 def read_column_names(path: Path) -> list[str]:
     """Return the column names of any Parquet file; raises ResultsError or OSError."""
-    from pyarrow import parquet
-    from pyarrow.lib import ArrowException
-
     try:
         return [str(name) for name in parquet.read_schema(path).names]
     except (ArrowException, ValueError) as error:
@@ -196,9 +183,6 @@ def _open_table(directory: Path, name: str) -> Iterator[Any]:
 
     For a damaged file, the message includes Arrow's own description of the problem.
     """
-    from pyarrow import parquet
-    from pyarrow.lib import ArrowException
-
     path = directory / f"{name}.parquet"
     is_intact = None
     try:
@@ -273,8 +257,6 @@ def read_row_ranges(directory: Path, name: str) -> dict[tuple[str, str], Rows]:
 
 
 def _concatenate(name: str, columns: Sequence[str], pieces: Any) -> Any:
-    import pyarrow as pa
-
     empty = arrow_schema(name).empty_table().select(list(columns))
     return pa.concat_tables([empty, *pieces])
 

@@ -14,6 +14,7 @@ from typing import Any, Final
 
 import numpy as np
 from numpy.typing import NDArray
+lazy from pyarrow import compute
 
 from sengu.experiments.results.metrics import (
     COUNTERS,
@@ -275,8 +276,6 @@ def read_sample(
 
     ``measured`` selects the columns of ``runs``; fewer columns allow fewer metrics.
     """
-    from pyarrow import compute
-
     failed, numbers, columns = _read_runs(runs, measured)
     outages = Outages(numbers)
     attributed: Causes = {
@@ -323,8 +322,6 @@ def read_sample(
 
 def _add_episodes(episodes_s: dict[str, list[float]], incidents: Any, outages: Outages) -> None:
     """Add the split brains of the successful runs, by cause."""
-    from pyarrow import compute
-
     split = incidents.filter(compute.greater(incidents["longest_split_s"], 0))
     _, is_known = outages.find_indices(_to_numpy(split["replication"], np.int64))
     for row in split.select(["cause", "longest_split_s"]).filter(is_known).to_pylist():
@@ -344,8 +341,6 @@ def _read_seconds(incidents: Any) -> dict[str, Floats]:
     Earlier versions did not record ``total_downtime_s`` and ``longest_split_s``. The totals of the
     availability classes take their place.
     """
-    from pyarrow import compute
-
     columns = {name: incidents[name] for name in FAILING_CLASSES}
     failing_s = compute.add(incidents["class_down_s"], incidents["split_brain_s"])
     columns["total_downtime_s"] = compute.coalesce(incidents["total_downtime_s"], failing_s)
@@ -362,8 +357,6 @@ def _read_seconds(incidents: Any) -> dict[str, Floats]:
 
 def _fill_downtime(batch: Any) -> Any:
     """Fill missing values of ``total_downtime_s`` with ``class_down_s``."""
-    from pyarrow import compute
-
     filled = compute.coalesce(batch[DOWNTIME.column], batch["class_down_s"])
     return batch.drop_columns(DOWNTIME.column).append_column(DOWNTIME.column, filled)
 
@@ -380,8 +373,6 @@ def _attribute_remainder(by_cause: dict[str, Floats], columns: dict[str, Floats]
 
 
 def _read_stores(pieces: Iterable[Any], outages: Outages) -> dict[str, Causes]:
-    from pyarrow import compute
-
     stores: dict[str, Causes] = {}
     is_recorded = np.zeros(outages.runs, bool)
     for batch in pieces:
@@ -401,8 +392,6 @@ def _read_stores(pieces: Iterable[Any], outages: Outages) -> dict[str, Causes]:
 def _read_runs(
     pieces: Iterable[Any], measured: Sequence[str]
 ) -> tuple[int, Ints, dict[str, Floats]]:
-    from pyarrow import compute
-
     failed = 0
     numbers: list[Ints] = []
     columns: dict[str, list[Floats]] = {name: [] for name in measured}

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
+
+lazy import pandas as pd
 
 from sengu.experiments.results.schema import (
     ADDED,
@@ -13,9 +15,6 @@ from sengu.experiments.results.schema import (
     Column,
     ResultsError,
 )
-
-if TYPE_CHECKING:
-    import pandas as pd
 
 PARTITION_TOLERANCE = 1e-6
 """The relative rounding error allowed between the sum of the five classes and the horizon."""
@@ -65,8 +64,6 @@ def table_from_rows(name: str, rows: Iterable[Mapping[str, object]]) -> pd.DataF
     Raises:
         ResultsError: in the same cases as `conform`.
     """
-    import pandas as pd
-
     columns = TABLES[name]
     records = [dict(row) for row in rows]
     known = {column.name for column in columns}
@@ -89,8 +86,6 @@ def conform(name: str, table: pd.DataFrame) -> pd.DataFrame:
         (except the measurements of a failed run). In ``runs``, also for a status other than ok or
         failed, or for class durations that do not add up to the horizon.
     """
-    import pandas as pd
-
     columns = TABLES[name]
     names = [column.name for column in columns]
     missing = [column for column in names if column not in table.columns]
@@ -111,8 +106,6 @@ def conform(name: str, table: pd.DataFrame) -> pd.DataFrame:
 
 
 def _convert_column(name: str, column: Column, values: pd.Series[Any]) -> pd.Series[Any]:
-    import pandas as pd
-
     try:
         if column.kind == "text":
             return values.fillna("").astype("str")

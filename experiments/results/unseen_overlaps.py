@@ -19,6 +19,8 @@ from typing import Any, Final, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
+lazy import pyarrow as pa
+lazy from pyarrow import compute
 
 from sengu.experiments.results.statistics.coincidence import p_three_or_more
 from sengu.experiments.results.statistics.interval import (
@@ -57,9 +59,6 @@ class FaultClass(NamedTuple):
 
 def count_fault_classes(incidents: Any) -> Counter[FaultClass]:
     """Count the faults of an Arrow table of incidents; millions of them fit into few classes."""
-    import pyarrow as pa
-    from pyarrow import compute
-
     lasting = incidents.filter(compute.greater(incidents["longest_fault_s"], 0))
     target, *amounts = FaultClass._fields
     columns = {target: lasting[target]}

@@ -15,6 +15,8 @@ from io import BytesIO
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
+lazy import pyarrow as pa
+
 from sengu.experiments.results.atomic_write import atomic_replace, remove_unfinished
 from sengu.experiments.results.parquet import arrow_schema, fill_added_columns, to_arrow
 from sengu.experiments.results.schema import ADDED_TABLES, TABLES
@@ -162,8 +164,6 @@ def pack_tables(tables: Tables) -> tuple[bytes, ...]:
 
 def to_arrow_stream(table: Any) -> bytes:
     """Return an Arrow table as a stream, compressed with LZ4."""
-    import pyarrow as pa
-
     buffer = BytesIO()
     options = pa.ipc.IpcWriteOptions(compression="lz4")
     with pa.ipc.new_stream(buffer, table.schema, options=options) as writer:
@@ -176,8 +176,6 @@ def unpack_table(name: str, stream: bytes) -> Any:
 
     Raises ValueError for the wrong schema, and Arrow's own errors for an invalid stream.
     """
-    import pyarrow as pa
-
     schema = arrow_schema(name)
     table = fill_added_columns(name, pa.ipc.open_stream(stream).read_all(), schema.names)
     if not table.schema.equals(schema):

@@ -8,6 +8,7 @@ from contextvars import ContextVar
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.display.progress import print_status_once
+lazy from sengu.experiments.config_files.blocking_errors import list_blocking_errors
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.provenance import ProvenanceSpec
@@ -20,8 +21,6 @@ def report_provenance(provenance: ProvenanceSpec | None) -> None:
     """Print the "Read as" line and what is not simulated, once for each command."""
     if provenance is None:
         return
-
-    from sengu.experiments.config_files.blocking_errors import list_blocking_errors
 
     if (collected := _COLLECTED.get()) is not None and provenance not in collected:
         collected.append(provenance)

@@ -19,6 +19,9 @@ fast.
 from __future__ import annotations
 
 from typing import ClassVar
+lazy from traceback import format_exception
+
+lazy from sengu.models.base.tracebacks import render_briefly
 
 
 class SenguError(Exception):
@@ -34,8 +37,4 @@ class SenguError(Exception):
 
     def _render_traceback_(self) -> list[str]:
         """Return what Jupyter shows; sengu's frames only if the input is not at fault."""
-        from traceback import format_exception
-
-        from sengu.models.base.tracebacks import render_briefly
-
         return render_briefly(self) if self.exit_code == 2 else ["".join(format_exception(self))]

@@ -9,6 +9,8 @@ from dataclasses import dataclass
 from statistics import NormalDist
 from typing import Final, Self
 
+lazy from scipy.special import gammainc, gammaincc, gammaincinv
+
 from sengu.sim.distributions.base import SamplingMixin, check_ordered, check_positive, check_range
 
 _NORMAL: Final = NormalDist()
@@ -110,15 +112,11 @@ class Weibull(SamplingMixin):
         return float(self.scale_s * (-math.log1p(-u)) ** (1 / self.shape))
 
     def mean_left_s(self, age_s: float) -> float:
-        from scipy.special import gammaincc
-
         hazard = self._hazard(age_s)
         tail = float(gammaincc(1 + 1 / self.shape, hazard))
         return self.mean_s * tail * math.exp(hazard) - age_s
 
     def residual_at(self, u: float, v: float) -> float:
-        from scipy.special import gammaincinv
-
         power = 1 / self.shape
         return float(u * self.scale_s * float(gammaincinv(1 + power, v)) ** power)
 
@@ -218,25 +216,17 @@ class Gamma(SamplingMixin):
         return self.quantile(0.5)
 
     def cdf(self, x_s: float) -> float:
-        from scipy.special import gammainc
-
         return float(gammainc(self.shape, max(x_s, 0.0) * (self.shape / self.mean_s)))
 
     def quantile(self, u: float) -> float:
-        from scipy.special import gammaincinv
-
         return float(gammaincinv(self.shape, u)) * (self.mean_s / self.shape)
 
     def mean_left_s(self, age_s: float) -> float:
-        from scipy.special import gammaincc
-
         x = age_s * (self.shape / self.mean_s)
         ratio = float(gammaincc(self.shape + 1, x) / gammaincc(self.shape, x))
         return self.mean_s * ratio - age_s
 
     def residual_at(self, u: float, v: float) -> float:
-        from scipy.special import gammaincinv
-
         return u * float(gammaincinv(self.shape + 1, v)) * (self.mean_s / self.shape)
 
 

@@ -18,6 +18,10 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any, Final
 
+lazy import numpy as np
+lazy import pyarrow as pa
+lazy from pyarrow import parquet
+
 from sengu.experiments.results.parquet import to_arrow
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.simulation.recording.simulation import simulate_all
@@ -85,9 +89,6 @@ def build_study(directory: Path, runs: int) -> None:
 
 def repeat_runs(template: Any, first: int, last: int) -> Any:
     """Repeat the template's rows, renumbered as the runs ``first`` to ``last``."""
-    import numpy as np
-    import pyarrow as pa
-
     copies = -(-(last - first + 1) // TEMPLATE_RUNS)
     table = pa.concat_tables([template] * copies)
     shift = first + TEMPLATE_RUNS * np.repeat(np.arange(copies), template.num_rows)
@@ -99,8 +100,6 @@ def repeat_runs(template: Any, first: int, last: int) -> Any:
 
 def finish_study(directory: Path) -> dict[str, float]:
     """Merge and summarise the chunks, and return this process's resource usage."""
-    from pyarrow import parquet
-
     idle_mb = read_peak_mb()
     result = resume_study(directory, Execution())
     result.summaries()

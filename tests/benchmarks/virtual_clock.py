@@ -27,6 +27,10 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import Any, Final, NamedTuple
 
+lazy from sengu.experiments import cli
+lazy from sengu.experiments.cache import session
+lazy from sengu.experiments.workers import process_map
+
 _LATENCY_S: Final = 0.0001
 """Heuristic: the time to wake a worker, and then its parent."""
 
@@ -178,9 +182,6 @@ def _call_after(owner: type, name: str, callback: Callable[[Any], None]) -> None
 
 def install(clock: VirtualClock) -> None:
     """Make the parallel map and the cache of this process run on a virtual clock."""
-    from sengu.experiments.cache import session
-    from sengu.experiments.workers import process_map
-
     stop = process_map.ProcessMap.stop
 
     def stop_on_clock(self: process_map.ProcessMap) -> None:
@@ -203,7 +204,6 @@ def main() -> int:
     # The command sets these itself, but only after the imports below.
     os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
-    from sengu.experiments import cli
 
     clock = VirtualClock()
     install(clock)

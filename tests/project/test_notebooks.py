@@ -16,6 +16,7 @@ from sengu import design
 from sengu.experiments.cli import main
 from tests.support.notebook_execution import NOTEBOOKS, execute_notebook
 from tests.support.paths import ROOT
+lazy import sengu
 
 NAMES = [
     "01-failure-distributions",
@@ -80,8 +81,6 @@ def test_saved_output_needs_no_trust(path: Path) -> None:
 
 def test_a_design_is_displayed_as_an_image() -> None:
     """The drawing in a user's notebook would be garbled for everybody who receives it."""
-    import sengu
-
     html = sengu.design("deck-full")._repr_html_()
     assert not find_unsafe_tags(html)
     (image,) = re.findall(r'<img src="data:image/svg\+xml;base64,([^"]+)" alt="\w', html)
@@ -144,8 +143,6 @@ def test_each_image_has_alt_text(path: Path) -> None:
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=NAMES)
 def test_a_notebook_uses_public_names_only(path: Path) -> None:
     """A reader would copy a line that the next version breaks."""
-    import sengu
-
     notebook = nbformat.read(path, as_version=4)
     code = "\n".join(cell["source"] for cell in notebook.cells if cell["cell_type"] == "code")
     imported, used = set(), set()

@@ -7,6 +7,13 @@ from contextlib import contextmanager
 
 import pytest
 
+lazy from sengu.experiments.assessment.differences import evaluator
+lazy from sengu.experiments.commands.compare import single_faults as comparison
+lazy from sengu.experiments.commands.faults import answer as faults
+lazy from sengu.experiments.commands.faults.search import preview
+lazy from sengu.experiments.commands.review import review
+lazy from sengu.experiments.estimate.annual import estimator
+
 
 @contextmanager
 def one_trial_each() -> Iterator[None]:
@@ -14,13 +21,6 @@ def one_trial_each() -> Iterator[None]:
 
     The annual estimate uses its smallest sample size.
     """
-    from sengu.experiments.assessment.differences import evaluator
-    from sengu.experiments.commands.compare import single_faults as comparison
-    from sengu.experiments.commands.faults import answer as faults
-    from sengu.experiments.commands.faults.search import preview
-    from sengu.experiments.commands.review import review
-    from sengu.experiments.estimate.annual import estimator
-
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(faults, "TRIALS", 1)
         patch.setattr(evaluator, "TRIALS", 1)

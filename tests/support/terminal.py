@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
+lazy import termios
 
 import pyte
 
@@ -17,8 +18,6 @@ LINES: Final = 24
 
 def run_in_terminal(command: Sequence[str | Path], directory: Path, **variables: str) -> str:
     """Return the final screen with its scrollback. A non-zero exit code fails the test."""
-    import termios
-
     controller, terminal = os.openpty()
     termios.tcsetwinsize(terminal, (LINES, COLUMNS))
     environment = os.environ | {"TERM": "xterm-256color"} | variables

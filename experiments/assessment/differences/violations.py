@@ -8,6 +8,9 @@ from typing import TYPE_CHECKING
 from sengu.experiments.config_files.base.findings import Finding, find
 from sengu.experiments.spec.errors import Mark
 from sengu.models.base.spec.cache import cache_per_design
+lazy from sengu.experiments.config_files.assembly.from_design import design_to_deployments
+lazy from sengu.experiments.config_files.assembly.lint import RULES
+lazy from sengu.experiments.config_files.programs.application.path_rules import no_client_uses_it
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
@@ -29,10 +32,6 @@ def locate_violations(design: DesignSpec) -> list[tuple[str, Finding]]:
 def _find_violations(
     design: DesignSpec, files: Deployment | None, locate: Locator
 ) -> list[Finding]:
-    from sengu.experiments.config_files.assembly.from_design import design_to_deployments
-    from sengu.experiments.config_files.assembly.lint import RULES
-    from sengu.experiments.config_files.programs.application.path_rules import no_client_uses_it
-
     # An unused part does no harm.
     rules = [rule for rule in RULES if rule.level != "notice" and rule is not no_client_uses_it]
 

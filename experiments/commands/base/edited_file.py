@@ -9,9 +9,18 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sengu.experiments.display.terminal import print_to_stderr
+lazy from sengu.experiments.api.designs import Design
+lazy from sengu.experiments.results.atomic_write import atomic_write, is_special_file
+lazy from sengu.experiments.spec.completion import assumption_comments
+lazy from sengu.experiments.spec.contents import MAX_BYTES, read_bytes
+lazy from sengu.experiments.spec.errors import SpecError
+lazy from sengu.experiments.spec.resolved import resolved_yaml
+lazy from sengu.experiments.spec.rewriting.editing import anchor_paths
+lazy from sengu.experiments.spec.rewriting.source_comments import mark_changes
+lazy from sengu.experiments.spec.rewriting.splicing import list_lost_comments
+lazy from sengu.models.base.spec.quantities import printable
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.designs import Design
     from sengu.experiments.spec.catalogue import Document
     from sengu.models.assembly.design.design import DesignSpec
 
@@ -23,12 +32,6 @@ def edit_design(
 
     ``destination`` is the directory of the new file. A note names the comments that are lost.
     """
-    from sengu.experiments.api.designs import Design
-    from sengu.experiments.spec.errors import SpecError
-    from sengu.experiments.spec.rewriting.source_comments import mark_changes
-    from sengu.experiments.spec.rewriting.splicing import list_lost_comments
-    from sengu.models.base.spec.quantities import printable
-
     design = Design(document, overrides)
     try:
         edited = design.short_yaml
@@ -57,10 +60,6 @@ def save_design(
 
     Returns whether it replaced a file with other contents.
     """
-    from sengu.experiments.api.designs import Design
-    from sengu.experiments.results.atomic_write import atomic_write, is_special_file
-    from sengu.experiments.spec.completion import assumption_comments
-
     document = design._document
     text = edit_design(document, overrides, path.parent)
     if text is None:
@@ -79,8 +78,6 @@ def save_design(
 
 def _append_comments(text: str, lines: Sequence[str]) -> str:
     """Add comment lines after a blank one, with the line breaks that the text has."""
-    from sengu.models.base.spec.quantities import printable
-
     if not lines:
         return text
 
@@ -94,8 +91,6 @@ def format_full_design(
     name: str, design: DesignSpec, comments: Mapping[tuple[str, ...], str] | None = None
 ) -> tuple[str, str]:
     """Return a header, and the YAML of a design with every default."""
-    from sengu.experiments.spec.resolved import resolved_yaml
-
     hint = "; replace the values marked as assumed with your own" if comments else ""
     header = f"# design {name}, every default filled in{hint}"
     return header, resolved_yaml(design, comments, ranges=True).rstrip("\n")
@@ -103,8 +98,6 @@ def format_full_design(
 
 def relocate(text: str, folder: Path | None, destination: Path = Path()) -> str:
     """Make a file's paths absolute, if that is needed for a copy in ``destination`` to work."""
-    from sengu.experiments.spec.rewriting.editing import anchor_paths
-
     if folder is None or folder.resolve() == destination.resolve():
         return text
     return anchor_paths(text, folder.resolve())
@@ -112,8 +105,6 @@ def relocate(text: str, folder: Path | None, destination: Path = Path()) -> str:
 
 def has_byte_order_mark(document: Document) -> bool:
     """Return whether a document's file starts with the mark of UTF-8, which its text lacks."""
-    from sengu.experiments.spec.contents import MAX_BYTES, read_bytes
-
     if document.is_shipped:
         return False
     return read_bytes(Path(document.label), MAX_BYTES).startswith(codecs.BOM_UTF8)

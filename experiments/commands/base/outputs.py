@@ -17,6 +17,9 @@ from sengu.experiments.results.atomic_write import (
 from sengu.experiments.results.open_streams import require_open
 from sengu.experiments.results.paths import path_exists
 from sengu.models.base.overwrite_guard import InputIsOutput, declare_outputs
+lazy from sengu.experiments.study.chunk_files import CHUNKS
+lazy from sengu.experiments.study.spec_json import SPEC
+lazy from sengu.experiments.study.storage import FILES
 
 PICTURE_SUFFIXES: Final = (".png", ".svg", ".pdf")
 
@@ -70,10 +73,6 @@ def _require_writable(argument: str, path: Path, kind: Output) -> None:
 
 
 def _is_part_of_study(path: Path) -> bool:
-    from sengu.experiments.study.chunk_files import CHUNKS
-    from sengu.experiments.study.spec_json import SPEC
-    from sengu.experiments.study.storage import FILES
-
     if path.parent.name == CHUNKS:
         return path.parent.with_name(SPEC).is_file()
     return path.name in FILES and path.with_name(SPEC).is_file()

@@ -2,7 +2,7 @@
 
 `import sengu` exports the function, and the command of the same name is generated from it: the
 docstring is the help, the parameters are the options, ``Args`` describes the options, and the
-returned `Answer` is printed. The function imports its implementation inside its body, so that
+returned `Answer` is printed. Its module imports the implementation lazily, so that
 ``sengu --help`` stays quick.
 """
 
@@ -23,6 +23,19 @@ from sengu.experiments.api.argument_types import (
     analyse_annotation,
 )
 from sengu.experiments.phrases import capitalise_first
+lazy from sengu.experiments.api.arguments import (
+    ArgumentTypeError,
+    as_list,
+    expose_to_python,
+    to_builtin,
+)
+lazy from sengu.experiments.api.designs import name_designs
+lazy from sengu.experiments.commands.base.outputs import guard_outputs
+lazy from sengu.experiments.spec.shipped import shipped
+lazy from sengu.models.base.overwrite_guard import protect_input
+lazy from sengu.models.script.code import available_files
+lazy from sengu.sim.process_lock import PROCESS_LOCK
+lazy from sengu.sim.suggestions import did_you_mean
 
 _COMMON_USAGE: Final[Mapping[str, str]] = {
     "settings": "--set PATH=VALUE",
@@ -204,11 +217,6 @@ class Question(NamedTuple):
 
     def ask(self, *args: Any, **kwargs: Any) -> Any:
         """Call the function under the process lock and the overwrite guard."""
-        from sengu.experiments.api.arguments import ArgumentTypeError, as_list
-        from sengu.experiments.commands.base.outputs import guard_outputs
-        from sengu.models.base.overwrite_guard import protect_input
-        from sengu.sim.process_lock import PROCESS_LOCK
-
         try:
             bound = inspect.signature(self.function).bind(*args, **kwargs)
         except TypeError as error:
@@ -234,14 +242,10 @@ class Question(NamedTuple):
     def _name_designs(self, arguments: dict[str, Any]) -> None:
         """Replace a mapping from names to designs by a list of designs with those names."""
         if isinstance(arguments.get("designs"), Mapping):
-            from sengu.experiments.api.designs import name_designs
-
             arguments["designs"] = name_designs(arguments["designs"])
 
     def _list_inputs(self, values: Mapping[str, Sequence[Any]]) -> Iterator[Path]:
         """Yield the input files, including scripts and the sources of `Design` objects."""
-        from sengu.models.script.code import available_files
-
         yield from map(Path, available_files())
         for argument in self.arguments:
             if argument.is_positional or argument.type.role in (Role.DESIGN, Role.PROFILE):
@@ -253,8 +257,6 @@ class Question(NamedTuple):
 
 def _suggest_argument(name: str, known: Sequence[str]) -> str:
     """Return a hint for an unknown argument, which may be another library's name of a known one."""
-    from sengu.sim.suggestions import did_you_mean
-
     own = _FOREIGN_ARGUMENTS.get(name)
     if own is None and "vary" in known and not get_close_matches(name, known, cutoff=0.8):
         return "; to vary a setting, pass vary={path: values}"
@@ -262,8 +264,6 @@ def _suggest_argument(name: str, known: Sequence[str]) -> str:
 
 
 def _is_path(word: str) -> bool:
-    from sengu.experiments.spec.shipped import shipped
-
     return word not in (*shipped("design"), *shipped("profile"))
 
 
@@ -302,8 +302,6 @@ def question[**P, T](
 
         @wraps(function)
         def call(*args: P.args, **kwargs: P.kwargs) -> T:
-            from sengu.experiments.api.arguments import expose_to_python, to_builtin
-
             answer: T = expose_to_python(declared.ask)(*to_builtin(args), **to_builtin(kwargs))
             return answer
 

@@ -69,6 +69,8 @@ from sengu.experiments.workers.pace import TaskProgress
 from sengu.experiments.workers.worker_map import worker_map
 from sengu.models.base.spec.remarks import user_stacklevel, warn_once
 from sengu.sim.clock import YEAR_NS, to_seconds
+lazy from sengu.experiments.estimate.annual_tables import TableMaps, estimate_study, group_points
+lazy from sengu.experiments.text.estimates.interim_means import InterimMeans
 
 _INTERRUPTED: Final[list[Scratch]] = []
 """The temporary directory of the last interrupted study that was run without ``out``."""
@@ -307,8 +309,6 @@ def load_estimates(
     years: StoredYears | PlannedYears, context: StudyContext, execution: Execution
 ) -> StudyResult:
     """Call `estimate_study` with workers, and show its progress."""
-    from sengu.experiments.estimate.annual_tables import TableMaps, estimate_study, group_points
-    from sengu.experiments.text.estimates.interim_means import InterimMeans
 
     @contextmanager
     def start_workers(missing: int) -> Iterator[TableMaps]:

@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Price
 from sengu.experiments.commands.base.question import question
+lazy from sengu.experiments.commands.base.prices import read_prices
+lazy from sengu.experiments.commands.board.server import open_board, serve
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
@@ -53,8 +55,5 @@ def board(
 
     Raises SpecError if the design cannot be read, and ValueError if another argument is invalid.
     """
-    from sengu.experiments.commands.base.prices import read_prices
-    from sengu.experiments.commands.board.server import open_board, serve
-
     prices = read_prices(host_costs, minute_costs)
     return serve(open_board(files, profile, settings, prices), port, browser=browser)

@@ -38,6 +38,13 @@ from sengu.experiments.spec.contents import is_stream
 from sengu.experiments.spec.errors import SpecError
 from sengu.models.base.local_shell import join, quote
 from sengu.models.base.spec.quantities import printable
+lazy from sengu.experiments.api.designs import Design, Profile
+lazy from sengu.experiments.commands.base.client_paths import list_path_rows
+lazy from sengu.experiments.commands.check.documents import (
+    describe_design,
+    describe_document,
+    describe_profile,
+)
 
 _MAX_FILES: Final = 8
 
@@ -186,9 +193,6 @@ def _check_design_file(
     source: str, ignore: Iterable[str]
 ) -> tuple[tuple[str, Findings], Sequence[Mapping[str, object]]]:
     """Describe and check a design or profile, and list its paths. This loads all specs."""
-    from sengu.experiments.commands.base.client_paths import list_path_rows
-    from sengu.experiments.commands.check.documents import describe_document
-
     description, design = describe_document(source)
     if design is None:
         return (description, Findings([])), []
@@ -199,10 +203,6 @@ def _check_design_object(
     source: DesignLike, ignore: Iterable[str]
 ) -> tuple[str, tuple[str, Findings], Sequence[Mapping[str, object]]]:
     """Like `_check_design_file` for a dict, a `Design` or a `Profile`; its name comes first."""
-    from sengu.experiments.api.designs import Design, Profile
-    from sengu.experiments.commands.base.client_paths import list_path_rows
-    from sengu.experiments.commands.check.documents import describe_design, describe_profile
-
     if isinstance(source, Profile):
         return source.name, (describe_profile(source), Findings([])), []
     design = Design.of(source).require_service()

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from sengu.experiments.commands.base.question import ViewOption, question
+lazy from sengu.experiments.commands.check.answer import check_files
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike
@@ -52,8 +53,6 @@ def check(
 
     Raises SpecError for a file that cannot be read, or belongs to no supported program.
     """
-    from sengu.experiments.commands.check.answer import check_files
-
     return check_files(
         files,
         sites or {},

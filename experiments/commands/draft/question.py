@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from sengu.experiments.commands.base.question import question
-
-if TYPE_CHECKING:
-    from sengu.experiments.commands.draft.answer import Drafted
+lazy from sengu.experiments.api.arguments import ArgumentError
+lazy from sengu.experiments.api.configs import draft
+lazy from sengu.experiments.commands.draft.answer import Drafted, load_template
 
 
 @question(
@@ -40,10 +39,6 @@ def design(
             redis-sentinel.
         sites, versions, clients, places: as for :func:`check`.
     """
-    from sengu.experiments.api.arguments import ArgumentError
-    from sengu.experiments.api.configs import draft
-    from sengu.experiments.commands.draft.answer import Drafted, load_template
-
     if bool(files) == bool(template):
         raise ArgumentError("", "design: specify either configuration files or --template")
     if template is None:

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+lazy from matplotlib.patches import Rectangle
+
 from sengu.experiments.figures.labels import choose_title, ensure_height, set_footnote, set_heading
 from sengu.experiments.figures.palette import (
     AT_RISK,
@@ -163,8 +165,6 @@ def _recovery_cell(row: FaultRow) -> TableCell:
 
 
 def _draw_cell(ax: Axes, row: int, column: int, cell: TableCell) -> None:
-    from matplotlib.patches import Rectangle
-
     box = Rectangle((column + 0.01, row + 0.04), 0.98, 0.92, facecolor=cell.colour, linewidth=0)
     ax.add_patch(box)
     ax.text(

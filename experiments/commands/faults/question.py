@@ -7,6 +7,9 @@ from typing import TYPE_CHECKING, Any, overload
 
 from sengu.experiments.api.argument_types import Output
 from sengu.experiments.commands.base.question import FileOption, ViewOption, question
+lazy from sengu.experiments.api.arguments import ArgumentError, make_conflict_error
+lazy from sengu.experiments.commands.faults.answer import tabulate_faults
+lazy from sengu.experiments.commands.faults.search.command import find_chains
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
@@ -143,9 +146,6 @@ def faults(
 
     Raises SpecError for an invalid design, and ValueError for any other invalid argument.
     """
-    from sengu.experiments.commands.faults.answer import tabulate_faults
-    from sengu.experiments.commands.faults.search.command import find_chains
-
     run_options: dict[str, Any] = {"seed": seed, "workers": workers, "dask": dask}
     search_options: dict[str, Any] = {"depth": depth, "budget": budget, "threshold": threshold}
     table_options: dict[str, Any] = {
@@ -171,8 +171,6 @@ def _check_combination(
     table_options: Mapping[str, object],
 ) -> None:
     """Raise ArgumentError for an argument that has no effect in the selected mode."""
-    from sengu.experiments.api.arguments import ArgumentError, make_conflict_error
-
     for name, value in search_options.items():
         if value is not None and find is None:
             raise ArgumentError(name, "requires --find")

@@ -6,12 +6,14 @@ import json
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any, Final
 
+lazy from rich.table import Table
+lazy from rich.text import Text
+
 from sengu.experiments.api.answer import Rows
 from sengu.experiments.results.formatting import format_elapsed
 
 if TYPE_CHECKING:
     import pandas as pd
-    from rich.table import Table
 
 
 class Incidents(Rows):
@@ -30,9 +32,6 @@ class Incidents(Rows):
         return self._frame
 
     def parts(self) -> Iterable[Table | str]:
-        from rich.table import Table
-        from rich.text import Text
-
         if self._frame.empty:
             return ["no matching incidents"]
         table = Table(box=None, pad_edge=False, header_style="bold")

@@ -12,12 +12,18 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
+lazy import pyarrow as pa
+lazy import pyarrow.compute as pc
+
 from sengu.experiments.phrases import join_first
 from sengu.experiments.results.metrics import HARM_COLUMNS
 from sengu.experiments.results.paths import path_exists
 from sengu.experiments.results.schema import INCIDENTS
 from sengu.models.base.errors import SenguError
 from sengu.sim.suggestions import did_you_mean
+lazy from sengu.experiments.results.parquet import iter_batches
+lazy from sengu.experiments.results.schema import ResultsError
+lazy from sengu.experiments.results.tables import table_from_rows
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -61,9 +67,6 @@ class Filters:
 
     def build_mask(self, rows: Any) -> Any:
         """Return a Boolean mask of the rows of an Arrow table that pass the filters."""
-        import pyarrow as pa
-        import pyarrow.compute as pc
-
         passed = pc.greater_equal(_read_column(rows, "total_downtime_s"), self.min_downtime_s)
         for column, names in self.names.items():
             if names:
@@ -98,8 +101,6 @@ def find_worst_incidents(
     Raises:
         IncidentError: if there is no finished study, or a name does not occur in it.
     """
-    from sengu.experiments.results.tables import table_from_rows
-
     filters = Filters(
         _as_tuple(design), _as_tuple(profile), _as_tuple(cause), replication, min_downtime_s
     )
@@ -148,8 +149,6 @@ def find_incident(directory: Path | str, incident_id: str) -> dict[str, Any]:
 
 def _read_column(rows: Any, column: str) -> Any:
     """Return a column; a missing downtime is replaced by its lower bound, ``class_down_s``."""
-    import pyarrow.compute as pc
-
     return (
         pc.coalesce(rows[column], rows["class_down_s"])
         if column == "total_downtime_s"
@@ -164,8 +163,6 @@ def _as_tuple(names: str | Sequence[str]) -> tuple[str, ...]:
 def _select_worst_rows(
     directory: Path, column: str, limit: int, filters: Filters
 ) -> list[dict[str, Any]]:
-    import pyarrow.compute as pc
-
     sign = 1.0 if column == "start_s" else -1.0
     worst: list[tuple[float, int, dict[str, Any]]] = []
     seen: dict[str, set[str]] = {name: set() for name in filters.names}
@@ -198,9 +195,6 @@ def _suggest_name(name: str, known: Sequence[str]) -> str:
 
 
 def _read_batches(directory: Path) -> Iterator[Any]:
-    from sengu.experiments.results.parquet import iter_batches
-    from sengu.experiments.results.schema import ResultsError
-
     if not path_exists(directory / "incidents.parquet"):
         unfinished = (directory / "spec.json").is_file()
         reason = "the study is not finished" if unfinished else "this is not a results directory"

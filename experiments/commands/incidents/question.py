@@ -8,9 +8,15 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output, Share
 from sengu.experiments.commands.base.question import FileOption, ViewOption, question
+lazy from sengu.experiments.api.arguments import read_duration, read_integer
+lazy from sengu.experiments.commands.incidents.answer import Incidents
+lazy from sengu.experiments.commands.incidents.listing import find_worst_incidents
+lazy from sengu.experiments.commands.incidents.replaying import replay_incident
+lazy from sengu.experiments.commands.incidents.shrinking import shrink_incident
+lazy from sengu.experiments.commands.incidents.whole_years import provide_tables
+lazy from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
-    from sengu.experiments.commands.incidents.answer import Incidents
     from sengu.experiments.commands.incidents.replaying import Replay
     from sengu.experiments.commands.incidents.shrinking import Shrunk
 
@@ -60,12 +66,6 @@ def incidents(
 
     Raises IncidentError if there is no finished study, or a name does not occur in it.
     """
-    from sengu.experiments.api.arguments import read_duration, read_integer
-    from sengu.experiments.commands.incidents.answer import Incidents
-    from sengu.experiments.commands.incidents.listing import find_worst_incidents
-    from sengu.experiments.commands.incidents.whole_years import provide_tables
-    from sengu.sim.clock import to_seconds
-
     limit = read_integer("limit", limit, 1, 1_000_000)
     min_downtime_s = to_seconds(read_duration("min_downtime", min_downtime, least_ns=0))
     with provide_tables(directory) as tables:
@@ -112,9 +112,6 @@ def replay(directory: Path | str, identity: str) -> Replay:
     occurs at that time any more. If the replay differs from the stored incident, the replay is
     reported, and `Replay.difference` describes the difference.
     """
-    from sengu.experiments.commands.incidents.replaying import replay_incident
-    from sengu.experiments.commands.incidents.whole_years import provide_tables
-
     with provide_tables(directory) as tables:
         return replay_incident(tables, identity)
 
@@ -150,8 +147,5 @@ def shrink(
     fraction is invalid. Raises NotReproduced as :func:`replay` does, and also if all recorded
     faults together do not cause the incident.
     """
-    from sengu.experiments.commands.incidents.shrinking import shrink_incident
-    from sengu.experiments.commands.incidents.whole_years import provide_tables
-
     with provide_tables(directory) as tables:
         return shrink_incident(tables, identity, keep=keep, least_share=least_share)

@@ -23,6 +23,9 @@ from sengu.models.base.stores.stages import Stage, StageSeconds
 from sengu.models.script.blocks import format_script_options
 from sengu.sim.recorded_faults import RecordedFault
 from sengu.sim.trace import Record
+lazy from sengu.experiments.commands.incidents.figure import draw_incident, format_incident_title
+lazy from sengu.experiments.commands.incidents.post_mortem import post_mortem
+lazy from sengu.experiments.figures.picture import make_target, to_picture
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -88,9 +91,6 @@ class Replay(Answer):
 
         The arguments are as for :meth:`sengu.Results.figure`.
         """
-        from sengu.experiments.commands.incidents.figure import draw_incident, format_incident_title
-        from sengu.experiments.figures.picture import make_target, to_picture
-
         target, differs = make_target(ax, size, subtitle, footnote, title), bool(self.difference)
         axes = draw_incident(self.incident, self.timeline, target, differs=differs)
         return to_picture(axes, f"{format_incident_title(self.incident)} ({self.incident['id']})")
@@ -130,8 +130,6 @@ class Replay(Answer):
 
     def post_mortem(self) -> str:
         """Return a Markdown post-mortem: events, impact, cause, and each observer's view."""
-        from sengu.experiments.commands.incidents.post_mortem import post_mortem
-
         return post_mortem(
             *(self.incident, self.start_ns, self.faults, self.stages, self.timeline),
             difference=self.difference,

@@ -7,6 +7,9 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from sengu.experiments.results.checksums import belongs_to_study
+lazy from sengu.experiments.commands.base.studies import open_years
+lazy from sengu.experiments.estimate.result import PlannedYears
+lazy from sengu.experiments.study.storage import lacks_tables
 
 
 @contextmanager
@@ -16,10 +19,6 @@ def provide_tables(directory: Path | str) -> Iterator[Path]:
     if belongs_to_study(directory / "incidents.parquet"):
         yield directory  # Importing the simulator would take as long as listing the incidents.
         return
-
-    from sengu.experiments.commands.base.studies import open_years
-    from sengu.experiments.estimate.result import PlannedYears
-    from sengu.experiments.study.storage import lacks_tables
 
     years = open_years(directory) if lacks_tables(directory) else None
     yield years.simulate().directory if isinstance(years, PlannedYears) else directory

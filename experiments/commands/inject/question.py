@@ -7,10 +7,11 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output
 from sengu.experiments.commands.base.question import FileOption, ViewOption, question
+lazy from sengu.experiments.api.arguments import read_workers
+lazy from sengu.experiments.commands.inject.answer import Trials, plan_trials
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
-    from sengu.experiments.commands.inject.answer import Trials
 
 
 @question(
@@ -70,9 +71,6 @@ def inject(
 
     Raises SpecError for an invalid design or profile, and ValueError for any other invalid input.
     """
-    from sengu.experiments.api.arguments import read_workers
-    from sengu.experiments.commands.inject.answer import Trials, plan_trials
-
     loaded, configs = plan_trials(
         design,
         faults,

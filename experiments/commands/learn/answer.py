@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final, Self
 
 from ruamel.yaml import YAML
+lazy import pandas as pd
 
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike, RecordsLike
@@ -52,8 +53,6 @@ from sengu.experiments.spec.resolved import resolved_yaml
 from sengu.models.base.spec.quantities import format_value
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from sengu.experiments.api.argument_types import Pairs
 
 _FALLBACK_PROFILE: Final = "evidence-2026"
@@ -74,8 +73,6 @@ class LearnedProfile(Profile, Answer):
     @property
     def unclassified(self) -> pd.DataFrame:
         """The outages without a recognised cause: their start, end, what and where."""
-        import pandas as pd
-
         rows = [(row.start, row.end, row.what, row.where) for row in self._unclassified]
         return pd.DataFrame(rows, columns=["start", "end", "what", "where"])
 
@@ -174,8 +171,6 @@ def learn_profile(
 def _read_source(source: object, options: ParseOptions) -> Records:
     if isinstance(source, str | PathLike):
         return read_records(Path(source), options)
-
-    import pandas as pd
 
     if not isinstance(source, pd.DataFrame):
         raise ArgumentTypeError(f"learn() takes paths and DataFrames, not {type(source).__name__}")

@@ -5,6 +5,11 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from sengu.experiments.commands.base.question import question
+lazy from sengu.experiments.commands.learn.answer import (
+    learn_profile,
+    read_parse_options,
+    read_period,
+)
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, Pairs, ProfileLike, RecordsLike
@@ -70,11 +75,5 @@ def learn(
     Raises SpecError, with the line and value, for an ambiguous record, and ValueError for any other
     invalid argument.
     """
-    from sengu.experiments.commands.learn.answer import (
-        learn_profile,
-        read_parse_options,
-        read_period,
-    )
-
     options, period = read_parse_options(dates, unit, column), read_period(since, until)
     return learn_profile(files, options, period, cause, count, design, profile, seed, workers)

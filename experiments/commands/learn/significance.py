@@ -13,6 +13,8 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import Final
 
+lazy from scipy.special import betainc, gammainc
+
 from sengu.experiments.commands.learn.observation_period import YEAR, ObservationPeriod
 from sengu.experiments.commands.learn.outage import Outage
 from sengu.experiments.phrases import pluralise
@@ -90,8 +92,6 @@ def describe_trend(cause: str, outages: Sequence[Outage], period: ObservationPer
 
 def compute_binomial_tail(count: int, others: int, share: float) -> float:
     """Return P(at least ``count`` of all outages fall into this ``share`` of the time)."""
-    from scipy.special import betainc
-
     return float(betainc(count, others + 1, share)) if count else 1.0
 
 
@@ -109,8 +109,6 @@ def _format_count(expected: float) -> str:
 
 def compute_poisson_tail(count: int, expected: float) -> float:
     """Return P(at least ``count`` outages) for a Poisson distribution with this mean."""
-    from scipy.special import gammainc
-
     return float(gammainc(count, expected)) if count else 1.0
 
 

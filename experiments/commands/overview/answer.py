@@ -39,6 +39,8 @@ from sengu.experiments.display.rendering import Verbatim, width
 from sengu.experiments.estimate.size_limit import refuse_large_design
 from sengu.experiments.spec.errors import SpecError
 from sengu.models.base.local_shell import quote
+lazy from sengu.experiments.commands.overview.simulation import FirstLook
+lazy from sengu.experiments.commands.run.promises import require_shares
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import ProfileLike
@@ -127,8 +129,6 @@ def report_on(
 
     answer = Printed()
     for (path, design), simulated_profile in product(designs.items(), simulated_profiles):
-        from sengu.experiments.commands.overview.simulation import FirstLook
-
         look = FirstLook(design, path, sources[path], simulated_profile, workers)
         if _is_json():
             answer.assessment = look.assess(no_fixes=no_fixes, save=save)
@@ -165,8 +165,6 @@ def _is_json() -> bool:
 def _check_outputs(results: int, slo: float | None, at_most: float) -> None:
     """Raise ArgumentError unless ``--slo`` and ``--json`` have one design and one profile."""
     if slo is not None:
-        from sengu.experiments.commands.run.promises import require_shares
-
         require_shares(slo, at_most)
 
     if results != 1 and (slo is not None or _is_json()):

@@ -6,6 +6,8 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.answer import ExitStatus
 from sengu.experiments.display.progress import emit, send_output_to
+lazy from sengu.experiments.commands.run.promises import derive_slo_exit_code
+lazy from sengu.experiments.commands.run.question import run
 
 if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design, Profile
@@ -24,8 +26,6 @@ def estimate_quietly(
 
     ``years`` is the number of whole years, if the screen has simulated those instead.
     """
-    from sengu.experiments.commands.run.question import run
-
     options = {"slo": slo.share, "at_most": slo.at_most} if slo else {}
     with send_output_to(None):
         results: Results = vars(run)["question"].ask(
@@ -36,8 +36,6 @@ def estimate_quietly(
 
 def report_slo(results: Results, slo: SloRequest) -> ExitStatus:
     """Print the verdict on an SLO, and return its exit status."""
-    from sengu.experiments.commands.run.promises import derive_slo_exit_code
-
     verdicts = results.check_slo(slo.share, at_most=slo.at_most)
     emit("", *(verdict.text for verdict in verdicts))
     return ExitStatus(derive_slo_exit_code(verdicts))

@@ -8,6 +8,10 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output, Share
 from sengu.experiments.commands.base.question import question
+lazy from sengu.experiments.api.arguments import as_list
+lazy from sengu.experiments.commands.base.design_input import DesignInput
+lazy from sengu.experiments.commands.overview.answer import report_on
+lazy from sengu.experiments.commands.overview.simulation import FirstLook
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
@@ -59,8 +63,6 @@ def look(
         save: write the design with the recommended changes, and their warnings as comments.
             An existing file is replaced.
     """
-    from sengu.experiments.commands.overview.answer import report_on
-
     return report_on(
         files,
         sites=sites or {},
@@ -101,9 +103,5 @@ def assess(
 
     Raises SpecError for an invalid design, and ValueError for any other invalid argument.
     """
-    from sengu.experiments.api.arguments import as_list
-    from sengu.experiments.commands.base.design_input import DesignInput
-    from sengu.experiments.commands.overview.simulation import FirstLook
-
     loaded = DesignInput.of(as_list(design), sites, versions, (), clients, places=places).design
     return FirstLook(loaded.require_service(), "", (), profile, workers).assess(no_fixes=no_fixes)

@@ -8,6 +8,7 @@ from textwrap import TextWrapper
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.arguments import ArgumentError
+lazy from sengu.experiments.text.advice.proposals import describe_steps
 
 if TYPE_CHECKING:
     from sengu.experiments.advice.plan import Plan
@@ -33,8 +34,6 @@ def protect_draft(save: Path | None, *drafts: Path) -> None:
 
 def list_warning_comments(plan: Plan) -> Iterator[str]:
     """Yield the warnings and notes of each step, as lines for a comment in the saved design."""
-    from sengu.experiments.text.advice.proposals import describe_steps
-
     wrapper = TextWrapper(
         _COMMENT_COLUMNS, subsequent_indent="     ", break_long_words=False, break_on_hyphens=False
     )

@@ -62,6 +62,10 @@ from sengu.experiments.text.advice.brief_changes import list_steps_so_far
 from sengu.experiments.text.advice.report import format_lines
 from sengu.models.base.local_shell import join
 from sengu.models.script.code import available_files, format_script_args
+lazy from sengu.experiments.commands.base.planning import StudyRequest, build_study
+lazy from sengu.experiments.commands.run.promises import SloRequest
+lazy from sengu.experiments.commands.tune.timeouts import list_timeouts
+lazy from sengu.experiments.estimate.frequent_faults import describe_frequent_faults
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import ProfileLike
@@ -122,9 +126,6 @@ class FirstLook:
         ``violations`` are the warnings and notices of the design that are not printed yet.
         ``can_save`` says whether the same command would accept ``--save``.
         """
-        from sengu.experiments.commands.base.planning import StudyRequest, build_study
-        from sengu.experiments.estimate.frequent_faults import describe_frequent_faults
-
         refuse_large_design(self._design.name, self._design.spec)
         (point,) = build_study(self._design, self._profile, StudyRequest(years=1)).points
         emit(*format_notes([*describe_frequent_faults(point)]), "")
@@ -171,8 +172,6 @@ class FirstLook:
 
     def check_slo(self, share: float, at_most: float, assessment: Assessment | None) -> ExitStatus:
         """Print the verdict on an SLO, add it to any ``assessment``, and return the exit status."""
-        from sengu.experiments.commands.run.promises import SloRequest
-
         slo = SloRequest(share, at_most)
         if assessment is None:
             results = estimate_quietly(self._design, self._profile, self._workers, slo)
@@ -330,8 +329,6 @@ class FirstLook:
         return join(words)
 
     def _suggest_commands(self, records: ScreenRecords) -> Iterator[str]:
-        from sengu.experiments.commands.tune.timeouts import list_timeouts
-
         yield from self._faults.commands[:1]
         if records.chains:
             yield records.chains.search

@@ -6,6 +6,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from sengu.experiments.commands.base.question import FileOption, question
+lazy from sengu.experiments.commands.base.design_input import DesignInput
+lazy from sengu.experiments.commands.plan.host_directories import find_host_directories, list_paths
+lazy from sengu.experiments.commands.plan.planning import build_plan
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike
@@ -57,10 +60,6 @@ def plan(
     Raises SpecError for an unreadable file or an invalid design, and ValueError for any other
     invalid argument.
     """
-    from sengu.experiments.commands.base.design_input import DesignInput
-    from sengu.experiments.commands.plan.host_directories import find_host_directories, list_paths
-    from sengu.experiments.commands.plan.planning import build_plan
-
     paths = list_paths(files)
     design_input = DesignInput.of(
         files, None, versions, settings, clients, find_host_directories(paths), places

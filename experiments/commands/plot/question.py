@@ -10,6 +10,8 @@ from sengu.experiments.api.argument_types import Output
 from sengu.experiments.api.arguments import read_integer, read_threshold_override
 from sengu.experiments.commands.base.question import question
 from sengu.experiments.figures.plot_options import PlotOptions
+lazy from sengu.experiments.commands.base.default_outputs import choose_output
+lazy from sengu.experiments.commands.plot.answer import plot_study
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.plot.answer import PlotResult
@@ -94,9 +96,6 @@ def plot(
         xlabel: replace the label of the x-axis.
         ylabel: replace the heading above a panel, once for each panel.
     """
-    from sengu.experiments.commands.base.default_outputs import choose_output
-    from sengu.experiments.commands.plot.answer import plot_study
-
     choice = PlotOptions(
         designs=tuple(designs), profile=profile, by=by, metric=metric, incident=incident,
         long_split_brain_s=read_threshold_override(long_split_brain), rows=_read_rows(rows),

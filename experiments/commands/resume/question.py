@@ -8,6 +8,12 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Share
 from sengu.experiments.commands.base.question import ViewOption, question
+lazy from sengu.experiments.api.arguments import read_threshold_override
+lazy from sengu.experiments.api.designs import load_scripts
+lazy from sengu.experiments.commands.base.studies import build_execution
+lazy from sengu.experiments.commands.resume.answer import resume_results
+lazy from sengu.experiments.commands.run.promises import read_slo
+lazy from sengu.models.script.code import use_code
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import Script
@@ -51,13 +57,6 @@ def resume(
     Raises StudyRefused if there is no study, its scripts' code is missing, or this version of sengu
     gives different results; StudyError if it cannot be finished.
     """
-    from sengu.experiments.api.arguments import read_threshold_override
-    from sengu.experiments.api.designs import load_scripts
-    from sengu.experiments.commands.base.studies import build_execution
-    from sengu.experiments.commands.resume.answer import resume_results
-    from sengu.experiments.commands.run.promises import read_slo
-    from sengu.models.script.code import use_code
-
     target = read_slo(slo, at_most)
     execution = build_execution(workers, dask, max_time)
     long_split_brain_s = read_threshold_override(long_split_brain)

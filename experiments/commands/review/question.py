@@ -10,6 +10,15 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.argument_types import DefaultIncidents, Output, Price, Share
 from sengu.experiments.commands.base.question import question
+lazy from sengu.experiments.api.arguments import ArgumentError
+lazy from sengu.experiments.commands.base.default_outputs import choose_output
+lazy from sengu.experiments.commands.base.planning import StudyRequest
+lazy from sengu.experiments.commands.base.prices import read_prices
+lazy from sengu.experiments.commands.base.studies import build_execution
+lazy from sengu.experiments.commands.review.answer import DEFAULT_PAGE, write_page
+lazy from sengu.experiments.commands.review.plan import plan_page
+lazy from sengu.experiments.commands.review.review import run_review
+lazy from sengu.experiments.commands.run.promises import read_slo
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
@@ -93,15 +102,6 @@ def review(
         minute_costs: the cost of a minute of downtime.
         no_fixes: skip the search for changes, which takes most of the time.
     """
-    from sengu.experiments.commands.base.default_outputs import choose_output
-    from sengu.experiments.commands.base.planning import StudyRequest
-    from sengu.experiments.commands.base.prices import read_prices
-    from sengu.experiments.commands.base.studies import build_execution
-    from sengu.experiments.commands.review.answer import DEFAULT_PAGE, write_page
-    from sengu.experiments.commands.review.plan import plan_page
-    from sengu.experiments.commands.review.review import run_review
-    from sengu.experiments.commands.run.promises import read_slo
-
     _require_html(choose_output(out, DEFAULT_PAGE))
     slo_request = read_slo(slo, at_most)
     execution = build_execution(workers, dask, max_time)
@@ -125,8 +125,6 @@ def review(
 
 def _require_html(out: Path) -> None:
     """Raise ArgumentError if the suffix indicates a format other than HTML."""
-    from sengu.experiments.api.arguments import ArgumentError
-
     suffix = out.suffix.lower()
     if suffix in _OTHER_FORMATS:
         hint = ", and print it from a browser" if suffix == ".pdf" else ""

@@ -5,6 +5,8 @@ from __future__ import annotations
 import math
 from typing import TYPE_CHECKING, Final
 
+lazy import pandas as pd
+
 from sengu.experiments.estimate.analysis.breakdown import split_metric
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -16,8 +18,6 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.wording import STAGES, cause_label
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
 
 _DOWNTIME_COLUMN: Final = DOWNTIME.number
@@ -29,8 +29,6 @@ def tabulate_breakdown(estimates: AnnualEstimates, by: str) -> pd.DataFrame:
     Only causes have columns for split brain, lost writes and the risk, which is NaN if a study did
     not record its causes. A cause may have no downtime.
     """
-    import pandas as pd
-
     # By (design, profile), then by stage or cause, then by column.
     means: dict[tuple[str, str], dict[str, dict[str, float]]] = {}
     for row in estimates.split_downtime(by).to_dict("records"):
@@ -59,8 +57,6 @@ def tabulate_breakdown(estimates: AnnualEstimates, by: str) -> pd.DataFrame:
 
 def tabulate_faults(estimates: AnnualEstimates) -> pd.DataFrame:
     """Return a row for each design, profile and fault, the most harmful fault first."""
-    import pandas as pd
-
     numbers = [metric.number + end for metric in HARM for end in ("", "_low", "_high")]
     rows = []
     for point, costs in estimates.list_fault_costs().items():

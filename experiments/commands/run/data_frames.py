@@ -6,6 +6,8 @@ from collections.abc import Mapping, Sequence
 from operator import itemgetter
 from typing import TYPE_CHECKING
 
+lazy import pandas as pd
+
 from sengu.experiments.estimate.analysis.periods import PERIODS
 from sengu.experiments.estimate.analysis.sweep.grid import (
     parse_durations_s,
@@ -16,8 +18,6 @@ from sengu.experiments.estimate.annual.harm import DOWN, LOST, SPLIT
 from sengu.experiments.results.tables import Tables
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from sengu.experiments.estimate.annual.estimate import YearlyTotal
     from sengu.experiments.estimate.failover_outages import FailoverOutages
     from sengu.experiments.results.summary import Point
@@ -45,8 +45,6 @@ def convert_tables(stored: Tables, values: SweptValues) -> Tables:
 
 def tabulate_drawn_years(totals: Mapping[Point, YearlyTotal]) -> pd.DataFrame:
     """Return the harm in each drawn year of each point; see `sengu.Results.years`."""
-    import pandas as pd
-
     tables = []
     for (design, profile), total in totals.items():
         assert total.distribution is not None

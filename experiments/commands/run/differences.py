@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+lazy import pandas as pd
+
 from sengu.experiments.api.arguments import read_choice
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
     from sengu.experiments.results.metrics import Metric
     from sengu.experiments.results.statistics.interval import Interval
@@ -77,8 +77,6 @@ def list_differences(
 
 def tabulate_differences(differences: Sequence[Difference]) -> pd.DataFrame:
     """Return the rows of `sengu.Results.differences`."""
-    import pandas as pd
-
     rows = []
     for each in differences:
         numbers = each.excess.estimate, each.excess.low, each.excess.high

@@ -66,6 +66,24 @@ from sengu.experiments.study.precision import PRECISION_ESTIMATORS, Precision
 from sengu.experiments.study.rare_causes import account_for_rare_causes
 from sengu.experiments.text.conclusion.facts import describe_total_risk
 from sengu.experiments.text.estimates.comparison_table import confidence_levels
+lazy from sengu.experiments.estimate.analysis.breakdown import split_metric
+lazy from sengu.experiments.estimate.analysis.one_at_a_time import effects_to_frame, load_effects
+lazy from sengu.experiments.estimate.analysis.verdict import verdicts
+lazy from sengu.experiments.figures.ccdf import collect_downtime, plot_exceedance
+lazy from sengu.experiments.figures.convergence import convergence_table, plot_convergence
+lazy from sengu.experiments.figures.curve import CurveText, plot_curve
+lazy from sengu.experiments.figures.differences import plot_differences
+lazy from sengu.experiments.figures.dns_names import plot_name_states
+lazy from sengu.experiments.figures.heat import plot_heat
+lazy from sengu.experiments.figures.labels import summary_names
+lazy from sengu.experiments.figures.load import plot_loads
+lazy from sengu.experiments.figures.nines import plot_nines, require_panels
+lazy from sengu.experiments.figures.paired import plot_paired
+lazy from sengu.experiments.figures.pareto import plot_pareto
+lazy from sengu.experiments.figures.stored_study import count_hosts, describe_subject
+lazy from sengu.experiments.figures.tornado import plot_tornado
+lazy from sengu.experiments.figures.waterfall import By, plot_waterfall
+lazy from sengu.experiments.results.sample import NEEDED
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -172,8 +190,6 @@ def choose_sweep_figure(result: StudyResult, options: PlotOptions) -> tuple[str,
 
 
 def _draw_nines(study: StoredStudy, target: PlotTarget) -> Axes:
-    from sengu.experiments.figures.nines import plot_nines
-
     study, metrics = _choose_panels(study, default=[])
     shown = Alternatives(study, _select_finished(study), metrics)
 
@@ -206,8 +222,6 @@ def _measure_panels(study: StoredStudy, names: str) -> tuple[StoredStudy, list[M
 
     Raises ArgumentError or NotDrawable if they cannot be drawn.
     """
-    from sengu.experiments.figures.nines import require_panels
-
     metrics = list(dict.fromkeys(find_swept_metric(name) for name in names.split(",")))
     study = _measure_missing(study, {metric.word for metric in metrics})
 
@@ -220,8 +234,6 @@ def _measure_panels(study: StoredStudy, names: str) -> tuple[StoredStudy, list[M
 
 
 def _draw_differences(study: StoredStudy, target: PlotTarget) -> Axes:
-    from sengu.experiments.figures.differences import plot_differences
-
     metric = _resolve_harm(study, "differences")
     points = _select_finished(study)
     designs = dict.fromkeys(summary.design for summary in points.summaries)
@@ -267,9 +279,6 @@ def _describe_other_winners(
 
 
 def _draw_ccdf(study: StoredStudy, target: PlotTarget) -> Axes:
-    from sengu.experiments.figures.ccdf import collect_downtime, plot_exceedance
-    from sengu.experiments.figures.labels import summary_names
-
     downtime = collect_downtime(study.result.estimates, study.finished_summaries)
     points = _select_finished(study)
     fatal = [
@@ -287,9 +296,6 @@ def _draw_ccdf(study: StoredStudy, target: PlotTarget) -> Axes:
 
 
 def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
-    from sengu.experiments.estimate.analysis.breakdown import split_metric
-    from sengu.experiments.figures.waterfall import By, plot_waterfall
-
     by = cast("By", read_choice("by", study.choice.by or "cause", ("stage", "cause")))
     metric = _resolve_harm(study, "waterfall")
     try:
@@ -321,8 +327,6 @@ def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
 
 
 def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
-    from sengu.experiments.figures.curve import CurveText, plot_curve
-
     choice = study.choice
     metric_names = _name_curve_metrics(study)
     study = _measure_missing(study, set(metric_names))
@@ -419,8 +423,6 @@ def _find_shared_parameters(summaries: Sequence[DesignSummary]) -> tuple[str, ..
 
 
 def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
-    from sengu.experiments.figures.heat import plot_heat
-
     summaries = study.finished_summaries
     number = _resolve_metric(study, "heat")
     if len({summary.profile for summary in summaries}) > 1:
@@ -446,8 +448,6 @@ def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
 
 
 def _describe_swept_sample(study: StoredStudy) -> str:
-    from sengu.experiments.figures.stored_study import describe_subject
-
     subject = describe_subject(study.result)
     return f"{subject}. {study.sample.size}" if subject else study.sample.size
 
@@ -466,9 +466,6 @@ def _choose_pareto_metric(study: StoredStudy) -> tuple[StoredStudy, Metric]:
 
 
 def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
-    from sengu.experiments.figures.pareto import plot_pareto
-    from sengu.experiments.figures.stored_study import count_hosts
-
     study, metric = _choose_pareto_metric(study)
     hosts = count_hosts(study.document)
     shown = Alternatives(study, _select_finished(study), [DOWNTIME, metric])
@@ -496,9 +493,6 @@ def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
 
 
 def _draw_paired(study: StoredStudy, target: PlotTarget) -> Axes:
-    from sengu.experiments.estimate.analysis.verdict import verdicts
-    from sengu.experiments.figures.paired import plot_paired
-
     metric = _resolve_harm(study, "paired")
     study.require_single_profile()
     runs = study.runs(metric.column)
@@ -518,9 +512,6 @@ def _draw_paired(study: StoredStudy, target: PlotTarget) -> Axes:
 
 
 def _draw_convergence(study: StoredStudy, target: PlotTarget) -> Axes:
-    from sengu.experiments.figures.convergence import convergence_table, plot_convergence
-    from sengu.experiments.results.sample import NEEDED
-
     stopping = study.stopping
     goal = None if stopping is None else stopping.precision
     metric = _resolve_metric(study, "convergence")
@@ -566,8 +557,6 @@ def _estimate_years_needed(study: StoredStudy, metric_name: str) -> dict[tuple[s
 
 
 def _draw_names(study: StoredStudy, target: PlotTarget) -> Axes:
-    from sengu.experiments.figures.dns_names import plot_name_states
-
     if study.choice.incident is not None:
         return plot_names_timeline(study, target)
     return plot_name_states(
@@ -576,17 +565,12 @@ def _draw_names(study: StoredStudy, target: PlotTarget) -> Axes:
 
 
 def _draw_load(study: StoredStudy, target: PlotTarget) -> Axes:
-    from sengu.experiments.figures.load import plot_loads
-
     columns = ["replication", "application", "backend", "requests", "share", "overloaded_s"]
     loads = study.table("loads", columns)
     return plot_loads(loads, target.axes(), seed=study.seed, period=_get_period(study))
 
 
 def _draw_tornado(study: StoredStudy, target: PlotTarget) -> Axes:
-    from sengu.experiments.estimate.analysis.one_at_a_time import effects_to_frame, load_effects
-    from sengu.experiments.figures.tornado import plot_tornado
-
     table = study.result.effects
     try:
         if table is None:

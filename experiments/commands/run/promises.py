@@ -4,7 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from numbers import Real
-from typing import TYPE_CHECKING, Final, NamedTuple, cast
+from typing import Final, NamedTuple, cast
+
+lazy import pandas as pd
+lazy from rich import box
+lazy from rich.table import Table
 
 from sengu.experiments.api.arguments import ArgumentError, ArgumentTypeError
 from sengu.experiments.commands.run.data_frames import SweptValues, add_swept_columns
@@ -15,11 +19,6 @@ from sengu.experiments.estimate.analysis.promise import (
     format_exact_percent,
 )
 from sengu.experiments.results.formatting import format_elapsed
-
-if TYPE_CHECKING:
-    import pandas as pd
-    from rich.table import Table
-
 
 EXIT_UNDECIDED: Final = 3
 """The exit code of an undecided SLO; 2 is reserved for usage errors."""
@@ -84,8 +83,6 @@ class Promises(Renderable, list[Promise]):
         uncertain_rate (the fault whose uncertain rate prevents a verdict, if any). For an annual
         SLO, read years for months.
         """
-        import pandas as pd
-
         rows = [
             {
                 "design": verdict.design,
@@ -99,9 +96,6 @@ class Promises(Renderable, list[Promise]):
         )
 
     def parts(self) -> Iterable[Table | str]:
-        from rich import box
-        from rich.table import Table
-
         first = self[0]  # All verdicts are on the same SLO.
         period = first.per
         slo = format_exact_percent(first.share)

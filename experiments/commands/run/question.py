@@ -9,10 +9,19 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output, Share
 from sengu.experiments.commands.base.question import FileOption, ViewOption, question
+lazy from sengu.experiments.api.arguments import ArgumentError, as_list
+lazy from sengu.experiments.commands.base.designs import load_designs
+lazy from sengu.experiments.commands.base.planning import StudyRequest
+lazy from sengu.experiments.commands.base.profile_choice import choose_profile_name
+lazy from sengu.experiments.commands.base.studies import build_execution, simulate_designs
+lazy from sengu.experiments.commands.compare.contrast import FaultContrast
+lazy from sengu.experiments.commands.compare.single_faults import contrast_faults
+lazy from sengu.experiments.commands.run.answer import Comparison, run_designs
+lazy from sengu.experiments.commands.run.promises import read_slo
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
-    from sengu.experiments.commands.run.answer import Comparison, Results
+    from sengu.experiments.commands.run.answer import Results
 
 
 @question(
@@ -71,11 +80,6 @@ def run(
 
     Raises SpecError for an invalid file, ValueError for another invalid argument, or StudyError.
     """
-    from sengu.experiments.commands.base.planning import StudyRequest
-    from sengu.experiments.commands.base.studies import build_execution
-    from sengu.experiments.commands.run.answer import run_designs
-    from sengu.experiments.commands.run.promises import read_slo
-
     target = read_slo(slo, at_most)
     execution = build_execution(workers, dask, max_time)
     request = StudyRequest(
@@ -139,15 +143,6 @@ def compare(
         designs: two or more designs: YAML files, or names from ``sengu list``.
         profile: one or more profiles; by default the one that matches the designs' sites.
     """
-    from sengu.experiments.api.arguments import ArgumentError, as_list
-    from sengu.experiments.commands.base.designs import load_designs
-    from sengu.experiments.commands.base.planning import StudyRequest
-    from sengu.experiments.commands.base.profile_choice import choose_profile_name
-    from sengu.experiments.commands.base.studies import build_execution, simulate_designs
-    from sengu.experiments.commands.compare.contrast import FaultContrast
-    from sengu.experiments.commands.compare.single_faults import contrast_faults
-    from sengu.experiments.commands.run.answer import Comparison
-
     if len(as_list(designs)) < 2:
         raise ArgumentError("", "a comparison needs two designs; use sengu run for a single one")
 

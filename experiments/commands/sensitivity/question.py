@@ -8,6 +8,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.commands.base.question import question
+lazy from sengu.experiments.commands.base.planning import StudyRequest
+lazy from sengu.experiments.commands.base.studies import build_execution
+lazy from sengu.experiments.commands.sensitivity.answer import analyse_sensitivity
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
@@ -65,10 +68,6 @@ def sensitivity(
         samples: the number of samples for morris and sobol; a power of two for sobol.
         years: see :func:`run` for this and the remaining arguments, and for the errors.
     """
-    from sengu.experiments.commands.base.planning import StudyRequest
-    from sengu.experiments.commands.base.studies import build_execution
-    from sengu.experiments.commands.sensitivity.answer import analyse_sensitivity
-
     request = StudyRequest(years, seed, horizon, settings, fresh_start).choose_method()
     if years is None:
         request = replace(request, years=_YEARS)

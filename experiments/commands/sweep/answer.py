@@ -63,6 +63,7 @@ from sengu.experiments.text.estimates.latent_faults import describe_study_latent
 from sengu.experiments.text.estimates.load_table import render_balances
 from sengu.experiments.text.estimates.missing_operators import describe_missing_operators
 from sengu.models.base.override import parse_override
+lazy from sengu.experiments.commands.run.figures import choose_sweep_figure
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -269,8 +270,6 @@ class Sweep(Results):
         return self.figure()
 
     def _choose_figure(self, options: PlotOptions) -> tuple[str, PlotOptions]:
-        from sengu.experiments.commands.run.figures import choose_sweep_figure
-
         return choose_sweep_figure(self._stored, options)
 
     def _list_compared(self) -> Sequence[Metric]:

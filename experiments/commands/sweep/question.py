@@ -8,6 +8,10 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output, Share
 from sengu.experiments.commands.base.question import FileOption, ViewOption, question
+lazy from sengu.experiments.api.arguments import ArgumentError
+lazy from sengu.experiments.commands.base.planning import StudyRequest
+lazy from sengu.experiments.commands.base.studies import build_execution
+lazy from sengu.experiments.commands.sweep.answer import run_sweep
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
@@ -67,11 +71,6 @@ def sweep(
             split-brain, split-brain-risk or writes-lost, as in ``split-brain-risk:cache``.
         years: see :func:`run` for this and the remaining arguments, and for the errors.
     """
-    from sengu.experiments.api.arguments import ArgumentError
-    from sengu.experiments.commands.base.planning import StudyRequest
-    from sengu.experiments.commands.base.studies import build_execution
-    from sengu.experiments.commands.sweep.answer import run_sweep
-
     if not vary and isinstance(profile, Mapping):
         raise ArgumentError("vary", "there is nothing to vary; without a profile, write vary={...}")
 

@@ -76,6 +76,8 @@ from sengu.experiments.text.estimates.assumed_rates import describe_mistakes, de
 from sengu.experiments.workers.worker_map import worker_map
 from sengu.models.base.local_shell import quote
 from sengu.models.base.spec.quantities import format_value
+lazy from sengu.experiments.commands.tune.figure import plot_choices
+lazy from sengu.experiments.figures.picture import make_target, to_picture
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -388,9 +390,6 @@ class Tuning(Rows):
         The outage is the one that follows the failure of a master's host.
         The arguments are as in :meth:`sengu.Results.figure`.
         """
-        from sengu.experiments.commands.tune.figure import plot_choices
-        from sengu.experiments.figures.picture import make_target, to_picture
-
         advice, *_ = self._summary
         kind = "Current" if self.best is self.choices[CURRENT] else "Best"
         values = f"{kind} values: {describe_values(self.time_outs, self.best)}."

@@ -7,6 +7,13 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output
 from sengu.experiments.commands.base.question import FileOption, question
+lazy from sengu.experiments.commands.base.design_input import DesignInput
+lazy from sengu.experiments.commands.base.profile_choice import (
+    choose_profile,
+    report_guessed_profile,
+)
+lazy from sengu.experiments.commands.tune.answer import tune_timeouts
+lazy from sengu.experiments.spec.catalogue import split_overrides
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
@@ -77,14 +84,6 @@ def tune(
     Raises SpecError for an unreadable file or an invalid design, and ValueError for any other
     invalid argument.
     """
-    from sengu.experiments.commands.base.design_input import DesignInput
-    from sengu.experiments.commands.base.profile_choice import (
-        choose_profile,
-        report_guessed_profile,
-    )
-    from sengu.experiments.commands.tune.answer import tune_timeouts
-    from sengu.experiments.spec.catalogue import split_overrides
-
     for_design, for_profile = split_overrides(settings)
     design_input = DesignInput.of(files, sites, versions, for_design, clients, places=places)
     report_guessed_profile(design_input.design, profile)

@@ -17,6 +17,7 @@ from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.hosts import own_aliases
 from sengu.experiments.config_files.base.options import Options
 from sengu.models.base.spec.sourced import Sourced, as_name
+lazy from sengu.experiments.config_files.base.option_values import format_value, parse_value
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
@@ -122,8 +123,6 @@ def _list_settings(
     defaults: Mapping[str, object],
 ) -> Iterator[Setting]:
     """Yield the setting of each server whose value is known."""
-    from sengu.experiments.config_files.base.option_values import format_value, parse_value
-
     spec = table.spec
     field = key.replace("-", "_")
     names = {name for name, option in table.items() if option.key == key}

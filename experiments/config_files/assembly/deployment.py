@@ -47,6 +47,7 @@ from sengu.experiments.config_files.programs.sentinel.announcements import (
 from sengu.experiments.config_files.programs.sentinel.membership import Membership
 from sengu.experiments.spec.errors import Mark
 from sengu.experiments.spec.gap import Gap
+lazy from sengu.experiments.config_files.assembly.kubernetes.workloads import resolve_pods
 
 _SKIPPED_FILE: Final = re.compile(
     r"(?:.*: not read|left out): (?P<file>\S+)"
@@ -145,8 +146,6 @@ class Deployment:
         """Assign files to containers and pods, and drop those of unrelated servers."""
         configs = self.configs
         if not self.is_design:  # it has no manifests, so its rules need not load their readers
-            from sengu.experiments.config_files.assembly.kubernetes.workloads import resolve_pods
-
             configs = resolve_pods(configs)
 
         configs = drop_redis_includes(configs)

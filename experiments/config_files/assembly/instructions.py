@@ -36,6 +36,7 @@ from sengu.experiments.config_files.base.instructions import (
 from sengu.experiments.config_files.base.places import Place, format_places
 from sengu.experiments.config_files.base.targets import State, Target, identify
 from sengu.models.base.spec.quantities import file_key
+lazy from sengu.experiments.config_files.assembly.programs import PROGRAMS
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
@@ -144,8 +145,6 @@ def _merge(steps: Iterable[Step]) -> tuple[Step, ...]:
 
 def _find_program(block: str) -> ConfiguredProgram | None:
     """Return the reader of a block's configuration files, if it has one."""
-    from sengu.experiments.config_files.assembly.programs import PROGRAMS
-
     return next((program for program in PROGRAMS if program.block == block), None)
 
 

@@ -24,6 +24,7 @@ from functools import cached_property
 from math import inf
 from pathlib import Path
 from typing import Any, Final
+lazy import tomllib
 
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.placeholders import is_placeholder
@@ -50,8 +51,6 @@ class KnownOptions:
 
     @cached_property
     def _table(self) -> dict[str, Any]:
-        import tomllib
-
         table = tomllib.loads(self._path.read_text(encoding="utf-8"))
         table.setdefault("defaults", {})
         for other in map(KnownOptions, table.get("includes", ())):

@@ -15,6 +15,13 @@ from sengu.experiments.config_files.base.directives import Directive
 from sengu.models.base.spec.quantities import file_key
 from sengu.models.base.spec.sourced import Sourced
 from sengu.sim.clock import parse_duration, to_seconds
+lazy from sengu.experiments.config_files.base.option_values import (
+    accepts,
+    is_scalar,
+    make_converter,
+    parse_value,
+)
+lazy from sengu.models.base.spec.shapes import unit_of
 
 if TYPE_CHECKING:
     from sengu.models.base.spec.base import StrictModel
@@ -88,8 +95,6 @@ class Options(Mapping[str, Option]):
 
     def default_spec(self, version: Sourced | None) -> Any:
         """Return a spec without its required fields, whose properties give a version's defaults."""
-        from sengu.experiments.config_files.base.option_values import accepts, parse_value
-
         fields: dict[str, Any] = {}
         if version and accepts(self.spec, "version", version.value):
             fields["version"] = parse_value(self.spec, "version", version.value)
@@ -97,9 +102,6 @@ class Options(Mapping[str, Option]):
 
     @cached_property
     def _table(self) -> dict[str, Option]:
-        from sengu.experiments.config_files.base.option_values import is_scalar, make_converter
-        from sengu.models.base.spec.shapes import unit_of
-
         spec = self.spec
         table = {}
         for name, field in spec.model_fields.items():

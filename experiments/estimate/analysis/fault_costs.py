@@ -6,6 +6,8 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+lazy import pandas as pd
+
 from sengu.experiments.results.aftermath import IS_LATE, iter_attributed_points
 from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, HARM, Metric
 from sengu.experiments.results.statistics.interval import Interval
@@ -44,8 +46,6 @@ def measure_fault_costs(
     directory: Path, summaries: Sequence[DesignSummary]
 ) -> dict[Point, list[FaultCost]]:
     """Return the cost of each fault that began an incident in whole years, without intervals."""
-    import pandas as pd
-
     columns = ("cause", "target", CLASS_DOWN.column, *(metric.column for metric in HARM))
     by_point = {summary.point: summary for summary in summaries}
 

@@ -14,16 +14,17 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final, Literal
+from importlib import import_module
+from typing import Any, Final, Literal
 
 import numpy as np
+lazy import pandas as pd
+lazy from SALib.analyze.morris import analyze as analyse_morris
+lazy from SALib.analyze.sobol import analyze as analyse_sobol
+lazy from SALib.sample import morris, sobol
 
 from sengu.experiments.estimate.analysis.ranges import Range
 from sengu.experiments.estimate.annual.harm import Floats
-
-if TYPE_CHECKING:
-    import pandas as pd
-
 
 Method = Literal["morris", "sobol"]
 
@@ -70,12 +71,8 @@ def sample(method: Method, ranges: Sequence[Range], blocks: int, seed: int) -> F
     _require_salib()
     problem = _salib_problem(ranges)
     if method == "morris":
-        from SALib.sample import morris
-
         points = morris.sample(problem, blocks, num_levels=LEVELS, seed=seed)
     else:
-        from SALib.sample import sobol
-
         points = sobol.sample(problem, blocks, calc_second_order=False, seed=seed)
     return np.asarray(points, dtype=np.float64)
 
@@ -129,19 +126,13 @@ def analyse(
 def _compute_indices(
     method: Method, ranges: Sequence[Range], points: Floats, values: Floats, seed: int
 ) -> pd.DataFrame:
-    import pandas as pd
-
     problem = _salib_problem(ranges)
     if method == "morris":
-        from SALib.analyze import morris
-
-        indices = morris.analyze(problem, points, values, num_levels=LEVELS, seed=seed)
+        indices = analyse_morris(problem, points, values, num_levels=LEVELS, seed=seed)
         columns = ["mu_star", "mu_star_conf", "sigma"]
     else:
-        from SALib.analyze import sobol
-
         # SALib treats 0 as no seed, which would make the bootstrap irreproducible.
-        indices = sobol.analyze(problem, values, calc_second_order=False, seed=seed or _FOR_SEED_0)
+        indices = analyse_sobol(problem, values, calc_second_order=False, seed=seed or _FOR_SEED_0)
         columns = ["S1", "S1_conf", "ST", "ST_conf"]
 
     table: dict[str, Any] = {
@@ -161,6 +152,6 @@ def _salib_problem(ranges: Sequence[Range]) -> dict[str, Any]:
 
 def _require_salib() -> None:
     try:
-        import SALib  # noqa: F401
+        import_module("SALib")
     except ImportError:
         raise NotInstalled("SALib is not installed; run pip install 'sengu[sensitivity]'") from None

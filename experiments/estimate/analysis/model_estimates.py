@@ -6,9 +6,10 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property, partial
 from operator import itemgetter
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import numpy as np
+lazy import pandas as pd
 
 from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
 from sengu.experiments.estimate.analysis.annual_slo import estimate_slo
@@ -39,10 +40,6 @@ from sengu.experiments.results.statistics.differences import change_confidence
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary, Point
 from sengu.sim.clock import YEAR_S
-
-if TYPE_CHECKING:
-    import pandas as pd
-
 
 _QUANTILES: Final = 1000
 """The number of evenly spaced quantiles that stand for the drawn years in a plot."""
@@ -166,8 +163,6 @@ class ModelEstimates(AnnualEstimates):
         return {point: list_fault_costs(year) for point, year in self.totals.items()}
 
     def tabulate_exceedance(self, metric: Metric, more_than: float, period: str) -> pd.DataFrame:
-        import pandas as pd
-
         per_year = round(YEAR_S / PERIODS[period])
         select_harm = itemgetter((slice(None), MEASURED.index(metric.harm)))  # harms[:, index]
 

@@ -10,6 +10,8 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+lazy import pandas as pd
+
 from sengu.experiments.errors import StudyRefused
 from sengu.experiments.estimate.analysis.ranges import Range
 from sengu.experiments.results.atomic_write import atomic_write
@@ -28,8 +30,6 @@ from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.results.statistics.interval import Interval
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from sengu.experiments.estimate.result import StudyResult
 
 BASELINE: Final = "as it is"
@@ -146,8 +146,6 @@ def effects_to_frame(results: Sequence[Effect]) -> pd.DataFrame:
     means), and low_less_base and high_less_base (differences from the baseline). Each estimate has
     its 95 % CI in two more columns, such as at_low_low and at_low_high.
     """
-    import pandas as pd
-
     rows = []
     for effect in results:
         row: dict[str, object] = {
@@ -190,8 +188,6 @@ def load_effects(result: StudyResult) -> list[Effect]:
     Only the varied ranges are read from the table. The estimates are recomputed from the runs by
     this version.
     """
-    import pandas as pd
-
     directory = result.directory
     if directory is None:
         raise ResultsError("this is not a sensitivity study with the one-at-a-time method")

@@ -11,14 +11,13 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
+lazy import pandas as pd
 
 from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.results.statistics.shares import share_of_periods
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from sengu.experiments.estimate.annual.harm import Floats
     from sengu.experiments.results.summary import Point
 
@@ -64,8 +63,6 @@ def split_by_period(runs: pd.DataFrame, incidents: pd.DataFrame, period: str) ->
 
     Columns: design, profile, replication, the period (its number in the run, from 1) and `HARMS`.
     """
-    import pandas as pd
-
     finished = runs[runs["status"] == "ok"]
     tables = []
     for (design, profile), point_runs in finished.groupby(["design", "profile"], sort=False):
@@ -159,8 +156,6 @@ def exceedance_probabilities(
     Columns: design, profile, chance, low and high (its 95 % CI), seen (periods over the limit) and
     periods (all of them).
     """
-    import pandas as pd
-
     rows = []
     for (design, profile), bad in count_bad_periods(periods, column, more_than, period):
         share = share_of_periods(bad.counts, bad.periods_per_run, period=period)

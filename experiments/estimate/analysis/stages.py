@@ -9,6 +9,9 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
+lazy import pyarrow
+lazy from pyarrow import compute
+
 from sengu.experiments.results.parquet import iter_batches
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.results.statistics.means import mean
@@ -50,9 +53,6 @@ def sum_stages(
     directory: Path, stages: Sequence[str], *, by: Sequence[str]
 ) -> dict[tuple[object, ...], float]:
     """Return the seconds of downtime in some stages, grouped by the columns ``by``."""
-    import pyarrow
-    from pyarrow import compute
-
     totals_s = defaultdict[tuple[object, ...], float](float)
     # Older studies have no stages table.
     with suppress(ResultsError):

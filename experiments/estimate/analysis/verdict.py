@@ -9,6 +9,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+lazy from scipy.special import bdtr
+
 from sengu.experiments.results.metrics import DOWNTIME, Metric
 from sengu.experiments.results.statistics.interval import Interval
 
@@ -37,8 +39,6 @@ class SignTestCounts(NamedTuple):
 
         Returns False if neither design is better in most years: rare years then decide the mean.
         """
-        from scipy.special import bdtr
-
         if 2 * max(self.less, self.more) <= self.years:
             return False
 

@@ -4,6 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
 
+lazy from matplotlib.lines import Line2D
+lazy from matplotlib.patches import FancyArrowPatch, FancyBboxPatch
+lazy from matplotlib.path import Path
+
 from sengu.experiments.figures.drawings import layout
 from sengu.experiments.figures.drawings.drawing import (
     Arrow,
@@ -47,8 +51,6 @@ class _Canvas(NamedTuple):
     zoom: float
 
     def add_box(self, box: Box, fill: str, **style: Any) -> None:
-        from matplotlib.patches import FancyBboxPatch
-
         style.setdefault("boxstyle", "round,pad=0,rounding_size=4")
         style.setdefault("edgecolor", "none")
         corner = (box.x, box.y)
@@ -67,8 +69,6 @@ class _Canvas(NamedTuple):
 
 def plot_drawing(drawing: Drawing, ax: Axes, *, title: str, subtitle: str = "") -> Axes:
     """Draw the sites, hosts, programs and arrows of a design before any fault; return ``ax``."""
-    from matplotlib.lines import Line2D
-
     scene = build_initial_scene(drawing)
     arrows = list(build_arrows(drawing, scene))
     handles = [
@@ -119,9 +119,6 @@ def _draw_sites(canvas: _Canvas, drawing: Drawing) -> None:
 
 
 def _draw_arrow(canvas: _Canvas, arrow: Arrow) -> None:
-    from matplotlib.patches import FancyArrowPatch
-    from matplotlib.path import Path
-
     colour, width, dashes = _STROKES[arrow.kind]
     path = Path(arrow.curve, [Path.MOVETO, Path.CURVE4, Path.CURVE4, Path.CURVE4])
     patch = FancyArrowPatch(path=path, arrowstyle="-|>", mutation_scale=14 * canvas.zoom,

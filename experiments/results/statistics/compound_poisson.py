@@ -39,6 +39,7 @@ from typing import Final, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
+lazy from scipy.special import gammaincinv, ndtr, ndtri
 
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.statistics.interval import (
@@ -100,8 +101,6 @@ def unseen_factor(count: Floats) -> Floats:
     falls below q with probability `P_LONGEST_IS_LOWER`: 69 for one outage, 3.7 for 30, 2.1 for
     2,000.
     """
-    from scipy.special import ndtr, ndtri
-
     p_longer = -np.expm1(math.log(P_LONGEST_IS_LOWER) / count)
     z = -ndtri(p_longer)
     s = HEAVIEST_LOG_SD
@@ -125,8 +124,6 @@ def compound_bounds(
 
 
 def _gamma_quantile(centre: Floats, variance: Floats, p: float) -> Floats:
-    from scipy.special import gammaincinv
-
     quantile: Floats = variance / centre * gammaincinv(centre**2 / variance, p)
     return quantile
 

@@ -41,6 +41,7 @@ from typing import Final
 
 import numpy as np
 from numpy.typing import NDArray
+lazy from scipy.special import gammaincinv, ndtri
 
 from sengu.experiments.results.statistics.clustering import widen_for_clustering
 from sengu.experiments.results.statistics.compound_poisson import unseen_factor
@@ -199,8 +200,6 @@ def difference_of_means(
 
 def change_confidence(interval: Interval, confidence: float) -> Interval:
     """Convert a 95 % interval to another level, as for a normal distribution."""
-    from scipy.special import ndtri
-
     if confidence == 0.95:
         return replace(interval, confidence=confidence)
 
@@ -213,8 +212,6 @@ def change_confidence(interval: Interval, confidence: float) -> Interval:
 
 def _upper_bound(sample: Floats, seen: int, confidence: float) -> float:
     """Return the upper bound on the mean of a sample in which ``seen`` years differ."""
-    from scipy.special import gammaincinv, ndtri
-
     # Normalise by the largest difference, so that cubes cannot overflow.
     unit = float(np.abs(sample).max())
     scaled = sample / unit

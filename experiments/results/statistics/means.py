@@ -29,6 +29,7 @@ from collections.abc import Sequence
 
 import numpy as np
 from numpy.typing import NDArray
+lazy from scipy.special import stdtrit
 
 from sengu.experiments.results.statistics.interval import (
     KNOWN_LONGEST,
@@ -145,8 +146,6 @@ def _hall_bounds(
     sample: NDArray[np.float64], confidence: float
 ) -> tuple[float | None, float | None, str]:
     """Return (low, high, method); the bounds are None if the sample has no variance."""
-    from scipy.special import stdtrit
-
     n = sample.size
     if n < 2:
         return None, None, "no interval: a single observation"

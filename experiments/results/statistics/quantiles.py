@@ -12,6 +12,7 @@ from collections.abc import Sequence
 
 import numpy as np
 from numpy.typing import NDArray
+lazy from scipy.special import bdtr, bdtrik
 
 from sengu.experiments.results.statistics.interval import Interval, require_confidence
 
@@ -26,8 +27,6 @@ def quantile_ranks(n: int, p: float, confidence: float = 0.95) -> tuple[int, int
 
 def _binomial_quantile(share: float, n: int, p: float) -> int:
     """Return the smallest k with P(X <= k) >= `share`, for a binomial(n, p) count X."""
-    from scipy.special import bdtr, bdtrik
-
     number = math.ceil(bdtrik(share, n, p))
     # The inverse is continuous, so rounding up can overshoot by one.
     if number > 0 and bdtr(number - 1, n, p) >= share:

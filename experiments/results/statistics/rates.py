@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 import numpy as np
+lazy from scipy.special import betaincinv, chdtrc, gammaincinv
 
 from sengu.experiments.results.statistics.interval import Interval, require_confidence
 from sengu.experiments.results.statistics.means import mean
@@ -32,8 +33,6 @@ def poisson_rate(count: int, exposure: float, confidence: float = 0.95) -> Inter
     Raises:
         ValueError: for a negative count or an exposure that is not above 0.
     """
-    from scipy.special import gammaincinv
-
     require_confidence(confidence)
     if count < 0:
         raise ValueError(f"a count cannot be negative: {count}")
@@ -60,8 +59,6 @@ def proportion(successes: int, n: int, confidence: float = 0.95) -> Interval:
     Raises:
         ValueError: unless 0 <= successes <= n and n >= 1.
     """
-    from scipy.special import betaincinv
-
     require_confidence(confidence)
     if n < 1 or not 0 <= successes <= n:
         raise ValueError(f"cannot have {successes} successes in {n} trials")
@@ -99,8 +96,6 @@ def count_rate(
     Raises:
         ValueError: for empty input, or shapes that differ.
     """
-    from scipy.special import chdtrc
-
     observed = np.asarray(counts, dtype=np.int64)
     lengths = np.asarray(years, dtype=np.float64)
     if observed.size == 0 or observed.shape != lengths.shape:

@@ -19,6 +19,7 @@ from typing import Final
 
 import numpy as np
 from numpy.typing import NDArray
+lazy from scipy.special import betaincinv
 
 from sengu.experiments.results.statistics.interval import Interval, require_confidence
 
@@ -94,8 +95,6 @@ def _effective_sample(counts: Counts, periods_per_run: int) -> tuple[float, floa
 
 def _bounds(share: float, numbers: Floats, confidence: float) -> tuple[Floats, Floats]:
     """Return Clopper-Pearson bounds on ``share`` for each sample size in ``numbers``."""
-    from scipy.special import betaincinv
-
     tail = (1.0 - confidence) / 2
     successes = share * numbers
     failures = (1 - share) * numbers

@@ -34,6 +34,7 @@ from typing import Final, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
+lazy from scipy.special import betaincinv, gammaincinv, ndtri
 
 from sengu.experiments.results.statistics.interval import UNKNOWN_RATES, Interval
 from sengu.sim.clock import YEAR_S
@@ -194,8 +195,6 @@ def _set_quantile_bounds(interval: Interval, lows: Floats, highs: Floats) -> Int
 
 def _rate_ratio_quantiles(distribution: Distribution, shares: Floats) -> Floats:
     """Return quantiles of the ratio of the true rate to the distribution's nominal rate."""
-    from scipy.special import gammaincinv
-
     if isinstance(distribution, Counted):
         rates = gammaincinv(distribution.events + 0.5, shares) / (distribution.years * YEAR_S)
     elif isinstance(distribution, Ranged):
@@ -209,8 +208,6 @@ def _rate_ratio_quantiles(distribution: Distribution, shares: Floats) -> Floats:
 
 def _normal_quantiles(shares: Floats, confidence: float = 0.95) -> Floats:
     """Return normal quantiles, scaled so that [-1, 1] has probability ``confidence``."""
-    from scipy.special import ndtri
-
     return np.asarray(ndtri(shares) / ndtri((1 + confidence) / 2), dtype=np.float64)
 
 
@@ -269,8 +266,6 @@ def _sample_error(difference: Interval) -> Floats:
 
 def _sample_missed_harm(uncertainty: RateUncertainty) -> Floats:
     """Sample the extra impact of undersampled causes by drawing how often their faults do harm."""
-    from scipy.special import betaincinv
-
     missed = np.zeros(DRAWS)
     for rare in uncertainty.unmet:
         uniforms = _stratified_uniforms(f"strikes of {rare.cause}")

@@ -7,7 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+
+lazy import pandas as pd
 
 from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE, SPLIT_BRAIN_LANE
@@ -22,9 +23,6 @@ from sengu.experiments.simulation.timeline.selection import (
 from sengu.experiments.simulation.trials.still_failing import describe_failures
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
 from sengu.sim.clock import NS_PER_S, to_seconds
-
-if TYPE_CHECKING:
-    import pandas as pd
 
 
 @dataclass(frozen=True)
@@ -111,8 +109,6 @@ def build_timeline(
     more_marks: Sequence[MarkedEvent] = (),
 ) -> Timeline:
     """Build the timeline between two simulated times from a closed collector."""
-    import pandas as pd
-
     world = collector.world
     records = [record for record in world.trace.records if start_ns <= record.time_ns <= end_ns]
     all_rows = clip_rows(collector, start_ns, end_ns)

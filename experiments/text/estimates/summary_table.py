@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING
+
+lazy from rich import box
+lazy from rich.table import Table
 
 from sengu.experiments.display.number_table import ROUGH_NOTE, number_cell
 from sengu.experiments.results.estimate_text import write_estimate
@@ -21,9 +23,6 @@ from sengu.experiments.results.wording import (
     is_probability,
     strip_time_unit,
 )
-
-if TYPE_CHECKING:
-    from rich.table import Table
 
 SIDE_BY_SIDE = 3
 """The maximum number of designs that fit side by side in 100 columns."""
@@ -49,9 +48,6 @@ def render_summary(summaries: Sequence[DesignSummary]) -> Table:
     Up to `SIDE_BY_SIDE` designs get a column each; more are shown as consecutive blocks. The
     caption explains the intervals and any rough estimates.
     """
-    from rich import box
-    from rich.table import Table
-
     caption = _caption(summaries)
     # Keep the table wide enough for its caption.
     min_width = max(map(len, caption.splitlines()))

@@ -27,6 +27,7 @@ from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.margins import NOTABLE_S, NOTABLE_WRITES, judge_trials
 from sengu.experiments.text.outcomes.outcome_cell import Cell
+lazy from sengu.experiments.display.compact_table import Section
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -149,8 +150,6 @@ def format_cases(
     heading: str, cases: Sequence[FaultCase], design: DesignSpec
 ) -> Iterator[Table | str]:
     """Yield the table of some rows. Faults of hosts that no file mentions have their own part."""
-    from sengu.experiments.display.compact_table import Section
-
     stated: list[FaultCase] = []
     assumed: list[FaultCase] = []
     for case in cases:
@@ -195,8 +194,6 @@ def format_changed(
     groups: Mapping[str, Sequence[Change]], *, before: DesignSpec, now: DesignSpec
 ) -> Table:
     """Return the table of the rows that a change affects, with a part for each title."""
-    from sengu.experiments.display.compact_table import Section
-
     rows: list[list[str]] = []
     for title, changes in groups.items():
         if changes:

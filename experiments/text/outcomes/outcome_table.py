@@ -36,6 +36,7 @@ from sengu.experiments.text.outcomes.outcome_rows import (
     rank_rows,
 )
 from sengu.sim.clock import to_seconds
+lazy from sengu.experiments.display.compact_table import Section
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -106,8 +107,6 @@ class OutcomeTable(NamedTuple):
 
     def format(self, annual: Sequence[Sequence[str]] = ()) -> Table:
         """Return the table for a terminal, below any ``annual`` rows."""
-        from sengu.experiments.display.compact_table import Section
-
         lines = [[line.label, *line.texts] for line in self.lines]
         names = self.names if len(self.names) > 1 else ("",)
         if not annual:

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Final, TypeGuard, cast
 
 from sengu.models.base.overwrite_guard import protect_input
 from sengu.sim.clock import NS_PER_S, parse_duration
+lazy from sengu.sim.distributions import distribution_from_mapping
 
 if TYPE_CHECKING:
     from pydantic import ValidationInfo
@@ -141,8 +142,6 @@ def read_probability(value: object) -> float:
 
 def read_distribution(value: object, info: ValidationInfo) -> Distribution:
     """Parse a distribution. Trace files are relative to `folder` in the validation context."""
-    from sengu.sim.distributions import distribution_from_mapping
-
     if hasattr(value, "sample_ns"):
         return cast("Distribution", value)
     if isinstance(value, Mapping) or (isinstance(value, str) and len(value) <= 60):

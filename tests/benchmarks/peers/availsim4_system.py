@@ -9,6 +9,10 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
 
+lazy import openpyxl
+lazy import pandas as pd
+lazy from availsim4core.main import start
+
 from tests.benchmarks.peers.question import MTBF_H, MTTR_H, NEEDED, NODES, YEAR_H, Estimate
 
 _ARCHITECTURE: Final = (
@@ -35,8 +39,6 @@ _EMPTY: Final = {
 
 def ask(replications: int, seed: int) -> Estimate:
     """Simulate ``replications`` years. AvailSim4 reports no standard error, so that is NaN."""
-    from availsim4core.main import start
-
     with TemporaryDirectory(prefix="availsim4-") as temporary:
         directory = Path(temporary)
         _write(directory / "system.xlsx", _make_system_sheets())
@@ -86,8 +88,6 @@ def _make_simulation_sheet(replications: int, seed: int) -> dict[str, list[Seque
 
 
 def _write(path: Path, sheets: dict[str, list[Sequence[object]]]) -> None:
-    import openpyxl
-
     book = openpyxl.Workbook()
     book.remove(book.active)
     for name, rows in sheets.items():
@@ -98,8 +98,6 @@ def _write(path: Path, sheets: dict[str, list[Sequence[object]]]) -> None:
 
 
 def _read(directory: Path) -> Estimate:
-    import pandas as pd
-
     (file,) = (
         path for path in directory.glob("*.xlsx") if path.stem not in ("system", "simulation")
     )

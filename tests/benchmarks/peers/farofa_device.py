@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import numpy as np
+lazy import farofa
 
 from tests.benchmarks.peers.question import MTBF_H, MTTR_H, NODES, YEAR_H, Estimate, estimate_from
 
 
 def ask(replications: int, seed: int) -> Estimate:
     """Simulate ``replications`` years of three devices; return one device's unavailability."""
-    import farofa
-
     shares = []
     for number in range(NODES):
         device = farofa.SimpleDevice()

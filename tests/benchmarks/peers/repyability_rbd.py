@@ -7,6 +7,8 @@ simulation that its other results rely on.
 from __future__ import annotations
 
 import numpy as np
+lazy import surpyval
+lazy from repyability.rbd.repairable_rbd import RepairableRBD
 
 from tests.benchmarks.peers.question import (
     MTBF_H,
@@ -21,9 +23,6 @@ from tests.benchmarks.peers.question import (
 
 def ask(replications: int, seed: int) -> Estimate:
     """Simulate ``replications`` years."""
-    import surpyval
-    from repyability.rbd.repairable_rbd import RepairableRBD
-
     exponential = surpyval.Exponential.from_params
     names = [f"node-{number}" for number in range(NODES)]
     edges = [("in", name) for name in names] + [(name, "out") for name in names]

@@ -6,6 +6,8 @@ from collections.abc import Iterator
 from typing import Any
 
 import numpy as np
+lazy from simulsi import Simulation
+lazy from simulsi.randomness import Exponential
 
 from tests.benchmarks.peers.question import (
     MTBF_H,
@@ -25,9 +27,6 @@ def ask(replications: int, seed: int) -> Estimate:
 
 
 def _simulate_downtime_h(seed: int) -> float:
-    from simulsi import Simulation
-    from simulsi.randomness import Exponential
-
     sim = Simulation(seed=seed)
     life, fix = Exponential(mean=MTBF_H), Exponential(mean=MTTR_H)
     system = {"up": float(NODES), "since_h": 0.0, "down_h": 0.0}

@@ -5,6 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+lazy import stormpy
+
 from tests.benchmarks.peers.question import MTBF_H, MTTR_H, NODES
 
 _CHAIN = f"""ctmc
@@ -19,8 +21,6 @@ label "failed" = down >= 2;
 
 def exact() -> float:
     """Return the stationary unavailability."""
-    import stormpy
-
     with TemporaryDirectory(prefix="storm-") as directory:
         path = Path(directory) / "nodes.sm"
         path.write_text(_CHAIN)

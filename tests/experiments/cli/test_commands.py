@@ -17,6 +17,7 @@ from sengu.experiments.spec.resolved import resolved_yaml
 from sengu.experiments.spec.shipped import shipped
 from sengu.models.assembly.design.design import DesignSpec
 from tests.support.parameters import one_in
+lazy from sengu.experiments.simulation.recording import simulation
 
 PROFILE = ["--profile", "cloud-2015"]
 SHORT = [*PROFILE, "--years", "3", "--horizon", "20d", "--workers", "1"]
@@ -221,8 +222,6 @@ def test_a_failed_run_is_a_row(
     """If this fails, one failed run of ten thousand would end the study, or be counted as a good
     year.
     """
-    from sengu.experiments.simulation.recording import simulation
-
     original = simulation.simulate
 
     def raise_in_run(

@@ -12,6 +12,9 @@ import pytest
 from matplotlib.colors import to_rgb
 from matplotlib.figure import Figure
 from matplotlib.image import imread
+lazy import matplotlib
+lazy import matplotlib.pyplot as plt
+lazy from matplotlib import font_manager
 
 from sengu.experiments.figures import fonts, palette
 from sengu.experiments.figures.picture import make_target, new_figure, save, to_picture
@@ -98,8 +101,6 @@ def test_a_font_installed_after_matplotlib_cached_its_list_is_found(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """If this fails, users still see boxes after installing the suggested font."""
-    from matplotlib import font_manager
-
     # matplotlib ships STIX, which has this letter; DejaVu Sans does not.
     letter, known = "\N{MATHEMATICAL BOLD CAPITAL A}", font_manager.fontManager.ttflist
     installed = [font.fname for font in known if font.name == "STIXGeneral"]
@@ -111,8 +112,6 @@ def test_a_font_installed_after_matplotlib_cached_its_list_is_found(
 
 def test_other_suffixes_are_refused_and_the_style_does_not_leak(tmp_path: Path) -> None:
     """If this fails, a typo selects an unwanted format, or the caller's figures are restyled."""
-    import matplotlib
-
     with pytest.raises(ValueError, match=r"\.png, \.svg or \.pdf"):
         save(Figure(), tmp_path / "figure.jpeg")
     before = matplotlib.rcParams["font.size"]
@@ -155,8 +154,6 @@ def test_equal_figures_produce_identical_files(tmp_path: Path, suffix: str) -> N
 
 def test_a_figure_fits_into_the_callers_subplots() -> None:
     """If this fails, the title runs into the next subplot, or old content remains."""
-    import matplotlib.pyplot as plt
-
     figure, (left, right) = plt.subplots(1, 2, figsize=(12, 4))
     try:
         left.plot([1, 2], [3, 4])

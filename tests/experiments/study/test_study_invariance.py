@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+lazy from ruamel.yaml import YAML
 
 from sengu.experiments.results.parquet import read_tables
 from sengu.experiments.results.tables import Tables
@@ -21,6 +22,7 @@ from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_NS
 from tests.support.parameters import one_in
+lazy from sengu.experiments.spec.resolved import resolved_yaml
 
 RUNS = 3
 DAY_NS = 24 * (YEAR_NS // 8766)
@@ -72,10 +74,6 @@ def study(design: str, *, hosts: dict[str, Any] | None = None, shuffled: bool = 
 
 
 def as_file(spec: DesignSpec) -> Any:
-    from ruamel.yaml import YAML
-
-    from sengu.experiments.spec.resolved import resolved_yaml
-
     return YAML(typ="safe").load(resolved_yaml(spec))
 
 

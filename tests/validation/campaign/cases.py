@@ -15,6 +15,8 @@ from ruamel.yaml import YAML
 import sengu
 from sengu.sim.streams import Stream, Streams
 from tests.support.generated_designs import Block, to_yaml
+lazy from sengu.experiments.estimate.annual.batches import forget_outcomes
+lazy from sengu.experiments.estimate.annual.incidents import release_worlds
 
 PROFILES: Final = (
     *("evidence-2026", "own-rooms", "two-regions", "cloud-2026"),
@@ -100,9 +102,6 @@ def run_afresh(
 def forget_incidents() -> None:
     """Drop the outcomes and worlds that the annual model keeps; release 0.7.0 keeps none."""
     with suppress(ImportError):
-        from sengu.experiments.estimate.annual.batches import forget_outcomes
-        from sengu.experiments.estimate.annual.incidents import release_worlds
-
         forget_outcomes()
         release_worlds()
 

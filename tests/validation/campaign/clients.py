@@ -8,9 +8,21 @@ from unittest.mock import patch
 import numpy as np
 
 from tests.validation.campaign.cases import Case, Disagreement, Figures
+lazy import sengu
+lazy from sengu.experiments.estimate.annual.harm import harm_names
+lazy from sengu.experiments.estimate.annual.incidents import (
+    History,
+    Incident,
+    read_outline,
+    release_worlds,
+    simulate,
+)
+lazy from sengu.experiments.estimate.annual.sampling import Injection
+lazy from sengu.experiments.estimate.annual.setup import Setup
+lazy from sengu.experiments.estimate.annual.sources import list_sources
 
 if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.incidents import Incident, Outcome
+    from sengu.experiments.estimate.annual.incidents import Outcome
 
 _INCIDENTS: Final = 8
 _FAULTS: Final = {
@@ -25,13 +37,6 @@ def check_clients(case: Case) -> Figures:
 
     The imports are local, so that the other rows also run on releases without these modules.
     """
-    import sengu
-    from sengu.experiments.estimate.annual.harm import harm_names
-    from sengu.experiments.estimate.annual.incidents import History, Incident, read_outline
-    from sengu.experiments.estimate.annual.sampling import Injection
-    from sengu.experiments.estimate.annual.setup import Setup
-    from sengu.experiments.estimate.annual.sources import list_sources
-
     design = case.load().spec
     people = {"acknowledge": "1min", "restart": "1min", "manual-failover": "3min"}
     profile = sengu.profile({"faults": _FAULTS, "people": people}).spec
@@ -59,8 +64,6 @@ def check_clients(case: Case) -> Figures:
 @patch("sengu.models.application.pool.MAX_FUTILE_TIMEOUTS", 10**9)
 def simulate_both_ways(incidents: list[Incident]) -> tuple[list[Outcome], list[Outcome]]:
     """Return the outcomes with the shortcuts, and those with every retry and route."""
-    from sengu.experiments.estimate.annual.incidents import release_worlds, simulate
-
     release_worlds()
     with patch("sengu.experiments.estimate.annual.incidents.enable_shortcuts", lambda run: None):
         slow = [simulate(incident) for incident in incidents]

@@ -2,14 +2,22 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from tests.validation.campaign.cases import Case, Disagreement, Figures
 from tests.validation.campaign.sampling import CONFIRMING_TRIALS, describe_difference
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.incidents import Incident
-    from sengu.experiments.estimate.annual.setup import Setup
+lazy from sengu.experiments.estimate.annual.harm import harm_names
+lazy from sengu.experiments.estimate.annual.incidents import (
+    History,
+    Incident,
+    NotIntegrable,
+    read_outline,
+    simulate,
+)
+lazy from sengu.experiments.estimate.annual.sampling import select_probe
+lazy from sengu.experiments.estimate.annual.setup import Setup
+lazy from sengu.experiments.estimate.annual.sources import list_sources
+lazy from sengu.experiments.spec.parts import DesignParts
 
 _CAUSES: Final = 5
 
@@ -20,12 +28,6 @@ def check_parts(case: Case) -> Figures:
     An incident whose side effects show a coupling is not compared, since the model then merges the
     parts. The imports are local, so that the other rows also run on releases without these modules.
     """
-    from sengu.experiments.estimate.annual.incidents import History, Incident, simulate
-    from sengu.experiments.estimate.annual.sampling import select_probe
-    from sengu.experiments.estimate.annual.setup import Setup
-    from sengu.experiments.estimate.annual.sources import list_sources
-    from sengu.experiments.spec.parts import DesignParts
-
     design, profile = case.load().spec, case.profile().spec
     whole, parts = Setup(design, profile, case.seed), DesignParts(design)
     sources, trials, coupled = list_sources(design, profile), 0, 0
@@ -73,9 +75,6 @@ def _find_difference(in_whole: Incident, smaller: Setup, trials: int) -> str:
 
 def _observe(incident: Incident) -> dict[str, float]:
     """Return the harms of an incident by name; the state that it leaves counts in per cent."""
-    from sengu.experiments.estimate.annual.harm import harm_names
-    from sengu.experiments.estimate.annual.incidents import NotIntegrable, read_outline, simulate
-
     try:
         outcome = simulate(incident)
     except NotIntegrable as error:

@@ -20,6 +20,9 @@ from sengu.experiments.results.formatting import short_number
 from sengu.experiments.spec.completion import leaves
 from sengu.models.base import local_shell
 from sengu.models.base.stores.cause import Cause
+lazy from sengu.experiments.api.designs import get_display_title
+lazy from sengu.experiments.figures.picture import NotDrawable, make_target
+lazy from sengu.experiments.figures.timeline import draw_trial
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -116,10 +119,6 @@ class FaultChains(Rows):
 
         The arguments are the same as for :meth:`sengu.Results.figure`.
         """
-        from sengu.experiments.api.designs import get_display_title
-        from sengu.experiments.figures.picture import NotDrawable, make_target
-        from sengu.experiments.figures.timeline import draw_trial
-
         if not self._findings:
             raise NotDrawable("no chain was found, so there is nothing to draw")
 

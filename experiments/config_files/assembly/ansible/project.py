@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.config_files.assembly.ansible.hosts import (
     AnsibleInventory,
@@ -37,9 +37,8 @@ from sengu.experiments.config_files.programs.mysql.topology import TOPOLOGY_FILE
 from sengu.experiments.spec.contents import is_stream
 from sengu.experiments.spec.errors import Mark, SpecError
 from sengu.experiments.spec.gap import Gap
-
-if TYPE_CHECKING:
-    from sengu.experiments.config_files.assembly.ansible.plays import PlaybookRun
+lazy from sengu.experiments.config_files.assembly.ansible.plays import PlaybookRun
+lazy from sengu.experiments.config_files.assembly.ansible.task_gaps import find_unknown_settings
 
 _INVENTORY: Final = re.compile(
     r"(?:^|/)(?:[\w.-]*(?:inventory|hosts)[\w.-]*|inventor(?:y|ies)/[\w.-]+|production|staging)$"
@@ -89,9 +88,6 @@ def read_project(files: Sequence[str], parse: Parser) -> Project:
 
     skipped: dict[str, str] = {}
     for inventory, plays in _iter_candidates(sources, inventories, playbooks):
-        # Jinja is slow to import.
-        from sengu.experiments.config_files.assembly.ansible.plays import PlaybookRun
-
         run = PlaybookRun(inventory, sources, plays)
         if run.renderer.oversized_template:
             _refuse_template(run.renderer.oversized_template, sources)
@@ -129,8 +125,6 @@ def _refuse_template(template: str, sources: Sources) -> None:
 
 
 def _report_gaps(run: PlaybookRun, inventories: list[AnsibleInventory]) -> None:
-    from sengu.experiments.config_files.assembly.ansible.task_gaps import find_unknown_settings
-
     sources = run.sources
     gaps = [*run.gaps, *sources.gaps.values()]
     for file in _list_settings_files(sources):

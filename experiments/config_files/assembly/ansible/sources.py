@@ -13,6 +13,7 @@ from typing import Any, Final
 from sengu.experiments.config_files.assembly.paths import shared_path_depth
 from sengu.experiments.config_files.assembly.text import read_text_or_empty
 from sengu.experiments.spec.gap import Gap
+lazy from sengu.experiments.config_files.base.formats.yaml_1_1 import load
 
 Variables = dict[str, Any]
 
@@ -22,10 +23,6 @@ _ROLE: Final = ("tasks", "meta")
 
 def load_yaml(text: str, name: str = "an Ansible expression") -> Any:
     """Load YAML as Ansible does; return None if the text is invalid or too large."""
-    from sengu.experiments.config_files.base.formats.yaml_1_1 import (
-        load,  # ruamel is slow to import
-    )
-
     return load(text, name)
 
 

@@ -15,7 +15,10 @@ import re
 from collections.abc import Callable
 from typing import Any, Final
 
+lazy from ruamel.yaml import YAML
+
 from sengu.experiments.config_files.base.formats.mappings import expanded_size
+lazy from sengu.experiments.config_files.base.formats.yaml_1_1 import load
 
 _SCIENTIFIC_FROM: Final = 1_000_000
 """Helm loads the numbers in values as floats, and Go prints one million as ``1e+06``."""
@@ -26,10 +29,6 @@ MAX_SIZE: Final = 1_000_000
 
 def load_values(text: str, name: str = "a Helm template") -> dict[str, Any]:
     """Parse a YAML mapping as Helm does; anything else counts as empty."""
-    from sengu.experiments.config_files.base.formats.yaml_1_1 import (
-        load,  # ruamel is slow to import
-    )
-
     values = load(text, name)
     return _plain_copy(values, float) if isinstance(values, dict) else {}
 
@@ -46,8 +45,6 @@ def _plain_copy(value: Any, convert_large: Callable[[Any], Any] = lambda number:
 
 
 def _dump(value: Any) -> str:
-    from ruamel.yaml import YAML
-
     yaml = YAML(typ="safe", pure=True)
     yaml.default_flow_style = False
     stream = io.StringIO()

@@ -9,10 +9,14 @@ import re
 from collections.abc import Iterator
 from typing import Any, Final
 
+lazy from ruamel.yaml import YAML
+lazy from ruamel.yaml.error import MarkedYAMLError, YAMLError
+
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.formats.hcl import read_hcl
 from sengu.experiments.config_files.base.gaps import refuse_file
 from sengu.experiments.spec.errors import Mark, SpecError
+lazy from sengu.experiments.spec.syntax_errors import MAX_CHARACTERS, no_break_space_error
 
 _MAX_VALUES: Final = 100_000
 """The maximum number of values in a file. A few lines of aliases could otherwise exhaust memory."""
@@ -78,14 +82,6 @@ def read_documents(
             empty list ``[]``. The tags ``!reset`` and ``!override`` become a directive of their
             own, before the tagged value.
     """
-    from ruamel.yaml import YAML
-    from ruamel.yaml.error import MarkedYAMLError, YAMLError
-
-    from sengu.experiments.spec.syntax_errors import (
-        MAX_CHARACTERS,
-        no_break_space_error,
-    )
-
     if text.lstrip().startswith("{"):
         return [read_hcl("\n" * line_offset + text, name, unescape=True)]
 

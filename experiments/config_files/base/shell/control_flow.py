@@ -17,6 +17,9 @@ from functools import cache, lru_cache, partial
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final
 
+lazy import tree_sitter_bash
+lazy from tree_sitter import Language, Parser
+
 from sengu.experiments.config_files.base.gaps import attach_gap, unevaluated_gap
 from sengu.experiments.config_files.base.shell.conditions import (
     evaluate,
@@ -43,7 +46,7 @@ from sengu.experiments.spec.errors import Mark
 from sengu.experiments.spec.gap import Gap
 
 if TYPE_CHECKING:
-    from tree_sitter import Node, Parser
+    from tree_sitter import Node
 
 _MAX_STEPS: Final = 20_000
 MAX_LINES: Final = 20_000
@@ -71,9 +74,6 @@ class Jump(Exception):
 
 @cache
 def _parser() -> Parser:
-    import tree_sitter_bash
-    from tree_sitter import Language, Parser
-
     return Parser(Language(tree_sitter_bash.language()))
 
 

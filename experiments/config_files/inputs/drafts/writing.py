@@ -29,6 +29,7 @@ from sengu.models.base.spec.sourced import (
     Sourced,
     as_name,
 )
+lazy from sengu.experiments.spec.absences import list_absences
 
 _WIDTH: Final = 98
 _MAX_INLINE: Final = 60
@@ -72,8 +73,6 @@ def format_draft(draft: Draft, title: str) -> str:
 
 def _add_absences(blocks: dict[str, Any]) -> dict[str, Any]:
     """Return the blocks with a value for each typical setting that the files lack."""
-    from sengu.experiments.spec.absences import list_absences  # An outline loads no spec.
-
     for path, value in list_absences(strip_origins(blocks)):
         blocks = _insert(blocks, path, value)
     return blocks

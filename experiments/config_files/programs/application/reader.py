@@ -47,6 +47,9 @@ from sengu.models.application.drivers import (
 )
 from sengu.models.base.spec.sourced import ASSUMED, Sourced
 from sengu.sim.clock import format_duration, from_seconds, to_seconds
+lazy from sengu.experiments.spec.loose_ends import FINDERS
+lazy from sengu.models.application.silence import Silence
+lazy from sengu.models.application.spec import StoreUseSpec
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
@@ -55,7 +58,6 @@ if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.from_design import DesignFileBuilder
     from sengu.experiments.config_files.assembly.inventory import Inventory
     from sengu.experiments.config_files.base.groups import Group
-    from sengu.models.application.spec import StoreUseSpec
 
 _KERNEL_TIMEOUTS: Final = CLIENTS["sqlalchemy"].values
 """The timeouts of Linux, which apply when a driver's own are disabled."""
@@ -64,8 +66,6 @@ _KERNEL_TIMEOUTS: Final = CLIENTS["sqlalchemy"].values
 @lru_cache(maxsize=1000)
 def _build_pool_spec(values: tuple[tuple[str, Any], ...]) -> StoreUseSpec:
     """Build a pool spec. Results are cached, because URLs often share the same options."""
-    from sengu.models.application.spec import StoreUseSpec
-
     return StoreUseSpec.model_validate(dict(values))
 
 
@@ -259,8 +259,6 @@ class Connection:
     @property
     def max_hang_s(self) -> float:
         """The longest time that a request waits for a silent server."""
-        from sengu.models.application.silence import Silence
-
         timeout_ns = min(self.spec.read_timeout, self.spec.tcp_user_timeout)
         if not self.client:
             return to_seconds(timeout_ns)
@@ -574,8 +572,6 @@ def _locate_pgbouncer(inventory: Inventory) -> None:
 
 def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield a line for each loose end of a design, and each client that bypasses a failover."""
-    from sengu.experiments.spec.loose_ends import FINDERS
-
     if store:
         return
 

@@ -27,6 +27,7 @@ from sengu.experiments.results.parquet import read_tables
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.tables import Tables
 from tests.support.stored_tables import write_tables
+lazy from sengu.experiments.commands.incidents.shrinking import _SubsetRunner
 
 DESIGNS = ("deck-redis", "deck-full")
 
@@ -186,8 +187,6 @@ def test_the_worst_incidents_shrink_to_their_causes(study: Path) -> None:
 @pytest.mark.slow
 def test_every_remaining_fault_is_needed(study: Path) -> None:
     """If this fails, irrelevant faults would be reported as causes."""
-    from sengu.experiments.commands.incidents.shrinking import _SubsetRunner
-
     (identity,) = list_worst_ids(study, "split-brain", 1)
     shrunk = shrink(study, identity, keep="split-brain", least_share=0.9)
     trials = _SubsetRunner(replay(study, identity), "split-brain", 0.9)

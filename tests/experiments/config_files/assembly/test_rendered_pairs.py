@@ -9,6 +9,7 @@ import sys
 from pathlib import Path
 
 import pytest
+lazy from ruamel.yaml import YAML
 
 import sengu
 from sengu.experiments.cli import main
@@ -68,8 +69,6 @@ def test_check_reads_a_pipe(monkeypatch, capsys) -> None:
 
 def test_live_objects_as_json(tmp_path: Path) -> None:
     """In the JSON of ``kubectl get``, a ConfigMap is found and each pod is counted once."""
-    from ruamel.yaml import YAML
-
     items = [YAML(typ="safe").load(text) for text in manifests("7000").values()]
     for workload in items[:2]:
         name = workload["metadata"]["name"]
