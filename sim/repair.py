@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from types import MappingProxyType
 from typing import Final, NamedTuple
 
 from sengu.sim.distributions import Distribution, Fixed
@@ -48,7 +47,7 @@ class Crew(Entity):
     fixes: int = hidden(0)
     queue: tuple[_Job, ...] = hidden(())
     open_jobs: frozenset[str] = hidden(frozenset())
-    in_progress: Mapping[str, tuple[_Job, ScheduledCall]] = hidden(MappingProxyType({}))
+    in_progress: Mapping[str, tuple[_Job, ScheduledCall]] = hidden(frozendict())
 
     def __init__(
         self,
@@ -58,7 +57,7 @@ class Crew(Entity):
         acknowledge: Distribution,
         fix: Distribution,
         trace: Trace,
-        fix_of: Mapping[str, Distribution] = MappingProxyType({}),
+        fix_of: Mapping[str, Distribution] = frozendict(),
     ) -> None:
         """Create the crew. Raises ValueError if ``people`` is less than 1."""
         super().__init__(kernel, path)
@@ -109,7 +108,7 @@ class Crew(Entity):
             return
         fix_time, _ = self.repair_time_source(job.name)
         end = self._call_after(fix_time, "fix", job, lambda: self._on_fixed(job))
-        self.in_progress = MappingProxyType({**self.in_progress, job.name: (job, end)})
+        self.in_progress = frozendict({**self.in_progress, job.name: (job, end)})
 
     def repair_time_source(self, job_name: str) -> tuple[Distribution, Stream]:
         """Return the distribution and the stream of a job's repair time."""
@@ -136,7 +135,7 @@ class Crew(Entity):
     def _release(self, job: _Job) -> None:
         self.open_jobs -= {job.name}
         others = {name: work for name, work in self.in_progress.items() if name != job.name}
-        self.in_progress = MappingProxyType(others)
+        self.in_progress = frozendict(others)
         # Take the next job before `done` can page again, so that no job jumps the queue.
         if self.queue:
             next_job, *rest = self.queue

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from math import ceil
-from types import MappingProxyType
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
@@ -87,7 +86,7 @@ class DowntimeSample(NamedTuple):
     minutes: dict[str, Floats]
     period: str
     length_min: float
-    bad_years: Mapping[str, Interval] = MappingProxyType({})
+    bad_years: Mapping[str, Interval] = frozendict()
     fatal: Sequence[str] = ()
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
-from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import numpy as np
@@ -149,7 +148,7 @@ def plot_convergence(
     steps: pd.DataFrame,
     ax: Axes,
     *,
-    needed: Mapping[tuple[str, str], int] = MappingProxyType({}),
+    needed: Mapping[tuple[str, str], int] = frozendict(),
     stopped_at: int | None = None,
     error_share: float | None = None,
     period: str = "year",

@@ -7,7 +7,6 @@ small parts are drawn together, as the *rest*.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from types import MappingProxyType
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 lazy from matplotlib.patches import Patch
@@ -97,7 +96,7 @@ def plot_waterfall(
     *,
     metric: Metric = DOWNTIME,
     by: By = "stage",
-    names: PartNames = MappingProxyType({}),
+    names: PartNames = frozendict(),
     sample: SampleText = NO_SAMPLE,
     grow: bool = False,
 ) -> Axes:

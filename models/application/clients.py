@@ -9,7 +9,6 @@ s for a connection attempt (``tcp_syn_retries`` 6). Both are in the kernel's
 from __future__ import annotations
 
 from collections.abc import Mapping
-from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Final, Literal
 
 _TCP_TIMEOUT: Final = "924600ms"
@@ -47,7 +46,7 @@ class Client:
         fetches_slots: Literal["never", "in order", "in random order"] = "never",
         leaves_on_loading: bool = False,
         subscribes_to: Literal["none", "one", "all"] = "none",
-        sentinel_overrides: Mapping[str, object] = MappingProxyType({}),
+        sentinel_overrides: Mapping[str, object] = frozendict(),
         connect_timeout: str = SYN_TIMEOUT,
         read_timeout: str = _TCP_TIMEOUT,
         **values: Any,

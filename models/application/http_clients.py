@@ -7,7 +7,6 @@ limits the duration of a whole request unless the program sets a timeout.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from types import MappingProxyType
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.models.application.clients import SYN_TIMEOUT
@@ -27,7 +26,7 @@ class HttpClient(NamedTuple):
             the next address after a read timeout.
     """
 
-    values: Mapping[str, object] = MappingProxyType({})
+    values: Mapping[str, object] = frozendict()
     connect_option: str = "a connect timeout of {s} s"
     per_address: Literal["all", "half", "equal part"] = "all"
     dials_in_background: bool = False

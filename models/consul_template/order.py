@@ -8,7 +8,6 @@ its own sorting.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from types import MappingProxyType
 
 from sengu.models.consul_template.spec import Order
 from sengu.models.consul_template.template import Entries, Services
@@ -24,15 +23,15 @@ def rank_nodes(order: Order, listed: Ranking, kernel: Kernel, host: str) -> Rank
     A shuffled order is fixed for the run; otherwise each render would change the file.
     """
     if order == "by-name":
-        return MappingProxyType({})
+        return frozendict()
     if order == "as-listed":
-        return MappingProxyType({service: tuple(nodes) for service, nodes in listed.items()})
+        return frozendict({service: tuple(nodes) for service, nodes in listed.items()})
 
     def draw(node: str) -> float:
         return kernel.stream(f"consul-template@{host}", "order", node).uniform_at(0)
 
     shuffled = {service: tuple(sorted(nodes, key=draw)) for service, nodes in listed.items()}
-    return MappingProxyType(shuffled)
+    return frozendict(shuffled)
 
 
 def reorder(services: Services, ranking: Ranking) -> Services:

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from functools import lru_cache, partial
-from types import MappingProxyType
 from typing import Any, Final, Literal, NamedTuple
 
 from sengu.models.base.hosts.process import Process
@@ -49,12 +48,12 @@ class Queries(NamedTuple):
 
     query_state: Literal["off", "answered", "error", "silent", "stale"]
     incarnation: int = 0
-    current: Mapping[str, Entries] = MappingProxyType({})
+    current: Mapping[str, Entries] = frozendict()
 
 
 NODES: Final = "nodes"
 SERVICES: Final = "services"
-_NOTHING_FETCHED: Final[Mapping[str, int]] = MappingProxyType({})
+_NOTHING_FETCHED: Final[Mapping[str, int]] = frozendict()
 
 
 # All hosts of a world make the same queries at nearly the same time.
@@ -67,7 +66,7 @@ def _query_results(nodes: Entries, services: Services) -> Mapping[str, Entries]:
     }
     for name, instances in services:
         results[f"service/{name}"] = instances
-    return MappingProxyType(results)
+    return frozendict(results)
 
 
 @lru_cache(maxsize=256)
@@ -100,7 +99,7 @@ class ConsulTemplate(Entity):
     timeout: Final[Timer]
     phase: Phase = state("asking")
     results: dict[str, Entries] = hidden({})
-    ranking: Ranking = state(MappingProxyType({}))
+    ranking: Ranking = state(frozendict())
     token: int = state(0)
     in_flight: frozenset[str] = hidden(frozenset())
     rewrites: int = hidden(0)
@@ -130,7 +129,7 @@ class ConsulTemplate(Entity):
         self.results = {}
         self.write = write
         self.command = command
-        self.ranking = ranking or MappingProxyType({})
+        self.ranking = ranking or frozendict()
 
         self.quiescence = Quiescence(spec.wait, spec.version) if spec.wait is not None else None
         self.rendering = Timer(kernel, self.path)

@@ -14,7 +14,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import combinations
-from types import MappingProxyType
 from typing import Final
 
 from sengu.models.base.hosts.process import Process
@@ -134,10 +133,10 @@ class Cluster(Entity):
         self.spec = spec
         self.network = network
         members = {process.path: Member(self, process) for process in processes}
-        self.members = MappingProxyType(members)
+        self.members = frozendict(members)
         pairs = combinations(self.members.values(), 2)
         links = {frozenset((a.address, b.address)): Link(self, a, b) for a, b in pairs}
-        self.links = MappingProxyType(links)
+        self.links = frozendict(links)
         for member in self.members.values():
             member.watch()
 

@@ -10,7 +10,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from itertools import combinations
-from types import MappingProxyType
 from typing import Final
 
 from sengu.models.base.network.tcp_direction import Sender, TcpDirection
@@ -51,12 +50,12 @@ class Group(Entity):
 
     def __init__(self, kernel: Kernel, name: str, members: Mapping[str, GroupMember]) -> None:
         super().__init__(kernel, f"group/{name}")
-        self.members = MappingProxyType(dict(members))
+        self.members = frozendict(members)
         self.network = next(iter(members.values())).network
         phase_ns = kernel.stream(self.path, "detector").between(0, DETECTOR_NS)
         self.ticks = Regular(phase_ns, DETECTOR_NS)
         pairs = combinations(members, 2)
-        self.links = MappingProxyType({frozenset(pair): self._build_link(*pair) for pair in pairs})
+        self.links = frozendict({frozenset(pair): self._build_link(*pair) for pair in pairs})
         for member in members.values():
             member.group = self
         self.joining = self._build_per_member(JoinProcedure)
@@ -69,7 +68,7 @@ class Group(Entity):
             Watch(kernel, f"{member.path}/receives", source, member.receive, no_source)
 
     def _build_per_member[T](self, part: Callable[[Group, GroupMember], T]) -> Mapping[str, T]:
-        return MappingProxyType({key: part(self, member) for key, member in self.members.items()})
+        return frozendict({key: part(self, member) for key, member in self.members.items()})
 
     def _build_link(self, address: str, peer: str) -> TcpDirection:
         """Build the link between two members; after a partition it resumes on retransmission.

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from types import MappingProxyType
 from typing import TYPE_CHECKING, ClassVar, Final
 
 from sengu.models.base.hosts.infrastructure import Infrastructure
@@ -49,7 +48,7 @@ class RedisStore(BranchingStore[RedisServer]):
         self.spec = spec
         self.history = history
         links = {address: Replication(server) for address, server in servers.items()}
-        self.links = MappingProxyType(links)
+        self.links = frozendict(links)
 
         self._connect_servers()
         for server in servers.values():

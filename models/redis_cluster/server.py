@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from types import MappingProxyType
 from typing import ClassVar, Final
 
 from sengu.models.base.hosts.infrastructure import Infrastructure
@@ -82,8 +81,8 @@ _PAUSE_NS: Final = from_seconds(10)
 """``CLUSTER_MF_TIMEOUT`` times ``CLUSTER_MF_PAUSE_MULT``."""
 _SWAP_NS: Final = from_seconds(0.05)
 """Measured write pause of a manual failover (``tests/fidelity/data/redis-cluster``)."""
-_NO_SERVERS: Final[Mapping[str, RedisServer]] = MappingProxyType({})
-_NO_LINKS: Final[Mapping[str, Replication]] = MappingProxyType({})
+_NO_SERVERS: Final[Mapping[str, RedisServer]] = frozendict()
+_NO_LINKS: Final[Mapping[str, Replication]] = frozendict()
 
 
 class Shard(RedisStore):
@@ -120,8 +119,8 @@ class Shard(RedisStore):
 
     def _set_links(self, links: Mapping[str, Replication]) -> None:
         servers = {key: link.server for key, link in links.items()}
-        self.links = MappingProxyType(dict(links))  # type: ignore[misc]
-        self.servers = MappingProxyType(servers)  # type: ignore[misc]
+        self.links = frozendict(links)  # type: ignore[misc]
+        self.servers = frozendict(servers)  # type: ignore[misc]
         for server in self.servers.values():
             server.group = tuple(self.servers.values())
 

@@ -11,7 +11,6 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
-from types import MappingProxyType
 from typing import TYPE_CHECKING
 
 from sengu.experiments.results.metrics import WORST_YEAR, Metric
@@ -32,7 +31,7 @@ if TYPE_CHECKING:
 class AnnualEstimates(ABC):
     """The annual estimates of some points, in the units of their metrics."""
 
-    totals: Mapping[Point, YearlyTotal] = MappingProxyType({})
+    totals: Mapping[Point, YearlyTotal] = frozendict()
     """The model's estimate of each point; empty for whole years."""
 
     versions: Sequence[str] = ()

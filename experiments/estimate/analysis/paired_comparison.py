@@ -13,7 +13,6 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import combinations
-from types import MappingProxyType
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
@@ -99,7 +98,7 @@ class Ranking:
 
 
 def rankings(
-    estimates: AnnualEstimates, confidences: Mapping[Metric, float] = MappingProxyType({})
+    estimates: AnnualEstimates, confidences: Mapping[Metric, float] = frozendict()
 ) -> list[Ranking]:
     """Rank all designs for each profile and metric.
 

@@ -9,7 +9,6 @@ from collections.abc import Callable, Mapping, Sequence
 from copy import copy
 from functools import cached_property, partial
 from math import hypot
-from types import MappingProxyType
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -70,8 +69,8 @@ class HarmDistribution(ABC):
     causes: Sequence[str]
     """The cause of each row."""
 
-    means: Mapping[str, Interval] = MappingProxyType({})
-    rate_ranges: Mapping[str, Interval] = MappingProxyType({})
+    means: Mapping[str, Interval] = frozendict()
+    rate_ranges: Mapping[str, Interval] = frozendict()
     """The intervals that a study of whole years reports, by harm; they replace the bootstrap's."""
 
     undersampled: frozenset[str] = frozenset()

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import combinations, pairwise
-from types import MappingProxyType
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.experiments.simulation.timeline.lanes import lower_lanes
@@ -63,11 +62,11 @@ class Scene(NamedTuple):
 
     at_s: float = 0.0
     service: AvailabilityClass = "good"
-    hosts: Mapping[str, HostState] = MappingProxyType({})
+    hosts: Mapping[str, HostState] = frozendict()
     broken_links: frozenset[AddressPair] = frozenset()
     broken_routes: frozenset[AddressPair] = frozenset()
-    processes: Mapping[str, ProcessState] = MappingProxyType({})
-    masters: Mapping[str, tuple[str, ...]] = MappingProxyType({})
+    processes: Mapping[str, ProcessState] = frozendict()
+    masters: Mapping[str, tuple[str, ...]] = frozendict()
     replication: frozenset[AddressPair] = frozenset()
     requests: frozenset[AddressPair] = frozenset()
     notes: tuple[str, ...] = ()

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from functools import lru_cache
-from types import MappingProxyType
 from typing import Final
 
 from sengu.sim.engine import Kernel
@@ -82,4 +81,4 @@ def addresses_by_name(
             known = by_name.get(name.lower(), ())
             if address not in known:
                 by_name[name.lower()] = (*known, address)
-    return MappingProxyType(by_name)
+    return frozendict(by_name)

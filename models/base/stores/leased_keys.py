@@ -10,7 +10,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from types import MappingProxyType
 from typing import Final, NamedTuple
 
 from sengu.models.base.stores.dcs import Item, Items, find
@@ -61,7 +60,7 @@ class LeasedKeys(Entity):
     times: Final[LeaseTimes]
     leases: Final[dict[int, Lease]]
     items: Items = state(())
-    implicit_values: Mapping[str, object] = hidden(MappingProxyType({}))
+    implicit_values: Mapping[str, object] = hidden(frozendict())
     revision: int = hidden(1)
     last_lease_id: int = hidden(0)
     leader_since_ns: int = hidden(0)
@@ -116,7 +115,7 @@ class LeasedKeys(Entity):
 
     def put_implicitly(self, key: str, value: object) -> None:
         """Record a write that is not simulated in ``implicit_values``. It wakes no watcher."""
-        self.implicit_values = MappingProxyType({**self.implicit_values, key: value})
+        self.implicit_values = frozendict({**self.implicit_values, key: value})
 
     def delete(self, key: str) -> None:
         """Delete a key if it exists."""

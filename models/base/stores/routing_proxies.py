@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from sengu.models.base.hosts.infrastructure import Infrastructure
@@ -48,7 +47,7 @@ class RoutingProxy(Entity):
         super().__init__(process.kernel, f"{process.path}/{self.monitor_name}")
         self.process, self.end, self.servers = process, End(process, network), store.servers
         waits = {"refusal_ns": refusal_ns, "unreachable_ns": unreachable_ns}
-        self.lines = MappingProxyType(
+        self.lines = frozendict(
             {
                 address: _WriterRelay(process, address, state_command, **waits)
                 for address in store.servers

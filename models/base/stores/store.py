@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping
 from functools import partial
-from types import MappingProxyType
 from typing import Any, ClassVar, Final, Generic, Literal, TypeVar
 
 from sengu.models.base.network.server import Server
@@ -58,7 +57,7 @@ class StoreOf(Entity, Generic[S_co]):
     ) -> None:
         super().__init__(kernel, f"store/{name}")
         self.name = name
-        self.servers = MappingProxyType(servers)
+        self.servers = frozendict(servers)
         self.first_master = first_master
         self.on_hosts = {server.process.host.name: server for server in servers.values()}
 
