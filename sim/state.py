@@ -308,7 +308,7 @@ def _computed_property(name: str, compute: Callable[[Any], object]) -> property:
 
 
 # Sentinel default: the slot gets a new, empty dict of readers.
-_NO_READERS: Final = object()
+_NO_READERS: Final = sentinel("_NO_READERS")
 
 
 def _make_initializer(defaults: dict[str, object]) -> Callable[[Entity], None]:

@@ -10,11 +10,11 @@ from collections.abc import Callable, Iterable
 from contextlib import suppress
 from enum import Enum
 from functools import cache
-from importlib import import_module
 from ipaddress import IPv4Interface
 from typing import Any, Final, TypeAliasType, get_args, get_type_hints
 
 from pydantic import BaseModel
+lazy import numpy as np
 
 _SCALARS: Final = frozenset((type(None), bool, int, float, str))
 
@@ -28,7 +28,7 @@ _CONTAINERS: Final[dict[str, Callable[[list[Any]], object]]] = {
     "range": lambda items: range(*items),
     # `sengu check` imports this module, and must not wait for NumPy.
     "ndarray": lambda items: _build_array(*items),
-    "float64": lambda items: import_module("numpy").float64(*items),
+    "float64": lambda items: np.float64(*items),
 }
 
 
@@ -72,7 +72,7 @@ def _list_items(value: Any) -> Iterable[object]:
 def _build_array(dtype: str, shape: tuple[int, ...], digits: str) -> object:
     if dtype not in _ARRAY_TYPES:
         raise ValueError(f"an array of {dtype}")
-    flat = import_module("numpy").frombuffer(bytes.fromhex(digits), dtype)
+    flat = np.frombuffer(bytes.fromhex(digits), dtype)
     return flat.reshape(shape).copy()
 
 

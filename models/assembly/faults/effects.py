@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable
 from functools import partial
 from typing import Final
 
-from sengu.models.assembly.faults.registry import FaultContext, combine_effects, register_effect
+from sengu.models.assembly.faults.registry import EffectRegistry, FaultContext, combine_effects
 from sengu.models.assembly.faults.targets import Target
 from sengu.models.base.stores.replication_faults import STOP_REPLICATION, get_replication_faults
 from sengu.sim.clock import FOREVER_NS
@@ -21,10 +21,12 @@ from sengu.sim.streams import Stream
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
+EFFECTS: Final = EffectRegistry()
+
 _LOSSY: Final = "each packet is lost with probability `p-loss`, which delays replies"
 
 
-@register_effect(
+@EFFECTS.register(
     "kill",
     "process",
     during="the process is killed (SIGKILL); its memory is lost and its port refuses connections",
@@ -35,7 +37,7 @@ def kill(fault: FaultContext) -> Effect:
     return Effect(fault.process.kill, lambda: None)
 
 
-@register_effect(
+@EFFECTS.register(
     "kill-backend",
     "process",
     during="one backend is killed, as by the OOM killer; the server terminates all others",
@@ -49,7 +51,7 @@ def kill_backend(fault: FaultContext) -> Effect:
     return Effect(fault.process.kill if exits else fault.process.restart_in_place, lambda: None)
 
 
-@register_effect(
+@EFFECTS.register(
     "restart",
     "process",
     during="the process is killed and stays down; its port refuses connections",
@@ -71,7 +73,7 @@ def restart(fault: FaultContext) -> Effect:
     return Effect(begin, process.release)
 
 
-@register_effect(
+@EFFECTS.register(
     "down",
     "process",
     during="the process is stopped cleanly (SIGTERM) and stays down; its port refuses connections",
@@ -83,7 +85,7 @@ def stop_process(fault: FaultContext) -> Effect:
     return Effect(fault.process.hold_down, fault.process.release)
 
 
-@register_effect(
+@EFFECTS.register(
     "down",
     "host",
     during="the host is powered off and does not respond; its processes lose their memory",
@@ -94,7 +96,7 @@ def power_off_host(fault: FaultContext) -> Effect:
     return Effect(partial(fault.host.power_off, is_fault=True), fault.host.power_on)
 
 
-@register_effect(
+@EFFECTS.register(
     "down",
     "site",
     during="all hosts of the site are powered off, or each with probability `share`",
@@ -105,7 +107,7 @@ def power_off_site(fault: FaultContext) -> Effect:
     return _site_effect(fault, power_off_host)
 
 
-@register_effect(
+@EFFECTS.register(
     "isolate",
     "site",
     during="all hosts of the site are isolated, or each with probability `share`",
@@ -155,7 +157,7 @@ def _site_effect(fault: FaultContext, host_effect: Callable[[FaultContext], Effe
     return Effect(begin, end, on_duration)
 
 
-@register_effect(
+@EFFECTS.register(
     "hang",
     "process",
     during="the process is frozen (SIGSTOP); the kernel still accepts connections and queues data",
@@ -180,7 +182,7 @@ def hang_process(fault: FaultContext) -> Effect:
     return Effect(begin, end)
 
 
-@register_effect(
+@EFFECTS.register(
     "hang",
     "host",
     during="the machine is paused and does not respond; packets to it are lost",
@@ -191,14 +193,14 @@ def pause(fault: FaultContext) -> Effect:
     return Effect(fault.host.pause, fault.host.resume)
 
 
-@register_effect(
+@EFFECTS.register(
     "slow",
     "host",
     during="the host responds, but work takes `factor` times as long, and `fsync` is added to "
     "the duration of each fsync",
     after="the host runs at normal speed, unless another slowdown is active",
 )
-@register_effect(
+@EFFECTS.register(
     "starve",
     "host",
     during="the host is starved of I/O: work takes `factor` times as long, and `fsync` is added "
@@ -228,7 +230,7 @@ def slow(fault: FaultContext) -> Effect:
     return Effect(begin, end)
 
 
-@register_effect(
+@EFFECTS.register(
     "disk-stall",
     "host",
     during="the host responds, but no fsync returns: commits block, while health checks that "
@@ -246,7 +248,7 @@ def stall_disk(fault: FaultContext) -> Effect:
     return Effect(host.stall_disk, host.end_disk_stall, set_duration)
 
 
-@register_effect(
+@EFFECTS.register(
     "isolate",
     "host",
     during="the host runs, but its `inbound` and `outbound` packets are dropped, or rejected "
@@ -264,14 +266,14 @@ def isolate_host(fault: FaultContext) -> Effect:
     return _block(find_paths, refuse=fault.options.refuse)
 
 
-@register_effect(
+@EFFECTS.register(
     "cut",
     "pair",
     during="packets between the two ends are dropped, or rejected with `refuse`; `one-way` "
     "blocks only one direction",
     after="links are restored; TCP recovers at its next retransmission",
 )
-@register_effect(
+@EFFECTS.register(
     "partition",
     "group",
     during="these hosts and sites reach only each other; other packets are dropped, or rejected "
@@ -284,13 +286,13 @@ def cut(fault: FaultContext) -> Effect:
     return _block(find_paths, refuse=fault.options.refuse)
 
 
-@register_effect(
+@EFFECTS.register(
     "flap",
     "host",
     during="the host is isolated for the first half of each period (`every`)",
     after="links are restored; TCP recovers at its next retransmission",
 )
-@register_effect(
+@EFFECTS.register(
     "flap",
     "pair",
     during="packets between the two ends are dropped for the first half of each period (`every`)",
@@ -355,13 +357,13 @@ def _block(find_paths: Callable[[], Iterable[Path]], *, refuse: bool) -> Effect:
     return Effect(lambda: add(1), lambda: add(-1), None if refuse else announce_end)
 
 
-@register_effect(
+@EFFECTS.register(
     "loss",
     "host",
     during=f"on each link of the host, {_LOSSY}",
     after="the packet loss stops",
 )
-@register_effect(
+@EFFECTS.register(
     "loss",
     "pair",
     during=f"between the two ends, {_LOSSY}",
@@ -386,13 +388,13 @@ def drop_packets(fault: FaultContext) -> Effect:
     return Effect(begin, end)
 
 
-@register_effect(
+@EFFECTS.register(
     "delay",
     "host",
     during="the latency to and from the host grows by `delay`",
     after="the latency returns to normal",
 )
-@register_effect(
+@EFFECTS.register(
     "delay",
     "pair",
     during="the latency grows by `delay` in both directions",
@@ -410,7 +412,7 @@ def add_latency(fault: FaultContext) -> Effect:
     return Effect(lambda: add(added_ns), lambda: add(-added_ns))
 
 
-@register_effect(
+@EFFECTS.register(
     "detour",
     "pair",
     during=f"the latency grows by `delay` in both directions, and {_LOSSY}",
@@ -421,7 +423,7 @@ def detour(fault: FaultContext) -> Effect:
     return combine_effects([add_latency(fault), drop_packets(fault)])
 
 
-@register_effect(
+@EFFECTS.register(
     "resolv-conf",
     "host",
     during="resolv.conf is overwritten, so the host no longer queries 127.0.0.1",
@@ -437,7 +439,7 @@ def overwrite_resolv_conf(fault: FaultContext) -> Effect:
     return Effect(lambda: add(1), lambda: add(-1))
 
 
-@register_effect(
+@EFFECTS.register(
     "logins",
     "process",
     during="the server accepts connections, but refuses each new login",
@@ -453,7 +455,7 @@ def refuse_logins(fault: FaultContext) -> Effect:
     return Effect(lambda: add(1), lambda: add(-1))
 
 
-@register_effect(
+@EFFECTS.register(
     "disk-full",
     "process",
     during="the server has no space for its log: a primary exits, and can then run only as a "
@@ -470,7 +472,7 @@ def disk_full(fault: FaultContext) -> Effect:
     return Effect(lambda: add(1), lambda: add(-1))
 
 
-@register_effect(
+@EFFECTS.register(
     STOP_REPLICATION,
     "process",
     during="a MySQL or Redis replica cannot log in to any master, as with a wrong password. With "
@@ -496,7 +498,7 @@ def stop_replication(fault: FaultContext) -> Effect:
     return Effect(begin, end)
 
 
-@register_effect(
+@EFFECTS.register(
     "latent",
     "process",
     during="the server has no symptoms until it is promoted; it then fails to serve, which "

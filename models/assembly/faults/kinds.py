@@ -22,9 +22,9 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Final, Literal, get_args
 
-from sengu.models.assembly.faults import effects, operations  # noqa: F401  (they fill EFFECTS)
+from sengu.models.assembly.faults import effects, operations
 from sengu.models.assembly.faults.options import FaultOptions
-from sengu.models.assembly.faults.registry import EFFECTS, EffectDefinition, FaultContext
+from sengu.models.assembly.faults.registry import EffectDefinition, FaultContext
 from sengu.models.assembly.faults.targets import Target, TargetNames, Targets, TargetType
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.hosts.host import Host
@@ -59,7 +59,8 @@ class FaultKind:
     def rows(self) -> dict[TargetType, EffectDefinition]:
         """The effect on each type of target."""
         target_types = get_args(TargetType)
-        by_sort = {row.sort: row for row in EFFECTS if row.kind == self.name}
+        rows = (*effects.EFFECTS, *operations.EFFECTS)
+        by_sort = {row.sort: row for row in rows if row.kind == self.name}
         return {sort: by_sort[sort] for sort in target_types if sort in by_sort}
 
 

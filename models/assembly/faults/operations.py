@@ -6,13 +6,15 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final
 
-from sengu.models.assembly.faults.registry import FaultContext, combine_effects, register_effect
+from sengu.models.assembly.faults.registry import EffectRegistry, FaultContext, combine_effects
 from sengu.models.assembly.faults.targets import Target, Targets
 from sengu.models.base.hosts.process import FencingProgram, Process, ReloadableProgram
 from sengu.sim.clock import from_seconds
 from sengu.sim.faults import Effect
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
+
+EFFECTS: Final = EffectRegistry()
 
 HALT_DELAY_NS: Final = from_seconds(0.45)
 """How long a host refuses connections after its programs have exited.
@@ -25,7 +27,7 @@ _POLL_NS: Final = from_seconds(1)
 """The interval at which the hooks of ``bitnami/redis`` and ``redis-ha`` poll for a failover."""
 
 
-@register_effect(
+@EFFECTS.register(
     "shutdown",
     "host",
     during="the host stops its programs cleanly (SIGTERM), and then powers off",
@@ -36,7 +38,7 @@ def shut_down(fault: FaultContext) -> Effect:
     return _shut_down(fault, includes_boot=False)
 
 
-@register_effect(
+@EFFECTS.register(
     "reboot",
     "host",
     during="the host stops its programs cleanly (SIGTERM), and is unreachable until it has "
@@ -51,7 +53,7 @@ def reboot(fault: FaultContext) -> Effect:
     return _shut_down(fault, includes_boot=True)
 
 
-@register_effect(
+@EFFECTS.register(
     "stop-all",
     "store",
     during="all hosts or pods of the store are shut down cleanly at the same time",
@@ -74,7 +76,7 @@ def stop_all(fault: FaultContext) -> Effect:
     return Effect(shutdowns.begin, boot)
 
 
-@register_effect(
+@EFFECTS.register(
     "rolling-update",
     "store",
     during="the store's pods are replaced with a new image one at a time, the master's pod last",
@@ -85,7 +87,7 @@ def rolling_update(fault: FaultContext) -> Effect:
     return Effect(partial(fault.targets.pods.update, fault.target.text, fault.cause), lambda: None)
 
 
-@register_effect(
+@EFFECTS.register(
     "evict",
     "host",
     during="the pod is deleted (`kubectl delete pod`) and its programs are stopped cleanly; a "
@@ -99,7 +101,7 @@ def evict(fault: FaultContext) -> Effect:
     )
 
 
-@register_effect(
+@EFFECTS.register(
     "drain",
     "host",
     during="the pod's node is drained (`kubectl drain`); if `hands-over` is set, a switchover "
@@ -162,7 +164,7 @@ def _evict(fault: FaultContext, waits_for_switchover: Callable[[], bool]) -> Eff
     return Effect(begin, end)
 
 
-@register_effect(
+@EFFECTS.register(
     "fence",
     "process",
     during="the instance is fenced (`kubectl cnpg fencing on`): its PostgreSQL is stopped, and "
@@ -249,7 +251,7 @@ def _shut_down(fault: FaultContext, *, includes_boot: bool, waits_for_exit: bool
     return Effect(begin, end)
 
 
-@register_effect(
+@EFFECTS.register(
     "reload",
     "process",
     during="not a fault: the program reloads its configuration, and assumes that all servers "
@@ -267,7 +269,7 @@ def reload(fault: FaultContext) -> Effect:
     return Effect(begin, lambda: None)
 
 
-@register_effect(
+@EFFECTS.register(
     "swap",
     "store",
     during="not a fault: operators start a planned swap if the master and the replica are healthy",
@@ -278,7 +280,7 @@ def swap(fault: FaultContext) -> Effect:
     return Effect(fault.targets.swaps[fault.target.text], lambda: None)
 
 
-@register_effect(
+@EFFECTS.register(
     "switchover",
     "store",
     during="not a fault: the failover manager is asked to switch over (`patronictl switchover`, "

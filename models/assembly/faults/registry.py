@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from sengu.models.assembly.faults.options import FaultOptions
 from sengu.models.assembly.faults.targets import Target, Targets, TargetType
@@ -64,16 +64,19 @@ class EffectDefinition(NamedTuple):
     build: Callable[[FaultContext], Effect]
 
 
-EFFECTS: Final[list[EffectDefinition]] = []
+type EffectBuilder = Callable[[FaultContext], Effect]
 
 
-def register_effect(
-    kind: str, sort: TargetType, *, during: str, after: str
-) -> Callable[[Callable[[FaultContext], Effect]], Callable[[FaultContext], Effect]]:
-    """Register the decorated function as the effect of ``kind`` on a type of target."""
+class EffectRegistry(list[EffectDefinition]):
+    """The effects that one module defines."""
 
-    def register(build: Callable[[FaultContext], Effect]) -> Callable[[FaultContext], Effect]:
-        EFFECTS.append(EffectDefinition(kind, sort, during, after, build))
-        return build
+    def register(
+        self, kind: str, sort: TargetType, *, during: str, after: str
+    ) -> Callable[[EffectBuilder], EffectBuilder]:
+        """Register the decorated function as the effect of ``kind`` on a type of target."""
 
-    return register
+        def add(build: EffectBuilder) -> EffectBuilder:
+            self.append(EffectDefinition(kind, sort, during, after, build))
+            return build
+
+        return add
