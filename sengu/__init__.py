@@ -24,26 +24,121 @@ replay, shrink          replay an incident of a study; reduce it to a minimal se
 Names are imported on first use, so `import sengu` is fast.
 """
 
-from __future__ import annotations
-
-import ast
-from importlib import import_module
 from pathlib import Path
-from typing import Any, Final
+from typing import TYPE_CHECKING, Final
 
 from sengu._source import ROOT as _ROOT
+lazy from sengu.experiments.api.annual_results import Estimates
+lazy from sengu.experiments.api.arguments import ArgumentError
+lazy from sengu.experiments.api.configs import Findings, draft
+lazy from sengu.experiments.api.designs import (
+    Design,
+    Profile,
+    design,
+    designs,
+    parse_design,
+    parse_profile,
+    profile,
+    profiles,
+)
+lazy from sengu.experiments.commands.board.answer import Board
+lazy from sengu.experiments.commands.board.question import board
+lazy from sengu.experiments.commands.check.question import check
+lazy from sengu.experiments.commands.faults.answer import FaultChanges, Faults
+lazy from sengu.experiments.commands.faults.question import faults
+lazy from sengu.experiments.commands.faults.search.answer import FaultChains
+lazy from sengu.experiments.commands.incidents.listing import IncidentError
+lazy from sengu.experiments.commands.incidents.question import incidents, replay, shrink
+lazy from sengu.experiments.commands.incidents.replaying import Replay
+lazy from sengu.experiments.commands.incidents.shrinking import Shrunk
+lazy from sengu.experiments.commands.incidents.stored_run import NotReproduced
+lazy from sengu.experiments.commands.inject.answer import Trials
+lazy from sengu.experiments.commands.inject.question import inject
+lazy from sengu.experiments.commands.learn.question import learn
+lazy from sengu.experiments.commands.overview.assessment import Assessment
+lazy from sengu.experiments.commands.overview.question import assess
+lazy from sengu.experiments.commands.plan.answer import Plan
+lazy from sengu.experiments.commands.plan.question import plan
+lazy from sengu.experiments.commands.resume.answer import open_study
+lazy from sengu.experiments.commands.resume.question import resume
+lazy from sengu.experiments.commands.review.question import review
+lazy from sengu.experiments.commands.run.answer import Comparison, Results
+lazy from sengu.experiments.commands.run.question import compare, run
+lazy from sengu.experiments.commands.run.summary import Summary
+lazy from sengu.experiments.commands.sensitivity.answer import Sensitivity
+lazy from sengu.experiments.commands.sensitivity.question import sensitivity
+lazy from sengu.experiments.commands.sweep.answer import Sweep
+lazy from sengu.experiments.commands.sweep.question import sweep
+lazy from sengu.experiments.commands.tune.answer import Tuning
+lazy from sengu.experiments.commands.tune.question import tune
+lazy from sengu.experiments.errors import StudyError, StudyRefused
+lazy from sengu.experiments.figures.picture import Picture
+lazy from sengu.experiments.results.statistics.interval import Interval
+lazy from sengu.experiments.spec.errors import SpecError
+lazy from sengu.experiments.version import program_version as _program_version
+lazy from sengu.models.base.errors import SenguError
 
-_HERE: Final = Path(__file__).parent
-if _ROOT != _HERE:
+__all__ = [
+    "ArgumentError",
+    "Assessment",
+    "Board",
+    "Comparison",
+    "Design",
+    "Estimates",
+    "FaultChains",
+    "FaultChanges",
+    "Faults",
+    "Findings",
+    "IncidentError",
+    "Interval",
+    "NotReproduced",
+    "Picture",
+    "Plan",
+    "Profile",
+    "Replay",
+    "Results",
+    "SenguError",
+    "Sensitivity",
+    "Shrunk",
+    "SpecError",
+    "StudyError",
+    "StudyRefused",
+    "Summary",
+    "Sweep",
+    "Trials",
+    "Tuning",
+    "__version__",
+    "assess",
+    "board",
+    "check",
+    "compare",
+    "design",
+    "designs",
+    "draft",
+    "faults",
+    "incidents",
+    "inject",
+    "learn",
+    "open_study",
+    "parse_design",
+    "parse_profile",
+    "plan",
+    "profile",
+    "profiles",
+    "replay",
+    "resume",
+    "review",
+    "run",
+    "sensitivity",
+    "shrink",
+    "sweep",
+    "tune",
+]
+
+__version__: str
+
+if Path(__file__).parent != _ROOT:
     __path__.append(str(_ROOT))
-
-_MODULES: Final = {
-    alias.name: statement.module
-    for statement in ast.parse((_HERE / "__init__.pyi").read_bytes()).body
-    if isinstance(statement, ast.ImportFrom) and statement.module
-    for alias in statement.names
-}
-"""The module of each public name. The stub lists them for type checkers and for run time."""
 
 _HINTS: Final = {
     "load open read from_yaml": (
@@ -53,17 +148,18 @@ _HINTS: Final = {
 }
 """Hints for names that users know from other libraries."""
 
-__all__ = sorted([*_MODULES, "__version__"])  # noqa: PLE0605
 
-
-def __getattr__(name: str) -> Any:
+def _get_missing(name: str) -> str:
     if name == "__version__":
-        return import_module("sengu.experiments.version").program_version()
-    if name not in _MODULES:
-        hint = next((f"; {text}" for names, text in _HINTS.items() if name in names.split()), "")
-        raise AttributeError(f"module 'sengu' has no attribute '{name}'{hint}")
-    return getattr(import_module(_MODULES[name]), name)
+        return _program_version()
+
+    hint = next((f"; {text}" for names, text in _HINTS.items() if name in names.split()), "")
+    raise AttributeError(f"module 'sengu' has no attribute '{name}'{hint}")
 
 
 def __dir__() -> list[str]:
     return __all__
+
+
+if not TYPE_CHECKING:  # A type checker would accept every name.
+    __getattr__ = _get_missing

@@ -1,22 +1,20 @@
 """Argument types of the public functions, and their analysis for the command line.
 
 Each alias carries a `Role`, from which the command derives its option. Classes that are slow to
-import are forward references, so ``sengu --help`` can evaluate every annotation without importing
-them.
+import stand behind ``type`` statements, which ``sengu --help`` does not evaluate.
 """
 
 from __future__ import annotations
 
+import inspect
+from annotationlib import Format, ForwardRef
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from enum import Enum, auto
 from pathlib import Path
-from types import NoneType
-from typing import TYPE_CHECKING, Annotated, Any, Final, NamedTuple, Union, get_args, get_origin
+from types import FunctionType, NoneType
+from typing import Annotated, Any, Final, NamedTuple, Union, get_args, get_origin
 
-if TYPE_CHECKING:
-    import pandas as pd
-
-    from sengu.experiments.api.designs import Design, Profile
+lazy import pandas as pd
 
 
 class Role(Enum):
@@ -42,13 +40,7 @@ class Output(Enum):
     FOLDER = auto()
 
 
-DesignLike = Annotated["str | Path | Mapping[str, Any] | Design", Role.DESIGN]
-"""A design: the name of a shipped design, a path, a dict, or a `Design`."""
-
-ProfileLike = Annotated["str | Path | Mapping[str, Any] | Profile", Role.PROFILE]
-"""A profile: the name of a shipped profile, a path, a dict, or a `Profile`."""
-
-RecordsLike = Union[str, Path, "pd.DataFrame"]
+type RecordsLike = str | Path | pd.DataFrame
 """Records of outages: a file, or a table with a row for each."""
 
 Script = Annotated[str | Path | Callable[..., Any], Role.SCRIPT]
@@ -86,13 +78,28 @@ class ArgumentType(NamedTuple):
     is_optional: bool
 
 
-def analyse_annotation(annotation: str, function: Callable[..., Any]) -> ArgumentType:
-    """Evaluate a postponed annotation of ``function``, as `inspect` does, and analyse it.
+def read_signature(function: Callable[..., Any]) -> inspect.Signature:
+    """Return a function's signature with its annotations as text, without loading a lazy import.
 
-    The aliases of this module are known even if the function's module imports them only for
-    type checkers.
+    `annotationlib` evaluates annotations even for their text, so it gets them without their module.
     """
-    evaluated = eval(annotation, function.__globals__, globals())
+    assert isinstance(function, FunctionType)
+    assert isinstance(function.__annotate__, FunctionType)
+    copy = FunctionType(
+        function.__code__,
+        {},
+        argdefs=function.__defaults__,
+        closure=function.__closure__,
+        kwdefaults=function.__kwdefaults__,
+    )
+    annotate = function.__annotate__
+    copy.__annotate__ = FunctionType(annotate.__code__, {}, closure=annotate.__closure__)
+    return inspect.signature(copy, annotation_format=Format.STRING)
+
+
+def analyse_annotation(annotation: str, function: Callable[..., Any]) -> ArgumentType:
+    """Evaluate the text of an annotation of ``function``, and analyse it."""
+    evaluated = ForwardRef(annotation).evaluate(globals=function.__globals__)
     is_union = get_origin(evaluated) is Union
     members = get_args(evaluated) if is_union else (evaluated,)
     role = _find_role(evaluated)

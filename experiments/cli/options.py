@@ -84,7 +84,7 @@ def extend_options(
 
     ``added`` maps the name of each new option to its annotation and default.
     """
-    original = inspect.signature(command, eval_str=True)
+    original = inspect.signature(command)
     kind = inspect.Parameter.KEYWORD_ONLY
     extra = [
         inspect.Parameter(name, kind, default=default, annotation=annotation)

@@ -6,9 +6,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from sengu.experiments.api.argument_types import DesignLike
 from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.api.configs import read_deployment, reject_unused_options
+from sengu.experiments.api.design_types import DesignLike
 from sengu.experiments.api.designs import Design, draft_document
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import read_configs

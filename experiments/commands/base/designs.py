@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from sengu.experiments.api.argument_types import DesignLike
 from sengu.experiments.api.arguments import as_list
+from sengu.experiments.api.design_types import DesignLike
 from sengu.experiments.api.designs import Design
 from sengu.experiments.spec.catalogue import split_overrides
 

@@ -11,12 +11,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from sengu.experiments.api.argument_types import (
-    DesignLike,
-    ProfileLike,
-    Share,
-    Varied,
-)
+from sengu.experiments.api.argument_types import Share, Varied
 from sengu.experiments.api.arguments import (
     ArgumentError,
     as_list,
@@ -25,6 +20,7 @@ from sengu.experiments.api.arguments import (
     read_integer,
     read_long_split_brain,
 )
+from sengu.experiments.api.design_types import DesignLike, ProfileLike
 from sengu.experiments.api.designs import Design, Profile, format_yaml_value, list_arguments
 from sengu.experiments.estimate.analysis.sweep.grid import Variation, name_values, read_variation
 from sengu.experiments.estimate.annual_goal import MODELLED_GOALS

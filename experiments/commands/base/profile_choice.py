@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from sengu.experiments.api.argument_types import DesignLike, ProfileLike
+from sengu.experiments.api.design_types import DesignLike, ProfileLike
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.commands.base.designs import load_designs
 from sengu.experiments.display.progress import print_status_once

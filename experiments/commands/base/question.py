@@ -21,6 +21,7 @@ from sengu.experiments.api.argument_types import (
     Output,
     Role,
     analyse_annotation,
+    read_signature,
 )
 from sengu.experiments.phrases import capitalise_first
 lazy from sengu.experiments.api.arguments import (
@@ -184,7 +185,7 @@ class Question(NamedTuple):
         """The command's parameters, in order; ``--script`` is added separately."""
         documented = _ARGS.search(inspect.getdoc(self.function) or "")
         meanings = dict(_ARGUMENT.findall(documented[1] if documented else ""))
-        parameters = inspect.signature(self.function).parameters.values()
+        parameters = read_signature(self.function).parameters.values()
         arguments = (
             self._build_argument(parameter, meanings.get(parameter.name, ""), is_first=index == 0)
             for index, parameter in enumerate(parameters)
@@ -218,9 +219,9 @@ class Question(NamedTuple):
     def ask(self, *args: Any, **kwargs: Any) -> Any:
         """Call the function under the process lock and the overwrite guard."""
         try:
-            bound = inspect.signature(self.function).bind(*args, **kwargs)
+            bound = read_signature(self.function).bind(*args, **kwargs)
         except TypeError as error:
-            known = list(inspect.signature(self.function).parameters)
+            known = list(read_signature(self.function).parameters)
             problem = str(error)
             if unknown := next((name for name in kwargs if name not in known), None):
                 hint = _suggest_argument(unknown, known)

@@ -13,8 +13,8 @@ from pathlib import Path
 from typing import Any, Final
 
 from sengu.experiments.api.answer import ExitStatus
-from sengu.experiments.api.argument_types import DesignLike, ProfileLike
 from sengu.experiments.api.arguments import expose_to_python, read_duration, read_workers
+from sengu.experiments.api.design_types import DesignLike, ProfileLike
 from sengu.experiments.cache.session import find_session
 from sengu.experiments.commands.base.planning import ADVANCED_OPTIONS, StudyRequest, build_study
 from sengu.experiments.display.progress import (

@@ -11,7 +11,7 @@ lazy from sengu.experiments.commands.base.prices import read_prices
 lazy from sengu.experiments.commands.board.server import open_board, serve
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import DesignLike, ProfileLike
+    from sengu.experiments.api.design_types import DesignLike, ProfileLike
     from sengu.experiments.commands.board.answer import Board
 
 

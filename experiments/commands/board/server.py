@@ -39,7 +39,7 @@ from sengu.experiments.workers.interruption import raise_on_termination
 from sengu.sim.process_lock import PROCESS_LOCK, suspend_lock
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import DesignLike, ProfileLike
+    from sengu.experiments.api.design_types import DesignLike, ProfileLike
     from sengu.experiments.commands.base.prices import Prices
 
 LOOPBACK: Final = "127.0.0.1"

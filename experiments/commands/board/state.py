@@ -20,7 +20,7 @@ from sengu.experiments.spec.site_kinds import KINDS, infer_site_kind
 from sengu.sim.encoding import decode_text
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import ProfileLike
+    from sengu.experiments.api.design_types import ProfileLike
 
 _CACHED_DESIGNS: Final = 32
 """Heuristic: the parser's cache size. Edits and *Undo* parse the same texts repeatedly."""

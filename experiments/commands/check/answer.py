@@ -9,13 +9,13 @@ from pathlib import Path
 from typing import Final
 
 from sengu.experiments.api.answer import Answer, ExitStatus
-from sengu.experiments.api.argument_types import DesignLike
 from sengu.experiments.api.configs import (
     Findings,
     check_configs,
     check_design,
     reject_unused_options,
 )
+from sengu.experiments.api.design_types import DesignLike
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.reading import URL, ForeignFileError
 from sengu.experiments.config_files.inputs.drafts.build import (

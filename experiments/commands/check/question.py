@@ -9,7 +9,7 @@ from sengu.experiments.commands.base.question import ViewOption, question
 lazy from sengu.experiments.commands.check.answer import check_files
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import DesignLike
+    from sengu.experiments.api.design_types import DesignLike
     from sengu.experiments.commands.check.answer import Checked
 
 

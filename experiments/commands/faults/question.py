@@ -12,7 +12,7 @@ lazy from sengu.experiments.commands.faults.answer import tabulate_faults
 lazy from sengu.experiments.commands.faults.search.command import find_chains
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import DesignLike, ProfileLike
+    from sengu.experiments.api.design_types import DesignLike, ProfileLike
     from sengu.experiments.commands.faults.answer import FaultChanges, Faults
     from sengu.experiments.commands.faults.search.answer import FaultChains
 

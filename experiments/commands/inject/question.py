@@ -11,7 +11,7 @@ lazy from sengu.experiments.api.arguments import read_workers
 lazy from sengu.experiments.commands.inject.answer import Trials, plan_trials
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import DesignLike, ProfileLike
+    from sengu.experiments.api.design_types import DesignLike, ProfileLike
 
 
 @question(

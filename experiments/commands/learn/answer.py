@@ -16,7 +16,7 @@ from ruamel.yaml import YAML
 lazy import pandas as pd
 
 from sengu.experiments.api.answer import Answer
-from sengu.experiments.api.argument_types import DesignLike, ProfileLike, RecordsLike
+from sengu.experiments.api.argument_types import RecordsLike
 from sengu.experiments.api.arguments import (
     ArgumentError,
     ArgumentTypeError,
@@ -25,6 +25,7 @@ from sengu.experiments.api.arguments import (
     read_integer,
     read_workers,
 )
+from sengu.experiments.api.design_types import DesignLike, ProfileLike
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.commands.learn.causes import NO_FAULT, add_program_crashes
 from sengu.experiments.commands.learn.columns import ROLES

@@ -12,7 +12,8 @@ lazy from sengu.experiments.commands.learn.answer import (
 )
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import DesignLike, Pairs, ProfileLike, RecordsLike
+    from sengu.experiments.api.argument_types import Pairs, RecordsLike
+    from sengu.experiments.api.design_types import DesignLike, ProfileLike
     from sengu.experiments.api.designs import Profile
 
 

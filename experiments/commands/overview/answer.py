@@ -43,7 +43,7 @@ lazy from sengu.experiments.commands.overview.simulation import FirstLook
 lazy from sengu.experiments.commands.run.promises import require_shares
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import ProfileLike
+    from sengu.experiments.api.design_types import ProfileLike
     from sengu.experiments.commands.overview.assessment import Assessment
     from sengu.experiments.config_files.base.findings import Finding as Violation
 

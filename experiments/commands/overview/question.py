@@ -14,7 +14,7 @@ lazy from sengu.experiments.commands.overview.answer import report_on
 lazy from sengu.experiments.commands.overview.simulation import FirstLook
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import DesignLike, ProfileLike
+    from sengu.experiments.api.design_types import DesignLike, ProfileLike
     from sengu.experiments.commands.overview.answer import Printed
     from sengu.experiments.commands.overview.assessment import Assessment
 

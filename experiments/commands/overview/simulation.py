@@ -68,7 +68,7 @@ lazy from sengu.experiments.commands.tune.timeouts import list_timeouts
 lazy from sengu.experiments.estimate.frequent_faults import describe_frequent_faults
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import ProfileLike
+    from sengu.experiments.api.design_types import ProfileLike
     from sengu.experiments.api.designs import Design
 
 _IGNORED: Final = ("_workers", "_faults", "_reporter")

@@ -11,7 +11,7 @@ lazy from sengu.experiments.commands.plan.host_directories import find_host_dire
 lazy from sengu.experiments.commands.plan.planning import build_plan
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import DesignLike
+    from sengu.experiments.api.design_types import DesignLike
     from sengu.experiments.commands.plan.answer import Plan
 
 

@@ -8,8 +8,9 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
+from sengu.experiments.api.argument_types import Varied
 from sengu.experiments.api.arguments import ArgumentError, as_list, read_integer
+from sengu.experiments.api.design_types import DesignLike, ProfileLike
 from sengu.experiments.api.designs import Design
 from sengu.experiments.commands.base.planning import (
     MAX_YEARS_TO_DECIDE,

@@ -21,7 +21,8 @@ lazy from sengu.experiments.commands.review.review import run_review
 lazy from sengu.experiments.commands.run.promises import read_slo
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
+    from sengu.experiments.api.argument_types import Varied
+    from sengu.experiments.api.design_types import DesignLike, ProfileLike
     from sengu.experiments.commands.review.answer import Page
 
 

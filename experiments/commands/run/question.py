@@ -20,7 +20,7 @@ lazy from sengu.experiments.commands.run.answer import Comparison, run_designs
 lazy from sengu.experiments.commands.run.promises import read_slo
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import DesignLike, ProfileLike
+    from sengu.experiments.api.design_types import DesignLike, ProfileLike
     from sengu.experiments.commands.run.answer import Results
 
 

@@ -11,13 +11,14 @@ from typing import TYPE_CHECKING, Final, cast
 import numpy as np
 
 from sengu.experiments.api.answer import Answer
-from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
+from sengu.experiments.api.argument_types import Varied
 from sengu.experiments.api.arguments import (
     ArgumentError,
     attribute_errors_to,
     read_choice,
     read_integer,
 )
+from sengu.experiments.api.design_types import DesignLike, ProfileLike
 from sengu.experiments.commands.base.planning import (
     StudyRequest,
     build_varied_study,

@@ -13,7 +13,8 @@ lazy from sengu.experiments.commands.base.studies import build_execution
 lazy from sengu.experiments.commands.sensitivity.answer import analyse_sensitivity
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
+    from sengu.experiments.api.argument_types import Varied
+    from sengu.experiments.api.design_types import DesignLike, ProfileLike
     from sengu.experiments.commands.sensitivity.answer import Sensitivity
 
 _YEARS: Final = 50

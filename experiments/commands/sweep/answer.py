@@ -6,8 +6,9 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
+from sengu.experiments.api.argument_types import Varied
 from sengu.experiments.api.arguments import ArgumentError, attribute_errors_to
+from sengu.experiments.api.design_types import DesignLike, ProfileLike
 from sengu.experiments.api.designs import Design, Profile, caption_design
 from sengu.experiments.commands.base.planning import (
     StudyRequest,

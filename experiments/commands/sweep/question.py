@@ -14,7 +14,8 @@ lazy from sengu.experiments.commands.base.studies import build_execution
 lazy from sengu.experiments.commands.sweep.answer import run_sweep
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
+    from sengu.experiments.api.argument_types import Varied
+    from sengu.experiments.api.design_types import DesignLike, ProfileLike
     from sengu.experiments.commands.sweep.answer import Sweep
 
 

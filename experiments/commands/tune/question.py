@@ -16,7 +16,7 @@ lazy from sengu.experiments.commands.tune.answer import tune_timeouts
 lazy from sengu.experiments.spec.catalogue import split_overrides
 
 if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import DesignLike, ProfileLike
+    from sengu.experiments.api.design_types import DesignLike, ProfileLike
     from sengu.experiments.commands.tune.answer import Tuning
 
 Bounds = Mapping[str, float] | Sequence[str]

@@ -7,7 +7,6 @@ from contextlib import contextmanager
 from functools import partial
 from typing import Final
 
-from sengu.experiments.api.argument_types import DesignLike, ProfileLike
 from sengu.experiments.api.arguments import (
     ArgumentError,
     read_choice,
@@ -15,6 +14,7 @@ from sengu.experiments.api.arguments import (
     read_integer,
     read_workers,
 )
+from sengu.experiments.api.design_types import DesignLike, ProfileLike
 from sengu.experiments.api.designs import Design
 from sengu.experiments.assessment.causes.attribution import verify_options
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
