@@ -59,7 +59,7 @@ lint: .venv/.dev ## style, types and import contracts
 	DENO_NO_UPDATE_CHECK=1 $(BIN)/deno fmt -q --check --line-width 100 --ignore=experiments/commands/board/page/index.html experiments/commands/board/page
 	$(BIN)/mypy
 	$(BIN)/lint-imports --no-logo
-	$(BIN)/lint-imports --no-logo --config tests/project/circles.toml
+	$(BIN)/lint-imports --no-logo tests/project/circles.toml
 
 ALWAYS := tests/project/test_source.py tests/project/test_architecture.py tests/project/test_docs.py \
 	tests/experiments/api/test_public_names.py

@@ -1,7 +1,5 @@
 """Formatting of lists, counts and sentences."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

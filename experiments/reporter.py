@@ -1,7 +1,5 @@
 """`Reporter`: how a computation, which prints nothing, tells its caller how far it is."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 from typing import Final

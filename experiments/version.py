@@ -1,7 +1,5 @@
 """The version of sengu, and a hash of its source."""
 
-from __future__ import annotations
-
 import hashlib
 import tomllib
 from contextlib import suppress

@@ -3,8 +3,6 @@
 It is read before any other module of sengu is loaded, so it describes the code that is running.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Expose a deadline as observable state."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.sim.engine import Kernel

@@ -12,8 +12,6 @@ Objects are handled in batches of one type, so that the loops run in C. Their co
 through their public interfaces, as `gc.get_referents` may omit some.
 """
 
-from __future__ import annotations
-
 import builtins
 from annotationlib import Format, get_annotations
 from collections import defaultdict, deque

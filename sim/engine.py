@@ -14,8 +14,6 @@ Simultaneous events run in the order of their source's rank. The rank is a hash 
 path, so it depends neither on the engine nor on the rest of the world.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import lru_cache
 from hashlib import blake2b

@@ -4,8 +4,6 @@ SimPy programs run in it unchanged, alongside the other models. Their events sta
 queue, so they keep SimPy's timing and order; the kernel only decides when the next one runs.
 """
 
-from __future__ import annotations
-
 from math import inf
 from typing import Any
 

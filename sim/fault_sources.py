@@ -15,8 +15,6 @@ Draws are keyed only by cause and target. Adding or reordering hosts changes no 
 and two designs that share a host see the same faults on it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final

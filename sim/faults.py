@@ -12,8 +12,6 @@ A *dormant* fault, such as a broken replica, stays hidden until its target is us
 when it begins, but listeners and repair crews learn of it only when it is noticed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Final, NamedTuple

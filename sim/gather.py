@@ -1,7 +1,5 @@
 """Read a value of many entities, so that a change in one does not read all the others again."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from math import isqrt

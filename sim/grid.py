@@ -4,8 +4,6 @@ A ticker may sleep through a million ticks, so a grid cannot be defined as ``pre
 noise``. It has a phase and a period, and its jitter is drawn by tick index.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from itertools import accumulate, pairwise
 from typing import Final, Protocol

@@ -3,8 +3,6 @@
 Meters do not sample. Each is a watch that accumulates when its value changes, so it is exact.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from sengu.sim.engine import Kernel

@@ -5,8 +5,6 @@ notice a rejection at once, but dropped packets only through their own timeouts.
 packet loss counts as open; see ``sim/packet_loss.py``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import Final, Literal
 

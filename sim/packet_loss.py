@@ -15,8 +15,6 @@ With one exchange per second, a connection stalls for more than a second every 7
 every 4 hours at 5 %, every 18 minutes at 10 % and every 36 s at 20 %.
 """
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_right
 from collections.abc import Callable, Sequence

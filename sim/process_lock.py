@@ -6,8 +6,6 @@ function, and every public method of a design, result or picture, therefore hold
 the kernel itself does no locking. Parallelism comes from worker processes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from functools import cached_property, wraps

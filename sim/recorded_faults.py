@@ -9,8 +9,6 @@ replayed only if its host boots again at that instant, and a dormant fault stays
 noticed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """A repair crew: operators who are paged and work on one job at a time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Final, NamedTuple
 

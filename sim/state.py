@@ -18,15 +18,14 @@ An :class:`Entity` has four kinds of attribute. Any other name raises ``Attribut
 :func:`enforce_rules` turns violations into errors. Audits and tests enable it.
 """
 
-from __future__ import annotations
-
 from annotationlib import Format, call_annotate_function, get_annotate_from_class_namespace
 from collections.abc import Callable, Iterable
 from types import FunctionType
 from typing import TYPE_CHECKING, Any, Final, NamedTuple, Protocol, cast, overload
 
+lazy from sengu.sim.checkpoint import AppendOnly
+
 if TYPE_CHECKING:
-    from sengu.sim.checkpoint import AppendOnly
     from sengu.sim.engine import Kernel
 
 

@@ -14,8 +14,6 @@ Importing numpy takes as long as the first draws of 30,000 streams in pure Pytho
 therefore used only if it is loaded already, or after a stream has served 256 numbers.
 """
 
-from __future__ import annotations
-
 import random
 import sys
 from collections.abc import Callable, Sequence
@@ -24,14 +22,13 @@ from hashlib import blake2b
 from math import factorial
 from random import Random
 from types import ModuleType
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 lazy from numpy.random import Generator, Philox, default_rng
 
 from sengu.sim.checkpoint import AppendOnly
 
-if TYPE_CHECKING:
-    ArrayGenerator = Generator
+type ArrayGenerator = Generator
 
 
 KEY_BYTES: Final = 16

@@ -8,8 +8,6 @@ and recover within 1 s. That happened in 18 of 90 measured partitions of 30 s, a
 usual in partitions longer than about 55 s.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import lru_cache
 from typing import Final

@@ -1,7 +1,5 @@
 """Periodic loops whose idle ticks the kernel skips."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """A cancellable one-shot timer, for timeouts, start-up delays and retries."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The event trace of a run, from which every result can be recomputed."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from sengu.sim.clock import to_seconds

@@ -1,7 +1,5 @@
 """Callbacks that run when a function of observable state changes its value."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """``make docs``: regenerate the reference, or the simulated pages named in ``PAGES="..."``."""
 
-from __future__ import annotations
-
 import argparse
 from collections.abc import Callable
 from functools import partial

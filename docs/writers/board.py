@@ -1,7 +1,5 @@
 """The screenshot of ``sengu board``, taken in Chromium."""
 
-from __future__ import annotations
-
 import threading
 from pathlib import Path
 from tempfile import TemporaryDirectory

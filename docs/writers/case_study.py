@@ -1,7 +1,5 @@
 """The pictures of ``docs/talk.md``, which are those of the executed notebooks."""
 
-from __future__ import annotations
-
 import json
 import re
 from base64 import b64decode

@@ -1,7 +1,5 @@
 """The tables of ``docs/reference/clients.md``: how long each client is down after a failover."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from statistics import median
 from typing import Any, Final

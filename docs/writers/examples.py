@@ -12,8 +12,6 @@ The info string of a fenced block says what it is:
 A PNG file that a command writes is copied to ``docs/images`` if the page shows one of that name.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Markdown helpers: tables, fenced code blocks, and the generated parts of a page."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from functools import partial

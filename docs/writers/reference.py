@@ -4,8 +4,6 @@ The pages in ``docs/reference/design/`` are generated entirely. In the others, o
 markers is replaced; that includes the levels of evidence in the README.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping

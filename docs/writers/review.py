@@ -1,7 +1,5 @@
 """The screenshot of the page that ``sengu review`` writes, taken in Chromium."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final

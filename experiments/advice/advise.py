@@ -1,7 +1,5 @@
 """The advice: the steps, the findings that they reduce, and what remains."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The steps with their credits and residual risk, cached so that all commands share one search."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Final, cast

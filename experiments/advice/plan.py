@@ -5,8 +5,6 @@ Kittler, "Floating search methods for feature selection with nonmonotonic criter
 1994. Only an annual estimate confirms steps.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import reduce

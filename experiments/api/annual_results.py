@@ -1,11 +1,9 @@
 """The members that all annual results share: the headline estimates, and a row for each design."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 lazy import pandas as pd
 
@@ -35,9 +33,7 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.named_values import NamedValues
 from sengu.experiments.results.statistics.interval import PROBABILITY, Interval
-
-if TYPE_CHECKING:
-    from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.results.summary import DesignSummary
 
 _HEADLINE_COLUMNS: Final = (DOWNTIME.number, SPLIT_BRAIN_RISK.number, WRITES_LOST.number)
 
@@ -64,21 +60,21 @@ class Estimates(NamedValues[Any, Interval]):
         return next((value.unit for value in self.values()), "")
 
     @property
-    def estimate(self) -> pd.Series[float]:
+    def estimate(self) -> pd.Series:
         """The point estimates."""
         return self._collect("estimate")
 
     @property
-    def low(self) -> pd.Series[float]:
+    def low(self) -> pd.Series:
         """The lower bounds of the 95 % confidence intervals."""
         return self._collect("low")
 
     @property
-    def high(self) -> pd.Series[float]:
+    def high(self) -> pd.Series:
         """The upper bounds of the 95 % confidence intervals."""
         return self._collect("high")
 
-    def _collect(self, attribute: str) -> pd.Series[float]:
+    def _collect(self, attribute: str) -> pd.Series:
         values = {key: getattr(value, attribute) for key, value in self.items()}
         return pd.Series(values, dtype=float, name=self.unit)
 

@@ -1,22 +1,17 @@
 """Base classes for results, which can be printed, shown in Jupyter and exported as JSON or CSV."""
 
-from __future__ import annotations
-
 import json
 import re
 from abc import abstractmethod
 from collections.abc import Iterable, Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 lazy import pandas as pd
+lazy from rich.table import Table
 
 from sengu.experiments.display.rendering import Renderable
 from sengu.models.base.unlisted import unlisted
-
-if TYPE_CHECKING:
-    from rich.table import Table
-
 
 _FORMULA: Final = re.compile(r"[=@\t\r]|[+-](?![\d.]*\Z)")
 """The start of a spreadsheet formula (OWASP, "CSV Injection"), excluding signed numbers."""

@@ -4,8 +4,6 @@ Each alias carries a `Role`, from which the command derives its option. Classes 
 import stand behind ``type`` statements, which ``sengu --help`` does not evaluate.
 """
 
-from __future__ import annotations
-
 import inspect
 from annotationlib import Format, ForwardRef
 from collections.abc import Callable, Iterable, Mapping, Sequence

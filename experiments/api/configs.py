@@ -1,7 +1,5 @@
 """Static checks of real configuration files, and drafting of a design from them."""
 
-from __future__ import annotations
-
 import re
 import warnings
 from collections.abc import Iterable, Mapping, Sequence

@@ -4,8 +4,6 @@ An override changes the document, not the object, so a value from Python is vali
 one from a file or from ``--set``, with the same errors.
 """
 
-from __future__ import annotations
-
 import json
 import warnings
 from collections.abc import Iterator, Mapping, Sequence
@@ -13,7 +11,9 @@ from html import escape
 from inspect import getsource
 from pathlib import Path
 from textwrap import dedent
-from typing import TYPE_CHECKING, Any, ClassVar, Final, Self, cast
+from typing import Any, ClassVar, Final, Self, cast
+
+lazy from matplotlib.axes import Axes
 
 from sengu.experiments.api.argument_types import Script
 from sengu.experiments.api.arguments import (
@@ -54,6 +54,7 @@ from sengu.models.script.code import Code, code_warnings, format_script_args, us
 from sengu.sim.distributions import distribution_from_mapping, distribution_to_text
 from sengu.sim.process_lock import Exclusive, exclusive
 lazy from sengu.experiments.api.configs import read_deployment
+lazy from sengu.experiments.config_files.assembly.deployment import Deployment
 lazy from sengu.experiments.config_files.assembly.reading import read_configs
 lazy from sengu.experiments.config_files.inputs.drafts.build import draft_yaml
 lazy from sengu.experiments.estimate.analysis.sweep.grid import label
@@ -61,18 +62,11 @@ lazy from sengu.experiments.estimate.size_limit import MAX_HOSTS
 lazy from sengu.experiments.figures.drawings.drawing import draw
 lazy from sengu.experiments.figures.drawings.html import drawing_html
 lazy from sengu.experiments.figures.drawings.slide import plot_drawing
-lazy from sengu.experiments.figures.picture import make_target, to_picture
+lazy from sengu.experiments.figures.picture import Picture, make_target, to_picture
 lazy from sengu.experiments.simulation.trials.quiet_minute import failure_without_faults
 lazy from sengu.experiments.simulation.trials.trial import list_targets
 lazy from sengu.experiments.spec.resolved import resolved_yaml
 lazy from sengu.experiments.spec.rewriting.editing import apply_settings, format_document
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-
-    from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.figures.picture import Picture
-
 
 _MAX_CHANGES_LENGTH: Final = 80
 """Heuristic: a caption only counts the changes if their list has more characters."""

@@ -1,7 +1,5 @@
 """Convert SciPy distributions and series of durations to the mappings of design files."""
 
-from __future__ import annotations
-
 import math
 from typing import Any, Final
 

@@ -7,11 +7,9 @@ which the costliest leads. Two overlapping faults with a major share are a findi
 Weaknesses that the estimate does not contain follow, without a frequency.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.findings.explanation import Explanation, build_explanation
@@ -34,17 +32,15 @@ from sengu.experiments.assessment.incidents.incident_causes import IncidentCause
 from sengu.experiments.assessment.incidents.pair_examples import find_pair_example
 from sengu.experiments.assessment.verdict.evidence import collect_evidence
 from sengu.experiments.assessment.verdict.verdict import DesignVerdict, design_verdict
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.annual.estimator import OnProgress
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.outcomes.rates import FaultRates
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S, SPLIT_BRAIN_RISK
+from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.estimate.annual.estimator import OnProgress
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.experiments.simulation.trials.causes import HarmKind
 
 
 class Analysis(NamedTuple):

@@ -3,20 +3,16 @@
 Every command that judges a design gets it from here, and only renders it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.assessment.analysis import analyse, estimate_baseline, find_weaknesses
 from sengu.experiments.assessment.causes.verified_findings import find_causes
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.findings.finding import SHOWN, Finding
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.differences.evaluator import FixEvaluator
-    from sengu.experiments.assessment.verdict.verdict import DesignVerdict
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.outcomes.outcomes import Outcomes
+from sengu.experiments.assessment.verdict.verdict import DesignVerdict
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.outcomes.outcomes import Outcomes
 
 
 class DesignAssessment(NamedTuple):

@@ -3,8 +3,6 @@
 A scalar stands for itself. Anything else is a list: the name of its type, then its items.
 """
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Callable, Iterable
 from contextlib import suppress

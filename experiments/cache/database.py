@@ -4,8 +4,6 @@ It uses a rollback journal, because write-ahead logging does not work on network
 Nothing is synced to the disk: each row has a checksum instead.
 """
 
-from __future__ import annotations
-
 import os
 import sqlite3
 import stat

@@ -1,7 +1,5 @@
 """A hash of the code that computes an outcome: sengu, its data, Python and the libraries."""
 
-from __future__ import annotations
-
 import platform
 import sys
 from functools import cache

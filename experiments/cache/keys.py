@@ -1,19 +1,15 @@
 """Hashes of the arguments of cached functions. Each function here may raise Uncacheable."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Collection
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from pydantic import BaseModel
 
 from sengu.experiments.cache.codec import Uncacheable, encode
 from sengu.models.base.spec.cache import cache_per_design
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.models.assembly.design.design import DesignSpec
 
 PROSE_FIELDS: Final = ("title", "description")
 """The fields of a design or a profile that no simulation reads."""

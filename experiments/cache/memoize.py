@@ -1,7 +1,5 @@
 """The `cached` decorator, which keeps the results of a pure function on disk."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from contextlib import suppress

@@ -6,8 +6,6 @@ edited code can therefore be stored under the fingerprint of the original.
 Every command imports this module, so the rest of the cache is loaded on first use.
 """
 
-from __future__ import annotations
-
 import atexit
 import time
 from hashlib import sha256

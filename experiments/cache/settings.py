@@ -1,7 +1,5 @@
 """Whether the cache is on, and where it is. The environment decides, and a worker's caller."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager

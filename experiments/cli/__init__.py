@@ -6,8 +6,6 @@ on stderr and exits with code 2. Exit code 1 means that the command ran and foun
 other exception is a bug.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import signal

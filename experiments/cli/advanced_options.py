@@ -1,7 +1,5 @@
 """Hidden options of ``sengu run`` and ``sengu resume``, for testing and debugging."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Annotated, Any, Final, get_args
 

@@ -1,7 +1,5 @@
 """The ``--no-cache`` option, which all commands that run simulations accept."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import nullcontext
 from typing import Annotated, Any

@@ -3,8 +3,6 @@
 ``sengu --install-completion`` enables it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import islice
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Options that describe configuration files (sites, versions, clients), and their parsers."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import typer

@@ -4,14 +4,13 @@ The design is that of the README. To be quick, the demo does not search for chan
 those that ``sengu FILE`` advises, and a test checks that they are still the same.
 """
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Final
+from typing import Annotated, Final
 
 import typer
+lazy from rich.table import Table
 
 from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.cli.cache_option import add_cache_option
@@ -20,7 +19,7 @@ from sengu.experiments.cli.reporting import print_note, stream_output
 from sengu.experiments.display.progress import emit, show_annual_progress
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.models.base.local_shell import quote
-lazy from sengu.experiments.api.designs import parse_design
+lazy from sengu.experiments.api.designs import Design, parse_design
 lazy from sengu.experiments.assessment.assess import assess_design
 lazy from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 lazy from sengu.experiments.commands.base.default_outputs import require_own_file
@@ -40,12 +39,17 @@ lazy from sengu.experiments.display.rendering import Verbatim
 lazy from sengu.experiments.display.stages import ProgressDisplay
 lazy from sengu.experiments.errors import StudyRefused
 lazy from sengu.experiments.estimate.annual.amounts import write_mean
+lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
 lazy from sengu.experiments.estimate.annual_study import read_levels
 lazy from sengu.experiments.estimate.annual_tables import TableMaps, TableTask, estimate_study
 lazy from sengu.experiments.estimate.context import StudyContext
+lazy from sengu.experiments.estimate.result import StudyResult
 lazy from sengu.experiments.results.metrics import DOWNTIME, HARM, LONG_SPLIT_BRAIN_S, STORE_METRICS
+lazy from sengu.experiments.results.summary import DesignSummary
 lazy from sengu.experiments.spec.catalogue import load_profile
 lazy from sengu.experiments.study.claiming import claim_directory
+lazy from sengu.experiments.study.execution import Execution
+lazy from sengu.experiments.study.plan import Study, StudyPoint
 lazy from sengu.experiments.study.spec_json import SPEC
 lazy from sengu.experiments.study.storage import is_unfinished, read_document
 lazy from sengu.experiments.text.advice.brief_findings import format_brief_findings
@@ -53,16 +57,6 @@ lazy from sengu.experiments.text.estimates.year_table import read_summary
 lazy from sengu.experiments.text.outcomes.annual_rows import ANNUAL_HEADING, list_annual_rows
 lazy from sengu.experiments.text.outcomes.outcome_table import CHANGED, NOW
 lazy from sengu.experiments.workers.worker_map import worker_map
-
-if TYPE_CHECKING:
-    from rich.table import Table
-
-    from sengu.experiments.api.designs import Design
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.estimate.result import StudyResult
-    from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.execution import Execution
-    from sengu.experiments.study.plan import Study, StudyPoint
 
 DESIGN: Final = """\
 hosts: {a: east, b: west, c: west}

@@ -1,14 +1,12 @@
 """``sengu list``, ``show`` and ``schema``: inspect designs and profiles without simulating."""
 
-from __future__ import annotations
-
 import os
 import sys
 import textwrap
 from collections.abc import Iterator, Mapping, Sequence
 from io import TextIOWrapper
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 import typer
 
@@ -29,11 +27,17 @@ lazy from sengu.experiments.commands.review.assumptions import list_operator_tas
 lazy from sengu.experiments.config_files.inputs.drafts.build import templates
 lazy from sengu.experiments.display.rendering import Verbatim, width
 lazy from sengu.experiments.simulation.world.faults import resolve_targets
-lazy from sengu.experiments.spec.catalogue import find, load_design, load_profile, split_overrides
+lazy from sengu.experiments.spec.catalogue import (
+    Document,
+    find,
+    load_design,
+    load_profile,
+    split_overrides,
+)
 lazy from sengu.experiments.spec.completion import assumption_comments
 lazy from sengu.experiments.spec.json_schema import editor_schema
 lazy from sengu.experiments.spec.load import read_spec
-lazy from sengu.experiments.spec.profile import ProfileSpec
+lazy from sengu.experiments.spec.profile import FaultSpec, PeopleSpec, ProfileSpec
 lazy from sengu.experiments.spec.provenance import find_provenance
 lazy from sengu.experiments.spec.rewriting.source import BYTE_ORDER_MARK, detect_newline
 lazy from sengu.experiments.spec.shipped import shipped
@@ -41,11 +45,6 @@ lazy from sengu.experiments.study.spec_json import SPEC, study_from_document
 lazy from sengu.experiments.study.storage import read_document
 lazy from sengu.models.assembly.design.design import DesignSpec
 lazy from sengu.sim.distributions import distribution_to_text
-
-if TYPE_CHECKING:
-    from sengu.experiments.spec.catalogue import Document
-    from sengu.experiments.spec.profile import FaultSpec, PeopleSpec
-
 
 _Short = Annotated[
     bool,

@@ -3,8 +3,6 @@
 Exit code 2 means invalid input; 1 means that the command or its output failed.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import sys

@@ -3,8 +3,6 @@
 An option that takes one value is rejected if it is given twice, because the intent is ambiguous.
 """
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable, Mapping, Sequence
 from functools import wraps

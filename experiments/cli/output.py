@@ -1,16 +1,14 @@
 """Standard output of commands: tables, text and JSON."""
 
-from __future__ import annotations
-
 import json
 import os
 import sys
 from collections.abc import Iterable
 from io import TextIOWrapper
-from typing import TYPE_CHECKING
 
 import typer
 lazy from rich.console import Console
+lazy from rich.table import Table
 
 from sengu.experiments.display.terminal import wrap_softly
 lazy from sengu.experiments.display.rendering import (
@@ -21,9 +19,6 @@ lazy from sengu.experiments.display.rendering import (
     print_part,
     width,
 )
-
-if TYPE_CHECKING:
-    from rich.table import Table
 
 
 def show(parts: Iterable[Table | str]) -> None:

@@ -1,7 +1,5 @@
 """Keep a command's report out of its files, and say if a closed pipe cancels one."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, redirect_stdout, suppress

@@ -3,14 +3,12 @@
 To add a command, write its package and list its function in `QUESTIONS`.
 """
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any, Final, get_args
+from typing import Annotated, Any, Final, get_args
 
 import typer
 
@@ -61,19 +59,16 @@ from sengu.experiments.commands.run.question import compare, run
 from sengu.experiments.commands.sensitivity.question import sensitivity
 from sengu.experiments.commands.sweep.question import sweep
 from sengu.experiments.commands.tune.question import tune
-from sengu.experiments.display.progress import emit
+from sengu.experiments.display.progress import Part, emit
 from sengu.experiments.text.provenance import add_provenance, collect_provenance
 from sengu.models.base.local_shell import join, quote
+lazy from sengu.experiments.api.answer import Answer
 lazy from sengu.experiments.api.arguments import ArgumentError, as_list, report_write_errors
 lazy from sengu.experiments.api.designs import Design, draft_document
 lazy from sengu.experiments.commands.base.design_input import DesignInput, is_design
 lazy from sengu.experiments.commands.base.outputs import guard_outputs
 lazy from sengu.experiments.results.atomic_write import atomic_write
 lazy from sengu.experiments.spec.draft_location import suggest_directory
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.answer import Answer
-    from sengu.experiments.display.progress import Part
 
 QUESTIONS: Final[tuple[Question, ...]] = tuple(
     vars(function)["question"]

@@ -1,7 +1,5 @@
 """Print notes on stderr, stream partial results, and report interrupted or failed studies."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager

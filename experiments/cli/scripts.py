@@ -1,7 +1,5 @@
 """The ``--script`` option, which all commands that run simulations accept."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Annotated, Any

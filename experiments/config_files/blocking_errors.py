@@ -3,20 +3,16 @@
 Such an error outranks the simulation, whose results hold only once it is fixed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
+lazy from sengu.experiments.config_files.assembly.deployment import Deployment
 lazy from sengu.experiments.config_files.assembly.from_design import design_to_deployments
 lazy from sengu.experiments.config_files.assembly.rules.registry import FILE_RULES
 lazy from sengu.experiments.config_files.base.findings import find
 lazy from sengu.experiments.spec.errors import Mark
-
-if TYPE_CHECKING:
-    from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.assembly.design.provenance import ProvenanceSpec
+lazy from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.models.assembly.design.provenance import ProvenanceSpec
 
 
 class BlockingError(NamedTuple):

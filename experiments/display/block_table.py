@@ -1,7 +1,5 @@
 """A compact table that continues in a second block where a terminal is too narrow for it."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterable, Sequence
 

@@ -1,7 +1,5 @@
 """A table without rules, whose cells wrap between words and never inside a figure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import zip_longest

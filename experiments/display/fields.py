@@ -1,7 +1,5 @@
 """Labelled fields for a terminal: a label, and one fact a line."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 

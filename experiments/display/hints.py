@@ -1,7 +1,5 @@
 """Reword the command-line hints in printed results for Python: ``--years`` becomes ``years=``."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Final

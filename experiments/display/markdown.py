@@ -4,8 +4,6 @@ The rules are those of GitHub Flavored Markdown (https://github.github.com/gfm/,
 6). ``$`` is escaped too, because GitHub renders text between two of them as mathematics.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from typing import Final

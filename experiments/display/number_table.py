@@ -1,7 +1,5 @@
 """Terminal tables of estimates, for comparisons and sweeps."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final

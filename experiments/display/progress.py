@@ -1,7 +1,5 @@
 """Progress bars, time estimates, and output that is printed before the result is complete."""
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Callable, Iterator
@@ -10,12 +8,13 @@ from contextvars import ContextVar
 from dataclasses import replace
 from functools import lru_cache
 from importlib import import_module
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
-lazy from rich.console import Console
+lazy from rich.console import Console, RenderableType
 lazy from rich.progress import BarColumn, MofNCompleteColumn, TaskProgressColumn, TextColumn
 lazy from rich.progress import Progress as RichProgress
 lazy from rich.spinner import Spinner
+lazy from rich.table import Table
 
 from sengu.experiments.display.terminal import (
     TransientDisplay,
@@ -25,12 +24,7 @@ from sengu.experiments.display.terminal import (
 )
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.workers.pace import Pace, TaskProgress
-
-if TYPE_CHECKING:
-    from rich.console import RenderableType
-    from rich.table import Table
-
-    from sengu.experiments.study.execution import Execution
+lazy from sengu.experiments.study.execution import Execution
 
 _MIN_ANNOUNCED_S: Final = 10.0
 """The shortest remaining time that is worth announcing."""

@@ -1,7 +1,5 @@
 """Provisional results, which a terminal shows below the progress bar until the final ones exist."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager

@@ -4,8 +4,6 @@ Tables are built once, with rich, and converted here. All text is escaped, becau
 the user's files.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -3,8 +3,6 @@
 A stage has no progress bar and no remaining time: those would restart with each part of the work.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext

@@ -1,24 +1,19 @@
 """A clean terminal: transient displays that make way for output, and lines that wrap at spaces."""
 
-from __future__ import annotations
-
 import os
 import re
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Final, TextIO
+from typing import Final, TextIO
 
 lazy from rich.cells import cell_len
-lazy from rich.console import Group
+lazy from rich.console import Console, Group, RenderableType
 lazy from rich.live import Live
 lazy from rich.segment import SegmentLines
 
 lazy from sengu.experiments.display.wrapping import keep_units_attached
-
-if TYPE_CHECKING:
-    from rich.console import Console, RenderableType
 
 _WORD: Final = re.compile(r"""( *)((?:(?<!\w)'[^']*'|"[^"]*"|\\.|[^ ])+)""")
 """Matches spaces and the next word. As in a shell, quoted or escaped spaces do not end a word."""

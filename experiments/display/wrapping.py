@@ -1,7 +1,5 @@
 """Line wrapping that never separates a number from its unit, and knows Japanese line breaks."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 from collections.abc import Iterator, Sequence

@@ -4,13 +4,11 @@ Each interim check estimates all points with a multiple of the default effort, s
 come from one sample. The multiples depend only on the seed and the goal, never on the machine.
 """
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.estimate.annual.incidents import NotIntegrable
 from sengu.experiments.estimate.annual.model import HIDDEN_STATE_ERROR
@@ -20,13 +18,11 @@ from sengu.experiments.results.statistics.stopping import relative_half_width
 from sengu.experiments.study.decision import Decision, Goal
 from sengu.experiments.study.precision import GoalDistance
 from sengu.experiments.study.stopping import Look, Stopping
+lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
+lazy from sengu.experiments.results.statistics.interval import Interval
+lazy from sengu.experiments.results.summary import Point
 
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import Point
-
-    Totals = Mapping[Point, YearlyTotal]
+type Totals = Mapping[Point, YearlyTotal]
 
 MODELLED_GOALS: Final = frozenset(metric.word for metric in HARM)
 """The metrics to which the annual model can apply a goal."""

@@ -1,7 +1,5 @@
 """`estimate_year`: the annual estimates of one design, for commands that run no study."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 from functools import partial
 

@@ -4,8 +4,6 @@ Points that differ only in their failure rates share a table of single incidents
 pairs of faults. Each table is one file, and depends neither on the executor nor on interruptions.
 """
 
-from __future__ import annotations
-
 import gzip
 import json
 import zlib

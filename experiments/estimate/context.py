@@ -3,8 +3,6 @@
 With this file, a reopened study says what the new one said. A study without it has the defaults.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field, replace

@@ -6,18 +6,19 @@ The outage is a median, because a few failed failovers would decide a mean.
 The hosts that come first in a name of the hosts files are tried too, since they get its requests.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import numpy as np
 
+from sengu.experiments.estimate.annual.harm import Floats
 from sengu.experiments.estimate.swept_parts import find_first_hosts, find_swept_stores
 from sengu.experiments.results.margins import LARGE_S, NOTABLE_S, judge_trials
 from sengu.experiments.results.statistics.differences import difference_of_means
+from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.quantiles import quantile
+from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.simulation.trials.slow_failovers import (
     FAILOVER_TRIALS,
     SLOW_S,
@@ -31,13 +32,8 @@ from sengu.experiments.simulation.trials.waits import (
     measure_waits_s,
 )
 from sengu.experiments.workers.worker_map import worker_map
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.harm import Floats
-    from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.simulation.maps import MapInOrder
-    from sengu.experiments.study.plan import Study
-    from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.study.plan import Study
 
 _FIRST_TRIALS: Final = 3
 """Heuristic: the trials of every host, which show where the points differ."""

@@ -1,7 +1,5 @@
 """Detect studies whose whole years would take hours, such as with an MTBF of 1 s."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """The hosts and sites whose loss a design survives, as the single faults of a comparison show."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Fit a profile's lists of targets to designs that differ in their sites, hosts and processes."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import product

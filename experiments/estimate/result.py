@@ -4,18 +4,20 @@ Reading an attribute never simulates. The annual model needs no whole years, so 
 it has none until `StudyResult.simulate_years` is called. They never change its estimates.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
 from sengu.experiments.estimate.analysis.loads import describe_narrow_intervals
 from sengu.experiments.estimate.analysis.whole_years import WholeYears
-from sengu.experiments.study.plan import DEFAULT_YEARS
+from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.results.summary import Point
+from sengu.experiments.study.plan import DEFAULT_YEARS, Study, StudyPoint
 from sengu.experiments.study.spec_json import Document, read_swept_values, study_to_document
+from sengu.experiments.study.stopping import Stopping
 from sengu.experiments.study.storage import read_continuing_version, read_document
 from sengu.experiments.study.stored_years import StoredYears
 from sengu.experiments.version import program_version
@@ -23,12 +25,7 @@ from sengu.experiments.version import program_version
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
     from sengu.experiments.estimate.context import StudyContext
-    from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import Point
-    from sengu.experiments.study.plan import Study, StudyPoint
-    from sengu.experiments.study.stopping import Stopping
 
 
 class PlannedYears:

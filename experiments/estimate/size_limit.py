@@ -1,7 +1,5 @@
 """Refuse a design whose annual estimate would need many hours, or several GB of memory."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.experiments.errors import StudyRefused

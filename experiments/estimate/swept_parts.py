@@ -1,12 +1,9 @@
 """The parts of a design that a sweep touches: its data stores, and the first hosts of its names."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.models.assembly.design.design import DesignSpec
 
 _FREELY_NAMED: Final = ("hosts", "haproxy", "keepalived", "address", "scripts")
 """The blocks whose entries may have the name of a store by coincidence."""

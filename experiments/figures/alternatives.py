@@ -1,17 +1,18 @@
 """The designs or swept points of a figure: its default panels, their names, and its title."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 from functools import cached_property
 from itertools import combinations
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.analysis.sweep.judging import judge_metric
 from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_OUTAGE
+from sengu.experiments.estimate.analysis.sweep.record import SweepRecord
 from sengu.experiments.estimate.conclusion.judging import conclude
+from sengu.experiments.estimate.conclusion.record import Conclusion
+from sengu.experiments.estimate.decisions.recommendation import Recommendation
 from sengu.experiments.figures.choice_title import FigureNames, Title, build_title
 from sengu.experiments.figures.nines import MAX_PANELS
 from sengu.experiments.figures.parameter_names import name_swept
@@ -24,17 +25,12 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
+from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.text.conclusion.facts import describe_caution, describe_fatal_hosts
 from sengu.experiments.text.conclusion.headline import Panels
 from sengu.experiments.text.conclusion.text import describe_others
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.analysis.sweep.record import SweepRecord
-    from sengu.experiments.estimate.conclusion.record import Conclusion
-    from sengu.experiments.estimate.decisions.recommendation import Recommendation
-    from sengu.experiments.figures.sample_text import SampleText
-    from sengu.experiments.figures.stored_study import StoredStudy
-    from sengu.experiments.results.summary import DesignSummary
+lazy from sengu.experiments.figures.sample_text import SampleText
+lazy from sengu.experiments.figures.stored_study import StoredStudy
 
 _IN_SUBTITLE: Final = ("hypothetical", "unattended", "unpunished", "stuck")
 """The cautions that can void a choice. The others qualify its figures, in the footnote."""

@@ -1,9 +1,9 @@
 """Horizontal bar charts, with one row per category and one labelled bar per design."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
+
+lazy from matplotlib.axes import Axes
 
 from sengu.experiments.figures.labels import (
     SECONDARY_TEXT,
@@ -14,9 +14,6 @@ from sengu.experiments.figures.labels import (
 from sengu.experiments.figures.palette import INK, WHITE
 from sengu.experiments.figures.size import em, em_px, is_narrow, is_print
 from sengu.experiments.figures.text_size import fit_xlim_to_labels, text_width_px, wrap_name
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
 
 _HATCHES: Final = ("", "//", "..", "\\\\", "xx", "--")
 

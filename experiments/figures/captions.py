@@ -3,13 +3,10 @@
 They are attached to the axes before anything is drawn, since the layout depends on them.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 from weakref import WeakKeyDictionary
 
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
+lazy from matplotlib.axes import Axes
 
 
 class Captions(NamedTuple):

@@ -1,17 +1,13 @@
 """The causes of a harm in words, for an audience that does not know the profile's keys."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results import wording
+from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.experiments.spec.provenance import find_provenance
 from sengu.experiments.text.estimates.assumed_rates import TARGET_LABELS
-
-if TYPE_CHECKING:
-    from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 
 _EVENTS: Final = {
     "kill": "crashes of",

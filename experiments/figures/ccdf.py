@@ -1,13 +1,13 @@
 """Plot the complementary distribution (CCDF) of yearly downtime, one line per design."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from math import ceil
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 import numpy as np
+lazy from matplotlib.axes import Axes
 
+from sengu.experiments.estimate.annual.harm import Floats
 from sengu.experiments.figures.labels import (
     SECONDARY_TEXT,
     add_legend_below,
@@ -28,17 +28,12 @@ from sengu.experiments.figures.ticks import set_log_ticks
 from sengu.experiments.phrases import lowercase_first
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR
+from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.quantiles import quantile
+from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.text.conclusion.facts import add_warning
 from sengu.sim.clock import YEAR_S
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-
-    from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
-    from sengu.experiments.estimate.annual.harm import Floats
-    from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import DesignSummary
+lazy from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
 
 P_BAD_YEAR = 0.95
 """The percentile that defines a bad year."""

@@ -1,15 +1,14 @@
 """The title and the subtitle of a figure of alternatives, which render their `Conclusion`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from rich.cells import cell_len
 
 from sengu.experiments.estimate.analysis.sweep.labels import label_name
 from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_OUTAGE, name_briefly
 from sengu.experiments.estimate.conclusion.judging import MAX_BOUND_SHARE
+from sengu.experiments.estimate.conclusion.record import Change, Conclusion, Step
 from sengu.experiments.figures.labels import TITLE_COLUMNS, choose_title
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.parameter_names import (
@@ -20,6 +19,7 @@ from sengu.experiments.figures.parameter_names import (
 )
 from sengu.experiments.phrases import capitalise_first, join_words
 from sengu.experiments.results.metrics import DOWNTIME, Metric
+from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.text.conclusion import facts
 from sengu.experiments.text.conclusion.headline import Panels, state_conclusion
 from sengu.experiments.text.conclusion.names import Names
@@ -28,10 +28,6 @@ from sengu.experiments.text.conclusion.text import (
     explain_safe_lead,
     name_step,
 )
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.conclusion.record import Change, Conclusion, Step
-    from sengu.experiments.results.summary import DesignSummary
 
 _MAX_CHANGES: Final = 3
 """Heuristic: the gains, and the costs, that a subtitle quotes."""

@@ -1,14 +1,13 @@
 """Plot the convergence of an estimate as years are added, and where the study stopped."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 import numpy as np
 lazy import pandas as pd
 lazy import pyarrow as pa
+lazy from matplotlib.axes import Axes
 lazy from scipy.optimize import isotonic_regression
 
 from sengu.experiments.figures.labels import (
@@ -32,15 +31,11 @@ from sengu.experiments.results.estimates import complement
 from sengu.experiments.results.formatting import Formatter, short_number
 from sengu.experiments.results.metrics import FAILED_REQUESTS, HARM, RECOVERY_DEBT, REQUEST_SUCCESS
 from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.wording import choose_formatter, metric_title
+lazy from sengu.experiments.estimate.annual.harm import Floats
 lazy from sengu.experiments.results.sample import NEEDED, read_sample
 lazy from sengu.experiments.results.summary import summarise_sample
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-
-    from sengu.experiments.estimate.annual.harm import Floats
-    from sengu.experiments.results.summary import DesignSummary
 
 _SUMMARY_KEYS: Final = {
     **{metric.word: metric.number for metric in HARM},

@@ -1,10 +1,9 @@
 """Curves of a sweep: up to four metrics against a parameter, with confidence intervals."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
+lazy from matplotlib.axes import Axes
 lazy from matplotlib.ticker import MaxNLocator
 lazy from matplotlib.transforms import offset_copy
 
@@ -32,17 +31,16 @@ from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour, series_style
 from sengu.experiments.figures.ticks import format_tick
 from sengu.experiments.phrases import capitalise_first, pluralise
+from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.estimate_text import is_unseen
-from sengu.experiments.results.statistics.interval import NONE_SEEN
+from sengu.experiments.results.metrics import Metric
+from sengu.experiments.results.statistics.interval import NONE_SEEN, Interval
+lazy from sengu.experiments.estimate.analysis.sweep.record import SweepLine, SweepRecord
 
 if TYPE_CHECKING:
-    from matplotlib.axes import Axes
     from matplotlib.lines import Line2D
 
-    from sengu.experiments.estimate.analysis.sweep.record import SweepLine, SweepPoint, SweepRecord
-    from sengu.experiments.results.amounts import AmountFormat
-    from sengu.experiments.results.metrics import Metric
-    from sengu.experiments.results.statistics.interval import Interval
+    from sengu.experiments.estimate.analysis.sweep.record import SweepPoint
 
 MARKERS: Final = "osD^vPX*"
 """The marker of each line. More lines than this would be indistinguishable."""

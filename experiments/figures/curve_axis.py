@@ -3,19 +3,16 @@
 Numbers and durations are placed to scale if their labels then fit, and otherwise evenly.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from itertools import pairwise
 from math import log
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
+
+lazy from matplotlib.axes import Axes
 
 from sengu.experiments.estimate.analysis.sweep.grid import parse_numeric_values
 from sengu.experiments.figures.size import cell_bbox, em, is_narrow
 from sengu.experiments.figures.text_size import space_px, text_width_px, wrap_text
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
 
 _LOG_FROM_RATIO: Final = 10.0
 """Heuristic: the axis is logarithmic if its values span more than this ratio."""

@@ -1,9 +1,8 @@
 """Plot each design's paired difference from the best one, with its confidence interval."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
-from typing import TYPE_CHECKING
+
+lazy from matplotlib.axes import Axes
 
 from sengu.experiments.estimate.analysis.verdict import Verdict, verdicts
 from sengu.experiments.figures.bars import Bar, draw_bars, set_up_bar_axes
@@ -14,11 +13,7 @@ from sengu.experiments.figures.sample_text import NO_SAMPLE, SampleText
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour
 from sengu.experiments.text.conclusion.facts import add_warning
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-
-    from sengu.experiments.estimate.analysis.paired_comparison import Ranking
+lazy from sengu.experiments.estimate.analysis.paired_comparison import Ranking
 
 
 def plot_differences(

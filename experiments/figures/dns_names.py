@@ -1,10 +1,9 @@
 """Bar chart of how long DNS names resolved to no address, a wrong address, or two addresses."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+lazy from matplotlib.axes import Axes
 lazy from matplotlib.patches import Patch
 
 from sengu.experiments.figures.bars import Bar, choose_hatch, draw_bars, set_up_bar_axes
@@ -22,11 +21,7 @@ from sengu.experiments.figures.sample_text import describe_study
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, series_style, state_style
 from sengu.experiments.results.metrics import NAME_DOUBLE, NAME_EMPTY, NAME_WRONG
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-
-    from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.results.summary import DesignSummary
 
 _TIME: Final = NAME_EMPTY._replace(name="time in each state of DNS", unit=" s")
 """The metric that gives the panel its heading and unit."""

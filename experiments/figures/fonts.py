@@ -3,8 +3,6 @@
 matplotlib warns about each missing glyph on every draw. This module warns once instead.
 """
 
-from __future__ import annotations
-
 import logging
 import warnings
 from collections import defaultdict
@@ -12,16 +10,13 @@ from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from functools import cache
 from itertools import chain
-from typing import TYPE_CHECKING
 from unicodedata import category
 
+lazy from matplotlib.figure import Figure
 lazy from matplotlib.font_manager import FontEntry, findfont, findSystemFonts, fontManager, get_font
 lazy from matplotlib.text import Text
 
 from sengu.experiments.figures.style import FONT
-
-if TYPE_CHECKING:
-    from matplotlib.figure import Figure
 
 Weight = str | int
 """A font weight, such as "bold" or 700."""

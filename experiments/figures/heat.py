@@ -1,11 +1,10 @@
 """Heat map of a metric over the two parameters of a sweep."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import numpy as np
+lazy from matplotlib.axes import Axes
 lazy from matplotlib.colors import LinearSegmentedColormap, LogNorm, Normalize, to_hex
 
 from sengu.experiments.estimate.analysis.sweep.labels import HYPOTHETICAL
@@ -15,13 +14,9 @@ from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-
-    from sengu.experiments.estimate.analysis.sweep.record import SweepPoint, SweepRecord
-    from sengu.experiments.results.amounts import AmountFormat
-    from sengu.experiments.results.metrics import Metric
+from sengu.experiments.results.amounts import AmountFormat
+from sengu.experiments.results.metrics import Metric
+lazy from sengu.experiments.estimate.analysis.sweep.record import SweepPoint, SweepRecord
 
 _MAX_WITH_BOUNDS: Final = 6
 """The maximum number of rows or columns at which a cell has room for its interval."""

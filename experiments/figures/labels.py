@@ -7,17 +7,25 @@ legend and a footnote. Label the axes, then call `set_heading`, `add_legend_belo
 Lengths are in pixels (``_px``), in points (1/72 inch), or in ems (the font size of the labels).
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from rich.cells import cell_len
+lazy import pandas as pd
+lazy from matplotlib.artist import Artist
+lazy from matplotlib.axes import Axes
+lazy from matplotlib.axis import Axis
 lazy from matplotlib.offsetbox import AnnotationBbox, DrawingArea
 lazy from matplotlib.patches import Patch
-lazy from matplotlib.transforms import Affine2D, blended_transform_factory, offset_copy
+lazy from matplotlib.transforms import (
+    Affine2D,
+    Bbox,
+    Transform,
+    blended_transform_factory,
+    offset_copy,
+)
 
 from sengu.experiments.display.wrapping import wrap
 from sengu.experiments.estimate.analysis.sweep.labels import label_name, label_names
@@ -35,15 +43,7 @@ from sengu.experiments.figures.text_size import (
     wrap_text,
 )
 from sengu.experiments.figures.y_label import move_y_label_above
-
-if TYPE_CHECKING:
-    import pandas as pd
-    from matplotlib.artist import Artist
-    from matplotlib.axes import Axes
-    from matplotlib.axis import Axis
-    from matplotlib.transforms import Bbox, Transform
-
-    from sengu.experiments.results.summary import DesignSummary
+lazy from sengu.experiments.results.summary import DesignSummary
 
 SECONDARY_TEXT = "#595959"
 """The colour of secondary text, with a contrast of 7:1 on white (WCAG 2.1 requires 4.5:1)."""

@@ -1,13 +1,9 @@
 """matplotlib's constrained layout, for figures whose title spans several panels."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from matplotlib.layout_engine import ConstrainedLayoutEngine
-
-if TYPE_CHECKING:
-    from matplotlib.figure import Figure
+lazy from matplotlib.figure import Figure
 
 
 class SpanningTitleLayout(ConstrainedLayoutEngine):

@@ -1,11 +1,11 @@
 """Plot the load distribution over the instances of an application."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from sengu.experiments.figures.bars import choose_hatch
 from sengu.experiments.figures.labels import choose_title, set_footnote, set_heading
@@ -14,10 +14,6 @@ from sengu.experiments.figures.sample_text import describe_sample
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.results.formatting import format_seconds, short_number
-
-if TYPE_CHECKING:
-    import pandas as pd
-    from matplotlib.axes import Axes
 
 BAR_HEIGHT: Final = 0.6
 

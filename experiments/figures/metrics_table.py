@@ -1,18 +1,13 @@
 """Access the metrics of a study's summaries, as a data frame or one metric at a time."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 lazy import pandas as pd
 
 from sengu.experiments.figures.picture import NotDrawable
+from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.wording import choose_formatter, required_sample_size
-
-if TYPE_CHECKING:
-    from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import DesignSummary
+lazy from sengu.experiments.results.summary import DesignSummary
 
 METRICS = (
     "design",

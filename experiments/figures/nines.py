@@ -1,10 +1,9 @@
 """The headline figures as bars: a row for each design or point, and a panel for each metric."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
+lazy from matplotlib.axes import Axes
 lazy from matplotlib.patheffects import withStroke
 
 from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_LIMIT, TRIAL_METRICS
@@ -27,13 +26,9 @@ from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.formatting import format_availability
 from sengu.experiments.results.metrics import AVAILABILITY, DOWNTIME, Metric
 from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-
-    from sengu.experiments.figures.point_names import NamedPoint
-    from sengu.experiments.results.summary import DesignSummary
+lazy from sengu.experiments.figures.point_names import NamedPoint
 
 MAX_PANELS: Final = 4
 

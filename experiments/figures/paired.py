@@ -1,12 +1,12 @@
 """Scatter plot that compares two designs over paired years, with one point for each year."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from sengu.experiments.estimate.analysis.paired_comparison import paired_years
 from sengu.experiments.estimate.analysis.verdict import Verdict
@@ -27,10 +27,6 @@ from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.metrics import Metric
 from sengu.experiments.results.statistics.differences import subtract_paired
 from sengu.experiments.text.conclusion.facts import add_warning
-
-if TYPE_CHECKING:
-    import pandas as pd
-    from matplotlib.axes import Axes
 
 Floats = NDArray[np.float64]
 

@@ -4,8 +4,6 @@ Blue, vermillion, orange, yellow and green are from M. Okabe and K. Ito, Color U
 2008. This module imports no plotting library.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 MASTER: Final = "#0072B2"

@@ -1,10 +1,9 @@
 """The one unit of a panel, in which its heading, its ticks and all its values are written."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
+lazy from matplotlib.axis import Axis
 lazy from matplotlib.ticker import MaxNLocator
 
 from sengu.experiments.estimate.analysis.sweep.metrics import name_briefly
@@ -14,11 +13,7 @@ from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.formatting import join_range, short_number
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
-
-if TYPE_CHECKING:
-    from matplotlib.axis import Axis
-
-    from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.results.statistics.interval import Interval
 
 ROUGH_NOTE: Final = "About: a rough estimate, from few events."
 

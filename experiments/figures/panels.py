@@ -1,7 +1,5 @@
 """Split axes into several panels, in a new figure or in a cell of the caller's own figure."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.experiments.figures.size import SMALL, em

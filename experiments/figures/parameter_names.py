@@ -1,7 +1,5 @@
 """The names of settings in words, for titles, axes and legends."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from typing import Any, Final

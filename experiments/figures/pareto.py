@@ -1,9 +1,10 @@
 """Plot the Pareto front: downtime against a second harm, with each design's number of hosts."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
+
+lazy from matplotlib.axes import Axes
+lazy from matplotlib.axis import Axis
 
 from sengu.experiments.estimate.analysis.sweep.metrics import name_briefly
 from sengu.experiments.figures.labels import (
@@ -25,13 +26,8 @@ from sengu.experiments.figures.text_size import wrap_name
 from sengu.experiments.figures.ticks import format_tick, log_tick_values
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, Metric
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-    from matplotlib.axis import Axis
-
-    from sengu.experiments.figures.point_names import NamedPoint
-    from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.results.statistics.interval import Interval
+lazy from sengu.experiments.figures.point_names import NamedPoint
 
 CLIP_FACTOR: Final = 30.0
 """Bounds are clipped at this multiple of the largest estimate, or they would dominate the axis."""

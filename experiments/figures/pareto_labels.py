@@ -1,19 +1,15 @@
 """Place the label of each marker of a Pareto plot where it covers the least."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from itertools import product
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
+lazy from matplotlib.axes import Axes
+lazy from matplotlib.text import Annotation
 lazy from matplotlib.transforms import Bbox
 
 from sengu.experiments.figures.palette import MUTED
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-    from matplotlib.text import Annotation
 
 _LEADER_POINTS: Final = 20.0
 """The distance from its marker beyond which a label gets a leader line."""

@@ -4,8 +4,6 @@ Figures are created outside `pyplot`, which would hold a reference to each of th
 therefore need their own display hook.
 """
 
-from __future__ import annotations
-
 import warnings
 from contextlib import AbstractContextManager
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The selection and the labels of a study's plot."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

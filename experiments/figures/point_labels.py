@@ -1,21 +1,17 @@
 """Place the labels of a curve's points and lines where they cover nothing."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import product
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 import numpy as np
+lazy from matplotlib.axes import Axes
+lazy from matplotlib.lines import Line2D
+lazy from matplotlib.text import Annotation
 lazy from matplotlib.transforms import Bbox
 
 from sengu.experiments.figures.size import SMALL, em, em_px
 from sengu.experiments.figures.text_size import wrap_text
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-    from matplotlib.lines import Line2D
-    from matplotlib.text import Annotation
 
 
 class _Side(NamedTuple):

@@ -1,19 +1,15 @@
 """The names of a study's points in a figure: designs, profiles, or the values of a sweep."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.estimate.analysis.sweep.labels import HYPOTHETICAL, label_name
 from sengu.experiments.estimate.analysis.sweep.metrics import STILL_DOWN
 from sengu.experiments.figures.labels import summary_names
 from sengu.experiments.figures.parameter_names import name_value
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
-    from sengu.experiments.estimate.analysis.sweep.record import SweepRecord
-    from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.results.summary import DesignSummary
+lazy from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
+lazy from sengu.experiments.estimate.analysis.sweep.record import SweepRecord
 
 
 class NamedPoint(NamedTuple):

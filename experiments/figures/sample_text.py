@@ -1,19 +1,15 @@
 """The description of a figure's sample: its conditions, and the years or runs simulated."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
+
+lazy import pandas as pd
 
 from sengu.experiments.estimate.analysis.sweep.labels import label_name
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_range
 from sengu.sim.clock import YEAR_S
-
-if TYPE_CHECKING:
-    import pandas as pd
-
-    from sengu.experiments.results.summary import DesignSummary
+lazy from sengu.experiments.results.summary import DesignSummary
 
 
 class SampleText(NamedTuple):

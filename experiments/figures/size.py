@@ -1,18 +1,14 @@
 """Figure and font sizes for slides and documents."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final, NamedTuple, cast
+from typing import Final, NamedTuple, cast
 
 import numpy as np
+lazy from matplotlib.axes import Axes
+lazy from matplotlib.figure import Figure
 lazy from matplotlib.transforms import Bbox
 
 from sengu.experiments.figures.errors import NotDrawable
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-    from matplotlib.figure import Figure
 
 MM: Final = 1 / 25.4
 """One millimetre in inches, the unit that matplotlib uses."""

@@ -1,25 +1,20 @@
 """Read the selected part of a stored study for plotting, one column at a time."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 lazy import pandas as pd
 
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.plot_options import PlotOptions
-lazy from sengu.experiments.figures.sample_text import describe_study
+lazy from sengu.experiments.estimate.result import StudyResult
+lazy from sengu.experiments.figures.sample_text import SampleText, describe_study
 lazy from sengu.experiments.results.parquet import read_columns
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.result import StudyResult
-    from sengu.experiments.figures.sample_text import SampleText
-    from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.stopping import Stopping
+lazy from sengu.experiments.results.summary import DesignSummary
+lazy from sengu.experiments.study.stopping import Stopping
 
 
 class StoredStudy:

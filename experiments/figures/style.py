@@ -4,8 +4,6 @@ Colours come from `palette`. Several have the same lightness, so bars carry the 
 and figures for print add a hatch.
 """
 
-from __future__ import annotations
-
 import warnings
 from collections.abc import Iterator
 from contextlib import contextmanager

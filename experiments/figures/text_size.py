@@ -3,14 +3,12 @@
 Lengths are in pixels (``_px``), in points (1/72 inch), or in ems (the font size of the labels).
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import lru_cache
-from typing import TYPE_CHECKING
 
 from rich.cells import cell_len
 lazy import numpy as np
+lazy from matplotlib.axes import Axes
 lazy from matplotlib.font_manager import FontProperties
 lazy from matplotlib.textpath import TextPath
 
@@ -18,10 +16,6 @@ from sengu.experiments.display.wrapping import wrap
 from sengu.experiments.figures.fonts import choose_fonts
 from sengu.experiments.figures.size import SMALL, em, figure_dpi, is_narrow
 from sengu.experiments.figures.style import figure_style
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-
 
 FILL_SHARE = 0.98
 """The share of the available width that a line of text may fill."""

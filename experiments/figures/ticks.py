@@ -1,15 +1,10 @@
 """The ticks of logarithmic axes, and their labels."""
 
-from __future__ import annotations
-
 import math
-from typing import TYPE_CHECKING
+
+lazy from matplotlib.axis import Axis
 
 from sengu.experiments.results.formatting import format_seconds, short_number
-
-if TYPE_CHECKING:
-    from matplotlib.axis import Axis
-
 
 _DURATIONS_S = (0.01, 0.1, 1, 3, 10, 30, 60, 180, 600, 1800, 3600, 10_800, 36_000, 86_400, 864_000)
 """Tick positions for a logarithmic time axis."""

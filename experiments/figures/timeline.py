@@ -4,13 +4,13 @@ A lane is a bar of states, with marks (log events) above it. Labels are placed i
 figure must have its final width.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import chain
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 lazy from matplotlib.patches import Patch
 
 from sengu.experiments.figures import palette
@@ -42,10 +42,6 @@ from sengu.experiments.simulation.timeline.timeline import Timeline, record_time
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import TrialConfig
 from sengu.sim.clock import format_duration, to_seconds
-
-if TYPE_CHECKING:
-    import pandas as pd
-    from matplotlib.axes import Axes
 
 MAX_ROWS: Final = 8
 

@@ -1,10 +1,10 @@
 """The bars of one lane of a timeline, labelled with their state."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import chain
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
+
+lazy from matplotlib.axes import Axes
 
 from sengu.experiments.figures.size import is_print
 from sengu.experiments.figures.style import state_style
@@ -12,9 +12,6 @@ from sengu.experiments.figures.text_size import space_px, text_width_px
 from sengu.experiments.figures.timeline_layout import Lane, Span, StateBar
 from sengu.experiments.figures.timeline_marks import LABEL_BACKGROUND
 from sengu.experiments.results.formatting import format_elapsed
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
 
 _STATE_LABELS: Final = {
     "good": "served",

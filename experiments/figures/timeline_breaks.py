@@ -1,22 +1,18 @@
 """Breaks in the time axis of a timeline: bands across all lanes that mark omitted time."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from functools import partial
 from itertools import accumulate, chain, pairwise
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import numpy as np
+lazy from matplotlib.axes import Axes
 
 from sengu.experiments.figures import palette
 from sengu.experiments.figures.labels import SECONDARY_TEXT, apply_layout
 from sengu.experiments.figures.text_size import space_px, text_width_px
 from sengu.experiments.figures.timeline_layout import Span
 from sengu.experiments.results.formatting import format_elapsed
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
 
 BREAK_NOTE: Final = "Hatched bands omit time without events; everything else is to scale."
 

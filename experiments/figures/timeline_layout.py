@@ -1,17 +1,15 @@
 """The lanes of a timeline, and which of them are shown if there is not room for all."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
+
+lazy import pandas as pd
 
 from sengu.experiments.simulation.timeline.states import STATES
 from sengu.models.base.system import HEALTHY_STYLES
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from sengu.experiments.figures.timeline_marks import Mark
 
 USERS_KIND: Final = "class"

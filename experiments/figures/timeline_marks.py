@@ -1,19 +1,16 @@
 """The marks of a timeline: log events, drawn as labelled ticks above the bar of their lane."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
+
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from sengu.experiments.figures import palette
 from sengu.experiments.figures.text_size import space_px, text_width_px
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE
 from sengu.experiments.simulation.timeline.marks import ATTEMPT
-
-if TYPE_CHECKING:
-    import pandas as pd
-    from matplotlib.axes import Axes
 
 LABEL_BACKGROUND: Final = {"facecolor": palette.WHITE, "edgecolor": "none", "pad": 0}
 """The box behind a label, which keeps it legible on a hatched band."""

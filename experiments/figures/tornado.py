@@ -1,12 +1,12 @@
 """Tornado chart: the effect of varying one parameter at a time between a low and a high value."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Hashable, Mapping
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from sengu.experiments.estimate.analysis.sweep.metrics import name_briefly
 from sengu.experiments.figures.labels import (
@@ -26,10 +26,6 @@ from sengu.experiments.figures.style import figure_style, harm_colour
 from sengu.experiments.figures.text_size import space_px, wrap_name
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.metrics import ESTIMATED, SPLIT_BRAIN_RISK
-
-if TYPE_CHECKING:
-    import pandas as pd
-    from matplotlib.axes import Axes
 
 MAX_BARS: Final = 12
 BAR_HEIGHT: Final = 0.29

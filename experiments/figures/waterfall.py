@@ -4,11 +4,10 @@ A *part* is the harm of one cause or one stage, and its *key* is that in `Breakd
 small parts are drawn together, as the *rest*.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple
+from typing import Final, Literal, NamedTuple
 
+lazy from matplotlib.axes import Axes
 lazy from matplotlib.patches import Patch
 
 from sengu.experiments.display.wrapping import wrap
@@ -32,12 +31,8 @@ from sengu.experiments.figures.text_size import fit_xlim_to_labels, space_px, te
 from sengu.experiments.figures.waterfall_title import compose_waterfall_title, sum_parts
 from sengu.experiments.results import wording
 from sengu.experiments.results.metrics import DOWNTIME, Metric
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-
-    from sengu.experiments.estimate.analysis.breakdown import Breakdown
-    from sengu.experiments.figures.point_names import NamedPoint
+lazy from sengu.experiments.estimate.analysis.breakdown import Breakdown
+lazy from sengu.experiments.figures.point_names import NamedPoint
 
 By = Literal["stage", "cause"]
 

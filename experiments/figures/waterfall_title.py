@@ -3,21 +3,17 @@
 A *part* is the harm of one cause or one stage, and its *key* is that in `Breakdown.parts`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from itertools import product
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.figures.cause_names import PartNames, list_part_names
 from sengu.experiments.figures.labels import choose_title
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.formatting import format_percent
+from sengu.experiments.results.metrics import Metric
 from sengu.experiments.text.conclusion.facts import add_warning
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.analysis.breakdown import Breakdown
-    from sengu.experiments.results.metrics import Metric
+lazy from sengu.experiments.estimate.analysis.breakdown import Breakdown
 
 _CONTRAST_FACTOR: Final = 2.0
 """Heuristic: a title contrasts two designs in a part that differs by this factor."""

@@ -1,17 +1,13 @@
 """A panel's y label serves as its heading, until the caller sets a label of their own."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 lazy from matplotlib.artist import getp
+lazy from matplotlib.axes import Axes
+lazy from matplotlib.text import Text
 lazy from matplotlib.transforms import offset_copy
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-    from matplotlib.text import Text
 
 _PROPERTIES: Final = ("transform", "position", "rotation", "ha", "va", "weight")
 """The properties in which a heading differs from an axis label."""

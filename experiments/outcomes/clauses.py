@@ -1,10 +1,8 @@
 """Describe a fault and its effect as clauses, for findings and comparisons."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence, Set
 from statistics import median
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.outcomes.consequences import LASTING_RETURNS, LONG_S, Consequences
 from sengu.experiments.outcomes.failure_modes import (
@@ -13,20 +11,18 @@ from sengu.experiments.outcomes.failure_modes import (
     UPGRADE,
     FailureMode,
 )
+from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.fault_row import PERSON, OutageDuration, fault_row
 from sengu.experiments.outcomes.placements import INITIAL, Placement
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.phrases import join_first, join_words
 from sengu.experiments.results.formatting import format_seconds, short_number
+from sengu.experiments.simulation.trials.causes import HarmKind
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.kinds import POD_KINDS
 from sengu.models.base.spec.host_ranges import compress_names
 from sengu.models.base.stores.cause import NO_CAUSE
 from sengu.sim.clock import to_seconds
-
-if TYPE_CHECKING:
-    from sengu.experiments.outcomes.fault import Fault
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.experiments.simulation.trials.causes import HarmKind
-    from sengu.models.assembly.design.design import DesignSpec
 
 SLOW_RECOVERY_S: Final = 300.0
 """Heuristic: a clause states the time from the repair to the recovery if it is this long."""

@@ -1,7 +1,5 @@
 """The effects of a fault in one trial: downtime, split brain, lost writes, and recovery."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace

@@ -4,8 +4,6 @@ The fault kinds are listed here, and their effects in ``models/assembly/faults/k
 sites and processes come from the design, so this module names no system.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace

@@ -1,15 +1,11 @@
 """A fault as a value: its kind and its resolved target. Its name is derived from them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.models.assembly.faults.kinds import resolve_target
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.assembly.faults.targets import TargetNames, TargetType
+from sengu.models.assembly.faults.targets import TargetNames, TargetType
+lazy from sengu.models.assembly.design.design import DesignSpec
 
 _SEPARATORS: Final = {"process": "@", "pair": "-"}
 

@@ -3,8 +3,6 @@
 Vetoes and comparisons decide by these rows, so they cannot contradict the table.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from typing import Final, NamedTuple

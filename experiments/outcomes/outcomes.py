@@ -4,8 +4,6 @@ Every fault has a row with the masters as designed. The losses and partitions ha
 each placement that a failover leads to. Screens, gates and exports all read these rows.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple, Self

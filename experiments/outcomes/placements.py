@@ -5,10 +5,8 @@ than its file says. A placement is simulated as the design with that host as its
 and with the operator's steps done: the old master is a replica, and Sentinels have been moved.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.outcomes.master_addresses import (
     MasterMove,
@@ -17,11 +15,8 @@ from sengu.experiments.outcomes.master_addresses import (
 )
 from sengu.experiments.phrases import join_words
 from sengu.models.base.override import format_names, quote_name
-
-if TYPE_CHECKING:
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.models.assembly.design.design import DesignSpec
-
+lazy from sengu.experiments.outcomes.survey import FaultOutcome
+lazy from sengu.models.assembly.design.design import DesignSpec
 
 UNTIL_MOVED: Final = "until a Sentinel moves"
 """The phrase for the duration of a temporary placement."""

@@ -1,19 +1,15 @@
 """The rate that a profile gives each row of the FMEA table. Annual harm is not estimated here."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.outcomes.consequences import LONG_S
 from sengu.experiments.outcomes.failure_modes import resolve_faults
 from sengu.experiments.outcomes.fault import Fault, lose_site, simplify_partition
+from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_S
-
-if TYPE_CHECKING:
-    from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
-    from sengu.models.assembly.design.design import DesignSpec
 
 STRATA: Final = 64
 """The quantiles at which a distribution of durations is evaluated."""

@@ -1,7 +1,5 @@
 """Fault injection: simulate each failure mode with several seeds, and rank the outcomes."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Symmetry reduction: skip faults of interchangeable hosts, and hosts that a fault cannot reach."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from dataclasses import replace
 

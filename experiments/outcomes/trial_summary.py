@@ -1,15 +1,14 @@
 """The trials of one fault, summarised by a few fixed harms: their usual outcome, and worse ones."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from dataclasses import dataclass
 from enum import Enum
 from statistics import median
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from sengu.experiments.outcomes.consequences import LASTING_RETURNS, LONG_S
+from sengu.experiments.outcomes.consequences import LASTING_RETURNS, LONG_S, Consequences
 from sengu.experiments.outcomes.fault_row import ALL_USERS
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.results.margins import (
     LARGE_S,
     LARGE_WRITES,
@@ -21,10 +20,6 @@ from sengu.experiments.results.margins import (
 from sengu.experiments.results.metrics import WRITES_LOST
 from sengu.experiments.results.statistics.rates import proportion
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
-
-if TYPE_CHECKING:
-    from sengu.experiments.outcomes.consequences import Consequences
-    from sengu.experiments.outcomes.survey import FaultOutcome
 
 NEW_SHARE: Final = 0.05
 """Heuristic: a harm that was never seen before is new if this share of the trials has it."""

@@ -6,22 +6,18 @@ with the cause `AFTERMATH`. They stay as they are, since a study is resumed only
 can be reproduced. Harm that follows no fault keeps that cause.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, cast
+from typing import Any, Final, NamedTuple, cast
 
 import numpy as np
+lazy import pandas as pd
 lazy import pyarrow as pa
 lazy from pyarrow import compute
 
 from sengu.experiments.results.parquet import arrow_schema, iter_points
 from sengu.experiments.results.schema import AFTERMATH
-
-if TYPE_CHECKING:
-    import pandas as pd
 
 MAX_QUIET_S: Final = 24 * 3600.0
 """Heuristic: the healthy time after which harm is no longer attributed to the last fault.

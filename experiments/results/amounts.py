@@ -4,18 +4,13 @@ A time is "8.5 min" or "106 min", never "509 s" or "1 h 45 min", so that a reade
 values of a column at a glance.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.results.estimate_text import is_unseen, write_estimate, write_probability
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
-from sengu.experiments.results.statistics.interval import NONE_SEEN
-
-if TYPE_CHECKING:
-    from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.results.statistics.interval import NONE_SEEN, Interval
 
 _UNITS_S: Final = {"h": 3600.0, "min": 60.0, "s": 1.0}
 

@@ -1,11 +1,6 @@
 """Find the assumed components of a drafted design, so that their downtime can be reported."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.models.assembly.design.design import DesignSpec
 
 
 def assumed_targets(design: DesignSpec) -> set[str]:

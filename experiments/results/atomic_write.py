@@ -1,7 +1,5 @@
 """Atomic file writes: write a temporary file in the same directory, then rename it."""
 
-from __future__ import annotations
-
 import errno
 import os
 import re

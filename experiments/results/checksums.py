@@ -4,8 +4,6 @@
 itself misses most corruption: a flipped bit simply reads as a different number.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 from contextlib import suppress

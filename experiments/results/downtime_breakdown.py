@@ -1,7 +1,5 @@
 """Yearly downtime by stage of the outage and by cause, from stored tables."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any, Final

@@ -4,8 +4,6 @@ These functions are for the level of a metric. A difference of 0 is not "none se
 `Interval.text`.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from sengu.experiments.results.formatting import Formatter, format_percent, short_number

@@ -5,8 +5,6 @@ to `Interval.text`: ``downtime.text(format_minutes)``. For durations that must b
 in a design file, use `sim.clock.format_duration`.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from typing import Final

@@ -1,7 +1,5 @@
 """The margins beyond which a harm, or a difference between the trials of one fault, matters."""
 
-from __future__ import annotations
-
 from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST

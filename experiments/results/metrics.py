@@ -4,8 +4,6 @@ Other modules derive their tables from these records. Most metrics are a column 
 to a year; those are additive over incidents, and lower is better.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from sengu.experiments.results.formatting import format_seconds, short_number

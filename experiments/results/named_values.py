@@ -1,7 +1,5 @@
 """Mappings whose error for a wrong key lists the valid ones."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from typing import NoReturn
 

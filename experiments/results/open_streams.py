@@ -4,8 +4,6 @@ The shell may have opened a log for appending. Opening its path again would trun
 renaming a file over it would replace it. So the output goes through the open descriptor.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import re

@@ -8,8 +8,6 @@ Only per-run sums are stored. They are accumulated one incident at a time in tab
 not depend on the batch size.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 

@@ -4,16 +4,15 @@ Row groups have a fixed size, so a file's bytes depend only on its rows, not on 
 interruptions. Tables are streamed, with only a few row groups in memory.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
 from types import TracebackType
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, Self, cast
+from typing import Any, Final, NamedTuple, Self, cast
 
+lazy import pandas as pd
 lazy import pyarrow as pa
 lazy from pyarrow import compute, parquet
 lazy from pyarrow.lib import ArrowException
@@ -21,9 +20,6 @@ lazy from pyarrow.lib import ArrowException
 from sengu.experiments.results.checksums import belongs_to_study, matches_checksum
 from sengu.experiments.results.schema import ADDED, ADDED_TABLES, RENAMED, TABLES, ResultsError
 from sengu.experiments.results.tables import Tables, conform, table_from_rows
-
-if TYPE_CHECKING:
-    import pandas as pd
 
 _POINT: Final = ("design", "profile")
 

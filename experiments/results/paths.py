@@ -1,7 +1,5 @@
 """Test whether a path exists, without hiding why it cannot be used."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 

@@ -5,8 +5,6 @@ It retains some columns of ``runs`` and per-run sums of everything else, so a mi
 twenty million incidents take about 300 MB.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property

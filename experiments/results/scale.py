@@ -1,7 +1,5 @@
 """One unit and precision for all values of a metric, in a column, on an axis or in a sentence."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from math import floor, log10
 from typing import Final, NamedTuple

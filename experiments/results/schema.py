@@ -8,8 +8,6 @@ unprotected > good. The five `CLASS_COLUMNS` therefore add up to `horizon_s`. Th
 is `total_downtime_s`: class down, plus the part of class split-brain in which users are not served.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Final, Literal

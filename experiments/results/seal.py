@@ -3,8 +3,6 @@
 A file that the user did not name, such as ``review.html``, is replaced only if its seal is intact.
 """
 
-from __future__ import annotations
-
 import struct
 import zlib
 from hashlib import sha256

@@ -1,7 +1,5 @@
 """The tables of a study as data frames, checked against the schema; rows keep their order."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
 

@@ -8,8 +8,6 @@ Each pair of targets is judged alone: a hundred harmless overlaps of web hosts s
 overlap of the two database hosts.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace

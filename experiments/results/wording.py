@@ -1,7 +1,5 @@
 """Labels and number formats, shared by tables, figures and the review page."""
 
-from __future__ import annotations
-
 import math
 import re
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """The type of a map that spreads simulations over workers; ``workers/worker_map.py`` makes one."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from typing import Protocol
 

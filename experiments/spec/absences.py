@@ -4,8 +4,6 @@ An omitted ``restart`` means the usual supervisor, so a draft whose unit has non
 ``restart: null``.
 """
 
-from __future__ import annotations
-
 from copy import deepcopy
 from functools import cache
 from typing import Any, cast

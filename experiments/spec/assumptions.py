@@ -6,8 +6,6 @@ that its files lack. No rule adds a safeguard that the real program lacks by def
 program requires it. Defaults shared with drafts are in ``models/base/spec/assumed.py``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from typing import Any, Final, NamedTuple

@@ -1,7 +1,5 @@
 """Complete a design: expand short forms and fill in assumed defaults."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from copy import deepcopy

@@ -1,7 +1,5 @@
 """Read a user's file, with a size limit and clear errors."""
 
-from __future__ import annotations
-
 import difflib
 import os
 import re

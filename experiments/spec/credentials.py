@@ -4,8 +4,6 @@ Readers drop credentials as they parse. Passwords are often pasted into an addre
 credentials end at the last ``@``. Text that is quoted whole is redacted, or not quoted at all.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Turn pydantic's errors into short sentences that use the spec file's own keys."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Sequence

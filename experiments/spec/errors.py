@@ -4,17 +4,12 @@ A `SpecError` has a file, a line, a column and one sentence. It prints like a co
 that editors can jump to it.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
 
 from sengu.experiments.spec.credentials import redact_secrets
+from sengu.experiments.spec.gap import Gap
 from sengu.models.base.errors import SenguError
 from sengu.models.base.spec.quantities import printable
-
-if TYPE_CHECKING:
-    from sengu.experiments.spec.gap import Gap
 
 _MAX_LISTED = 10
 

@@ -1,7 +1,5 @@
 """Distinguish the faults that a user has named from those of the shipped profiles."""
 
-from __future__ import annotations
-
 from typing import Final
 
 _SHIPPED: Final = {

@@ -5,8 +5,6 @@ is simulated by at least one *stand-in*, whose weight is the number of hosts tha
 class's representative is always simulated as itself.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence, Set
 from typing import Final, NamedTuple

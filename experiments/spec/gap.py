@@ -1,7 +1,5 @@
 """`Gap`: a part of the input that was skipped or guessed. A position in a file can carry one."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 

@@ -1,7 +1,5 @@
 """Host aliases in ``--set``: a name or address under a host's ``also`` refers to that host."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 A fault with a new rate does not inherit the old source, whether a file or ``--set`` changed it.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.experiments.spec.nodes import Entry, MappingNode, Node

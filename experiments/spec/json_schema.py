@@ -4,8 +4,6 @@ Each key is documented once, by the docstring of its field. The pages of ``docs/
 generated from these schemas.
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 from collections.abc import Mapping

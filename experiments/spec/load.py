@@ -4,8 +4,6 @@ The document is passed to pydantic as JSON. Strict JSON mode matches what a file
 may fill a tuple, but a string is never converted to a number.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from contextlib import suppress

@@ -1,17 +1,13 @@
 """Find the loose ends of a design: names that nothing publishes, and parts that no client uses."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple, get_args
+from typing import Final, NamedTuple, get_args
 
 from sengu.models.application.routes import Route, list_routes
 from sengu.models.application.spec import StoreUseSpec, VipProvider
 from sengu.models.base.spec.blocks import listed
 from sengu.models.consul.spec import REGISTER_SCRIPT
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.models.assembly.design.design import DesignSpec
 
 _STORE_FRONTS: Final = (
     ("mysql-router", "router", "MySQL Router"),

@@ -3,8 +3,6 @@
 They run before anything else reads the design, so no other module knows an earlier form.
 """
 
-from __future__ import annotations
-
 from copy import deepcopy
 from functools import reduce
 from operator import getitem

@@ -5,8 +5,6 @@ reads it as plain data, and errors look up their line in it. Because it is immut
 can share a subtree.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any

@@ -5,8 +5,6 @@ validation, so their values are checked like those from a file. Keys that the ne
 are removed: for example, a new mean replaces the event count from which the old mean was derived.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import lru_cache

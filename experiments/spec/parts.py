@@ -7,8 +7,6 @@ That division is an assumption. Whoever simulates a part on its own must pass th
 each incident to `DesignParts.find_couplings`, and simulate again if there are any.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress

@@ -3,8 +3,6 @@
 A `Place` is a node with its parents, so an error can give both the line and "in sentinel 'foo'".
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 

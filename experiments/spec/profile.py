@@ -1,7 +1,5 @@
 """Schema of a profile: fault targets, failure and repair distributions, and operators."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal, get_args
 

@@ -4,8 +4,6 @@ An entry with the name and the source of a shipped one is compared with that ori
 is found however it was made. ``profiles/provenance.toml`` has the status of each original.
 """
 
-from __future__ import annotations
-
 import hashlib
 import tomllib
 from collections.abc import Iterator, Mapping, Sequence

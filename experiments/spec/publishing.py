@@ -5,8 +5,6 @@ hosts file: the ``names`` block, and a Consul service or, for MySQL, a node that
 hooks move. Written keys prevail. Invalid values are skipped here; validation reports them later.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Generator, Iterator
 from copy import deepcopy

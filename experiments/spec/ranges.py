@@ -4,8 +4,6 @@ A range is allowed wherever names are: as a key, as a list item, or in place of 
 inherits the position of its range, so errors point at the original text.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

@@ -4,8 +4,6 @@ Durations are written with a unit, and distributions as mappings with nanosecond
 exception to the round trip is a trace, whose values stay in their own file.
 """
 
-from __future__ import annotations
-
 import io
 from collections.abc import Mapping
 from typing import Any

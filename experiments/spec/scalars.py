@@ -4,8 +4,6 @@ YAML 1.1 turns `no` into false, `12:30` into 750 and `010` into 8. Here a word i
 or null only if it is unambiguous, and a string otherwise.
 """
 
-from __future__ import annotations
-
 import math
 import re
 

@@ -1,7 +1,5 @@
 """The names of the shipped designs and profiles, available without loading any spec."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Literal
 

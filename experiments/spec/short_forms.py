@@ -4,8 +4,6 @@ A spec declares its short form in `short_form`. Values keep their positions, so 
 original text. Defaults are filled in later; see ``assumptions.py``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 

@@ -1,16 +1,12 @@
 """The kinds of site, such as cloud zones or offices. Each has its own shipped profile."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.models.base.spec.assumed import NETWORK
 from sengu.sim.clock import NS_PER_S, parse_duration
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.models.assembly.design.design import DesignSpec
 
 
 class Sites(NamedTuple):

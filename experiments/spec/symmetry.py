@@ -1,7 +1,5 @@
 """Symmetry reduction: find the hosts of a design that are interchangeable."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping
 from typing import Final

@@ -4,8 +4,6 @@ The parser's messages mention block mappings and flow sequences; users think in 
 and brackets.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -5,8 +5,6 @@ aliases. The size is therefore checked before reading, and the parser is consume
 stream. Each limit is checked before memory is allocated, and no object is ever constructed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import lru_cache
 from pathlib import Path

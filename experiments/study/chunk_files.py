@@ -4,8 +4,6 @@
 The zip checksums reveal a damaged file, whose runs are then simulated again.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import zipfile

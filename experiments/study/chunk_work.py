@@ -1,7 +1,5 @@
 """The task of a worker: simulate some runs of a point, and pack their tables."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 

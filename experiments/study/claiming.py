@@ -1,7 +1,5 @@
 """Check that a study may be written to a directory, before hours of work begin."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory

@@ -1,7 +1,5 @@
 """The stopping goal for a study that runs until it can rank designs by one metric."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Extend a complete study with more years, reusing its stored years."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from itertools import pairwise

@@ -5,8 +5,6 @@ first chunk is one service life; later ones are sized to about a second of CPU t
 not affect the results.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import math
 from collections import deque

@@ -1,7 +1,5 @@
 """Precision targets that end a study, and the metrics that they can apply to."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass

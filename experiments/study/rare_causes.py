@@ -5,12 +5,10 @@ power once in 20 years add minutes of downtime a year, yet only 22 of 30 ten-yea
 interval that covered the true downtime.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.results.estimates import MINUTES_PER_YEAR, HarmByCause, availability_numbers
 from sengu.experiments.results.formatting import format_minutes, format_seconds
@@ -38,9 +36,7 @@ from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.experiments.study.serialization import from_json
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_S
-
-if TYPE_CHECKING:
-    from sengu.experiments.study.spec_json import Document
+lazy from sengu.experiments.study.spec_json import Document
 
 Numbers = dict[str, Interval]
 

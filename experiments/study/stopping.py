@@ -8,8 +8,6 @@ rules and their error rates, see ``stopping.py`` and ``decision.py`` in
 :mod:`sengu.experiments.results.statistics`.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass

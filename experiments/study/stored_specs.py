@@ -1,7 +1,5 @@
 """Continue a stored study after a release has added values to a shipped design or profile."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from typing import Any

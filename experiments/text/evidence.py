@@ -1,17 +1,12 @@
 """The models that a result depends on, and their levels of evidence."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
-from typing import TYPE_CHECKING
 
 from sengu.experiments.phrases import join_words
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.evidence import Level
 from sengu.models.base.system import System
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.models.assembly.design.design import DesignSpec
 
 
 def list_systems_used(designs: Iterable[DesignSpec]) -> list[System]:

@@ -1,17 +1,13 @@
 """Report the provenance of drafted designs: on stderr when they are loaded, and in ``--json``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.display.progress import print_status_once
 lazy from sengu.experiments.config_files.blocking_errors import list_blocking_errors
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.provenance import ProvenanceSpec
+lazy from sengu.models.assembly.design.provenance import ProvenanceSpec
 
 _COLLECTED: Final = ContextVar["list[ProvenanceSpec] | None"]("provenance", default=None)
 """The drafts that a command has loaded, for its JSON. Its function returns only the answer."""

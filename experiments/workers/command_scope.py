@@ -3,8 +3,6 @@
 Every command enters it, so this module imports nothing that is slow to load.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar

@@ -5,8 +5,6 @@ cgroup-v2.rst), ``cpu.cfs_quota_us`` and ``memory.limit_in_bytes`` of version 1 
 sched-bwc.rst, cgroup-v1/memory.rst). The limits of all ancestor groups also apply.
 """
 
-from __future__ import annotations
-
 import ctypes
 import os
 import sys

@@ -5,8 +5,6 @@ chunks; after repeated deaths the study ends, and its finished chunks are saved.
 the same sengu source as this process.
 """
 
-from __future__ import annotations
-
 import logging
 import pickle
 import re

@@ -4,8 +4,6 @@ Python runs a signal handler between any two instructions of the main thread. An
 process pool's code can leave a lock acquired, and the pool then waits forever.
 """
 
-from __future__ import annotations
-
 import signal
 import threading
 from collections.abc import Callable, Iterator, Mapping

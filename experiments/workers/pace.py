@@ -4,8 +4,6 @@ Only the second half of the elapsed time counts. The first items are slowest, be
 imported and processes start. The load on the machine may also change.
 """
 
-from __future__ import annotations
-
 import time
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator

@@ -6,8 +6,6 @@ pool shuts down; their parent asks them to stop instead. The parent can be inter
 waits, never while it holds a lock that it shares with the workers.
 """
 
-from __future__ import annotations
-
 import multiprocessing
 import os
 import pickle

@@ -8,8 +8,6 @@ Starting processes takes as long as a small command. The map therefore works in 
 first, and starts the others in the background.
 """
 
-from __future__ import annotations
-
 import time
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Mapping

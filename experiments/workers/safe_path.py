@@ -9,8 +9,6 @@ can import whatever the parent can.
 programs that the caller starts would see it. `multiprocessing` has no public way to add an option.
 """
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

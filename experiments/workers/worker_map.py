@@ -1,7 +1,5 @@
 """A parallel map, on local processes or on a Dask cluster. Every map yields in order."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial

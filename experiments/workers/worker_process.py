@@ -4,8 +4,6 @@
 built the world for it. Signals and aborts work as in ``workers.py``.
 """
 
-from __future__ import annotations
-
 import multiprocessing
 import os
 import pickle

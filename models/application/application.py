@@ -4,8 +4,6 @@ Model card: ``docs/models/application.md``. Not modelled: individual requests, t
 requests that need only some of the stores.
 """
 
-from __future__ import annotations
-
 from typing import Final, Literal
 
 from sengu.models.application.balancer import Balancer

@@ -4,8 +4,6 @@ Checks are timed and counted as in HAProxy 2.6: see ``inter``, ``fall``, ``rise`
 check`` in ``doc/configuration.txt``. Measurements: ``tests/fidelity/data/readiness``.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.application.spec import ReadinessCheckSpec

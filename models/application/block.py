@@ -1,7 +1,5 @@
 """The design block of an application, and checks that its dependencies are reachable."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, ClassVar, get_args
 

@@ -6,8 +6,6 @@ oldest request times out, whichever comes first. After that, requests fail as fa
 Requests that are still waiting when the store recovers succeed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, Literal, NamedTuple
 

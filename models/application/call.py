@@ -6,8 +6,6 @@ need a new connection at all (``keep_alive.py``). Each instance serves as many r
 Packet loss makes some replies late, and a short partition only delays requests (``waiting.py``).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from itertools import pairwise

@@ -3,8 +3,6 @@
 The client options were tried on the real clients (``tests/fidelity/data/hosts-real``).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Final
 
@@ -13,9 +11,9 @@ from sengu.models.base.changes import remove_static_name, require_consul
 from sengu.models.base.override import quote_name
 from sengu.models.base.system import ChangeKind, ProposedChange, System
 from sengu.sim.clock import NS_PER_S
+lazy from sengu.models.application.spec import CallSpec
 
 if TYPE_CHECKING:
-    from sengu.models.application.spec import CallSpec
     from sengu.models.assembly.design.design import DesignSpec
 
 _MAX_READ_TIMEOUT_S: Final = 5

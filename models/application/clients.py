@@ -6,8 +6,6 @@ s for a connection attempt (``tcp_syn_retries`` 6). Both are in the kernel's
 ``Documentation/networking/ip-sysctl.rst``. A client without ``retry-interval`` connects on demand.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final, Literal
 

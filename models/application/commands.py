@@ -1,7 +1,5 @@
 """Commands that scripts can send to an application."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.application.application import Application

@@ -5,8 +5,6 @@ process accepts the connection, so the search ends there unless the client retri
 timeout.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 

@@ -1,7 +1,5 @@
 """The description of a database driver: its options, and the timeouts that prevent hangs."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Final, Literal

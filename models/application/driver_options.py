@@ -1,7 +1,5 @@
 """The names and units that drivers and HTTP clients give their options."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.application.driver import KERNEL, READ_TIMEOUT_KEYS, Driver

@@ -3,8 +3,6 @@
 A driver that sengu does not simulate uses the timeouts of a similar client, with its own overrides.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Final

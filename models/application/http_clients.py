@@ -4,8 +4,6 @@ All were measured with three addresses for one name (``tests/fidelity/data/hosts
 limits the duration of a whole request unless the program sets a timeout.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 

@@ -6,8 +6,6 @@ the first of these is established, and then stay there. Connections are never id
 to be closed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -4,8 +4,6 @@ Source: nginx 1.22, ``ngx_http_upstream_round_robin.c`` and ``ngx_http_upstream.
 own error or timeout counts, so a client that leaves earlier never marks a backend as failed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -7,8 +7,6 @@ operator closes the connection, unless ``max-lifetime`` or ``leaves-on-read-only
 Some libraries also leave a server that is loading, or that Sentinel has announced as replaced.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Final
 

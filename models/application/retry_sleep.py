@@ -5,8 +5,6 @@ has a fixed length, so its phase can be computed when something changes. The tra
 skipped cycles, and the server sees a client that never leaves; only single incidents use this.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.application.silence import Silence

@@ -1,7 +1,5 @@
 """The route by which each client of a design finds a master or a called application, in words."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple, get_args
 

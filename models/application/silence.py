@@ -6,8 +6,6 @@ request is served until one times out. A connection attempt often times out long
 an open connection does.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from math import ceil, sqrt
 from typing import Final, NamedTuple

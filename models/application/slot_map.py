@@ -7,8 +7,6 @@ the error wait for the result; earlier versions use a fixed order. New requests 
 map while the instance has free workers.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.application.pool import Pool

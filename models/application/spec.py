@@ -1,7 +1,5 @@
 """Options of an application: its data stores, calls, timeouts and connection pools."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Annotated, Any, ClassVar, Final, Literal, get_args

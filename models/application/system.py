@@ -1,7 +1,5 @@
 """The system record of applications: labels, timeline lanes and proposed changes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
@@ -27,9 +25,9 @@ from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.override import format_name_table
 from sengu.models.base.system import ChangeKind, ProposedChange, System
 from sengu.sim.clock import NS_PER_S
+lazy from sengu.models.application.spec import ApplicationSpec
 
 if TYPE_CHECKING:
-    from sengu.models.application.spec import ApplicationSpec
     from sengu.models.assembly.design.design import DesignSpec
 
 _ADVISED_TIMEOUT_NS: Final = 30 * NS_PER_S

@@ -5,8 +5,6 @@ is unknown if an operator must repair it; the last requests then count as failed
 scenario ``drop-return`` in ``tests/fidelity/data/hosts-real``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The registry of all simulated systems. A new system also needs a block in `DesignSpec`."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.application.system import APPLICATION

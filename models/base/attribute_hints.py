@@ -1,7 +1,5 @@
 """Hints for attribute names that users know from other libraries, such as ``savefig``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any
 

@@ -5,8 +5,6 @@ Each ``System`` lists the ones that apply to it in ``changes``.
 A candidate is only a guess. Commands simulate it before they recommend it.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import count, cycle

@@ -16,8 +16,6 @@ Any other exception is a bug in sengu. This module has no heavy imports, so ``se
 fast.
 """
 
-from __future__ import annotations
-
 from typing import ClassVar
 lazy from traceback import format_exception
 

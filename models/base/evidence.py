@@ -1,7 +1,5 @@
 """Levels of evidence: how well a model is known to agree with its real program."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import NamedTuple
 

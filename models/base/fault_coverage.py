@@ -1,7 +1,5 @@
 """A program's record of the symptoms of faults: simulated, harmless, or not modelled."""
 
-from __future__ import annotations
-
 from typing import Literal, NamedTuple
 
 Status = Literal["simulated", "harmless", "not modelled", "rejected"]

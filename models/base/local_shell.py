@@ -3,8 +3,6 @@
 The functions are named as in `shlex`. Commands for a server use `shlex` itself, on any platform.
 """
 
-from __future__ import annotations
-
 import glob
 import os
 import re

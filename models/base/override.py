@@ -1,7 +1,5 @@
 """An override, ``path=value``: its parts, and the quoting of names in its value."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from functools import lru_cache

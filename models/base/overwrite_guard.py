@@ -4,8 +4,6 @@ A call declares its output files before it starts. Every reader of a user's file
 so included files and ``extends`` are covered, and the refusal comes before any simulation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar

@@ -5,8 +5,6 @@ registers them all. Checks, faults, drawings, timelines and tables use that list
 system-specific code.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from enum import IntEnum, auto
@@ -15,11 +13,11 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 from sengu.models.base.evidence import Evidence
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.override import Override, parse_override
+from sengu.models.base.spec.releases import Since
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.base.hosts.process import Process
-    from sengu.models.base.spec.releases import Since
 
 Look = Literal[
     "nominal",

@@ -3,8 +3,6 @@
 IPython prints what an exception's ``_render_traceback_`` returns, if it has that method.
 """
 
-from __future__ import annotations
-
 import traceback
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Leave members out of `dir`, so that tab completion offers only what the manual teaches."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -6,8 +6,6 @@ Source: CloudNativePG 1.30, ``internal/controller/replicas.go``
 (``reconcileTargetPrimaryForNonReplicaCluster``, ``evaluateQuorumCheck``).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import ClassVar, Final, Literal, NamedTuple
 

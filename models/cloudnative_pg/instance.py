@@ -5,8 +5,6 @@ Source: CloudNativePG 1.30, ``management/controller/instance_controller.go``
 ``webserver/probes`` (``liveness.go``, ``pinger.go``).
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final, Literal
 
 from sengu.models.base.hosts.process import Process

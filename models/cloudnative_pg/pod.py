@@ -5,8 +5,6 @@ its manual; Kubernetes' kubelet (``pleg``, ``prober``) and ``pkg/controller/node
 times are measured in ``tests/fidelity/data/kubernetes-nodes-real``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, Literal
 

@@ -1,7 +1,5 @@
 """Options of a CloudNativePG cluster, named as in its `Cluster` resource."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal
 

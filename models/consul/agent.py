@@ -18,8 +18,6 @@ a write or a coordinate update has failed. While there is no leader at all, it m
 server that cannot answer.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Final, Literal
 

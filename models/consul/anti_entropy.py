@@ -21,8 +21,6 @@ otherwise it stays buffered in ``consulCh`` until the next failure.
 Left out: the return of a single server, which also triggers a sync on a real client.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from typing import Final, Literal, NamedTuple

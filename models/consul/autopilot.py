@@ -13,8 +13,6 @@ non-voter, and is promoted once it has been healthy for 10 s.
 Simplification: a server is healthy while it hears from the leader.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 

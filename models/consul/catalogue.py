@@ -9,8 +9,6 @@ file. An external node has no agent and no check, so it is never critical, and o
 removes it. Left out: sessions, transactions, and external nodes with the name of an agent's node.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from sengu.models.consul.spec import Status

@@ -10,8 +10,6 @@ status changes at the same time as the status in the catalogue, which is one com
 slow host the result is late, but the period is unchanged.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, Literal, Protocol
 

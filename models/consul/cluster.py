@@ -3,8 +3,6 @@
 Model card: ``docs/models/consul.md``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Mapping
 from functools import partial
 from itertools import combinations

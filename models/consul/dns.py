@@ -17,8 +17,6 @@ Left out: a follower's lag of up to 50 ms (since 0.7), the 7 s hold before a SER
 other record types, and prepared queries.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from functools import lru_cache, partial
 from typing import Final, Literal, NamedTuple

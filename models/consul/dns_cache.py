@@ -4,8 +4,6 @@ An answer without addresses is cached for the minimum of the SOA record (RFC 230
 cached. Lookups are assumed to be frequent, so an expired entry is fetched again at once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 

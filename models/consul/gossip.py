@@ -11,8 +11,6 @@ loss, twice an hour at 20 % and 13 times an hour at 30 %. A single member that l
 declared failed (``serf_loss.csv`` in ``tests/fidelity/data/own``).
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from typing import Final, Literal

@@ -12,8 +12,6 @@ server until that server catches up. Left out: the 2 s of staleness that consul-
 the 7 s for which Consul 0.7 and later hold a failing read, and the run time of ``curl``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, Literal, NamedTuple
 

@@ -15,8 +15,6 @@ its timer. Elections that cannot succeed are not simulated, but counted when the
 candidates on the same minority side do not raise each other's term.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, Literal
 

@@ -5,8 +5,6 @@ time counts from the first critical result; the initial status does not start it
 removes the service and its check. Only a reload or restart of the agent registers them again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

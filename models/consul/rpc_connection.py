@@ -14,8 +14,6 @@ Simplification: a second server that falls silent meanwhile starts no separate h
 forwarded calls before 0.7, and TCP's wait for its next retransmission.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final, Literal
 

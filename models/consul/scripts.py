@@ -4,8 +4,6 @@ Source: "How we failed at redundancy" (kenjiskywalker, YAPC::Asia Tokyo 2015), s
 (``redis-master-check.rb``), 69 (``deregister-master-db.sh``) and 70 (``register-master-db.sh``).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

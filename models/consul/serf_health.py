@@ -5,8 +5,6 @@ and every 60 s. The model merges all three into one rule: the catalogue and the 
 follow the leader's member list. Left out: the removal of a failed member after 72 h.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Build the Consul cluster of a world, with a check for each service instance, and its alert."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import partial
 from typing import TYPE_CHECKING

@@ -8,8 +8,6 @@ Deregistering a node destroys its sessions (``deleteNodeTxn`` in ``state/catalog
 when its agent leaves gracefully, and when autopilot removes a silent server.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 

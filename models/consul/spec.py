@@ -5,8 +5,6 @@ Values that follow from the version are properties, not options. Sources: ``comm
 (0.5.2), ``agent/checks/check.go`` (1.19.2), and ``DefaultLANConfig`` in memberlist's ``config.go``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal, get_args
 

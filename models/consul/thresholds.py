@@ -5,8 +5,6 @@ counts as a success. Both counters start at their thresholds, so the first resul
 reload applies at once.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.consul.spec import AnyCheckSpec, Status

@@ -5,8 +5,6 @@ hosts have the same first line. The other orders are hypothetical: they model a 
 its own sorting.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from sengu.models.consul_template.spec import Order

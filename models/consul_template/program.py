@@ -6,8 +6,6 @@ separate query. So the failure of a host renders the file twice: the first answe
 command, and the other answers, which arrive at the same time, wait until it has ended.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import lru_cache, partial
 from typing import Any, Final, Literal, NamedTuple

@@ -1,7 +1,5 @@
 """Options of consul-template, named as in its configuration file."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import ClassVar, Final, Literal
 

@@ -1,7 +1,5 @@
 """System descriptor for consul-template: display labels."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.base.evidence import Evidence, Level

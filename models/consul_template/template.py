@@ -6,8 +6,6 @@ instance. Tags are not rendered, so a name such as ``master.foo-redis.service.dc
 in the file. The fixed lines at the top (localhost) are left out.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from functools import lru_cache

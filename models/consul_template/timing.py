@@ -3,8 +3,6 @@
 Source: hashicorp/consul-template, v0.10.0 and v0.39.1.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.consul_template.spec import Version, WaitSpec

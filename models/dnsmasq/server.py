@@ -7,8 +7,6 @@ for their TTL until the next start or SIGHUP (but see ``DnsmasqSpec.version``). 
 the cloud's name servers, which know none of a design's names.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Final, Literal, NamedTuple, Protocol
 

@@ -1,7 +1,5 @@
 """Options of dnsmasq: its init system, and the duration of a restart."""
 
-from __future__ import annotations
-
 from typing import Annotated, ClassVar, Final, Literal
 
 from pydantic import BeforeValidator

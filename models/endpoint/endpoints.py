@@ -3,8 +3,6 @@
 Model card: ``docs/models/endpoint.md``. Endpoints do not depend on what promotes the master.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Final, cast

@@ -4,8 +4,6 @@ The design states how long a failover takes. The rest follows the providers' doc
 master is fenced, and returns as a replica.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import ClassVar, Final
 

@@ -1,7 +1,5 @@
 """Options of an endpoint: a name or address that follows the master of a data store."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any, ClassVar, Final, Literal
 

@@ -1,7 +1,5 @@
 """System descriptor for an endpoint: display labels."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.base.evidence import Evidence, Level

@@ -3,8 +3,6 @@
 Model card: ``docs/models/etcd.md``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from itertools import combinations
 from typing import Any, ClassVar, Final

@@ -9,8 +9,6 @@ Simplifications: votes arrive instantly (real ones take 1 to 2 ms). Elections th
 are not simulated; they are only counted, when the term matters.
 """
 
-from __future__ import annotations
-
 from typing import Final, Literal
 
 from sengu.models.base.hosts.process import Process

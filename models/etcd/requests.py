@@ -11,8 +11,6 @@ Every other request needs the leader:
 - A lease renewal checks for a leader only once per election timeout.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

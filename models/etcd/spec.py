@@ -3,8 +3,6 @@
 Source: ``NewConfig`` in ``embed/config.go`` of etcd 3.4.23.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import ClassVar
 

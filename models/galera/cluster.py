@@ -10,8 +10,6 @@ raises its protocol version to 127, so every node that returns aborts (``group_c
 bootstrap.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import combinations
 from typing import Final

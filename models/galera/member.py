@@ -6,8 +6,6 @@ member when the next join messages arrive, after ``evs.join_retrans_period``
 (``handle_retrans_timer``).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final, NamedTuple
 

@@ -4,8 +4,6 @@ Model card: ``docs/models/galera.md``. Source: ``replicator_smm.cpp`` (when a st
 needed), MariaDB's ``wsrep_mysqld.cc`` (error 1047 while it is not ready).
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.network.server import Refusal

@@ -1,7 +1,5 @@
 """The nodes of a Galera cluster, as their own failover manager."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import ClassVar

@@ -3,8 +3,6 @@
 Source: MariaDB's documentation, "Restarting the Cluster" and "Resetting the Quorum".
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from sengu.models.base.network.server import Server

@@ -5,8 +5,6 @@ options; they were measured with MariaDB 10.11 and a small database
 (``tests/fidelity/data/galera``).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Annotated, ClassVar
 

@@ -5,8 +5,6 @@ all the component's writes are counted on that node. A split brain is two compon
 accept writes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import ClassVar, Final
 

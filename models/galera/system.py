@@ -1,7 +1,5 @@
 """System descriptor for a Galera cluster: labels, timeline lanes and proposed changes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final

@@ -7,8 +7,6 @@ messages until then (``handle_foreign`` in ``evs_proto.cpp``). It also affects t
 nodes that start together.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from sengu.sim.clock import from_seconds

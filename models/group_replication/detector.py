@@ -7,8 +7,6 @@ second); ``process_suspicions`` and ``run_process_suspicions`` in ``gcs_xcom_con
 ``partition_thread_handler`` in ``group_partition_handling.cc``.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING, Final
 

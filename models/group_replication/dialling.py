@@ -10,8 +10,6 @@ Once attempts are 11 s apart they are no longer simulated, because a client that
 gets a response.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final
 

@@ -5,8 +5,6 @@ memory: when that view has lost its majority, an operator must intervene
 (``group_replication_force_members``, ``group_replication_bootstrap_group``).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from itertools import combinations

@@ -1,7 +1,5 @@
 """The failover manager of a replication group, which elects its own primary."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import ClassVar, Final
 

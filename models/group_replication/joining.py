@@ -9,8 +9,6 @@ Sources, MySQL 8.0.40: ``reply_handler_task`` and ``handle_alive`` in ``xcom_bas
 ``gcs_xcom_control_interface.cc``; ``execute_rejoin_process`` in ``autorejoin.cc``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import accumulate
 from typing import TYPE_CHECKING, Final

@@ -5,8 +5,6 @@ The server stops accepting connections, leaves the group, and only then closes i
 measured.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.group_replication.detector import TERMINATE_DELAY_NS

@@ -3,8 +3,6 @@
 Model card: ``docs/models/group_replication.md``.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.models.base.hosts.process import Process

@@ -4,8 +4,6 @@ Source: the MySQL Reference Manual, "Handling a Network Partition and Loss of Qu
 "Restarting a Group".
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 

@@ -7,8 +7,6 @@ and a small database (``tests/fidelity/data/mysql-group``); some operations take
 larger database.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Annotated, ClassVar, Literal
 

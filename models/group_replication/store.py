@@ -1,7 +1,5 @@
 """A replication group as a data store of the simulated world."""
 
-from __future__ import annotations
-
 from typing import ClassVar, Final
 
 from sengu.models.base.hosts.infrastructure import Infrastructure

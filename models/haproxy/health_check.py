@@ -5,8 +5,6 @@ Source: HAProxy 2.6, ``process_chk_conn`` and ``set_server_check_status`` of ``s
 ``src/tcpcheck.c``. Measured times: ``tests/fidelity/data/patroni-real``.
 """
 
-from __future__ import annotations
-
 from typing import Final, Literal
 
 from sengu.models.base.hosts.process import Process

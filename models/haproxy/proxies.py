@@ -1,7 +1,5 @@
 """The HAProxy instances of a world: what they check, and how applications use them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from sengu.models.application.application import Application

@@ -3,8 +3,6 @@
 Model card: ``docs/models/haproxy.md``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

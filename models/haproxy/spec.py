@@ -3,8 +3,6 @@
 Source: HAProxy 2.6, ``doc/configuration.txt`` and ``include/haproxy/defaults.h``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, ClassVar, Final, Literal
 

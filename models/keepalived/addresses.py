@@ -1,7 +1,5 @@
 """The virtual IPs that keepalived manages in a world."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from sengu.models.base.hosts.infrastructure import Infrastructure

@@ -4,8 +4,6 @@ Source: keepalived 2.2.7, ``keepalived/include/vrrp.h`` and ``vrrp_track.h``, ``
 in ``vrrp_data.c``, and the manual page ``keepalived.conf(5)``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Annotated, ClassVar, Literal
 

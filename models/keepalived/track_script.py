@@ -3,8 +3,6 @@
 Source: keepalived 2.2.7, ``vrrp_script_thread`` in ``vrrp_scheduler.c``, and ``vrrp_track.c``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

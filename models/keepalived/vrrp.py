@@ -5,8 +5,6 @@ Source: RFC 3768 section 6; keepalived 2.2.7, ``vrrp_state_backup``, ``vrrp_stat
 ``VRRP_MS_DOWN_TIMER`` in ``vrrp.h``. Advertisements are delivered without delay.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, Literal
 

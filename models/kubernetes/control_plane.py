@@ -3,8 +3,6 @@
 Keys never expire here. Each reader decides by its own clock whether a key is still valid.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

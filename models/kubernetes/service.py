@@ -5,8 +5,6 @@ Source: ``--iptables-min-sync-period`` and ``--nftables-min-sync-period`` of kub
 ``tests/fidelity/data/patroni-kubernetes-real``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Options of a Kubernetes control plane that affect failovers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import ClassVar
 

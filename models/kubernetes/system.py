@@ -1,7 +1,5 @@
 """System descriptor for a Kubernetes control plane: labels and timeline lanes."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move

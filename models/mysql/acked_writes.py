@@ -6,8 +6,6 @@ counted once. The write stays lost even if a server that has it is promoted late
 could not see it in the meantime.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -1,7 +1,5 @@
 """Commands that scripts can send to a MySQL server, as ``mysql -e`` sends them."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.base.spec.commands import Command, ServerTarget

@@ -9,8 +9,6 @@ With ``sync_binlog`` 0, the tables can thus keep transactions that the binary lo
 replicas never receive them. The effect of a power loss on a replica's relay log is not modelled.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from sengu.sim.clock import NS_PER_S

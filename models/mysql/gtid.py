@@ -5,8 +5,6 @@ transactions, and one number per source describes it. Writes are modelled as a r
 the integral of that rate.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Mapping
 from math import floor

@@ -12,8 +12,6 @@ The model counts the silence from the start of the partition; in reality it coun
 heartbeat, up to half of ``slave_net_timeout`` earlier. The timers of a hung process keep running.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final, Literal
 
 from sengu.models.base.network.connection import call_outcome

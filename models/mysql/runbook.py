@@ -3,8 +3,6 @@
 The statements follow the MySQL 5.7 Reference Manual: RESET SLAVE, KILL and MASTER_POS_WAIT().
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 

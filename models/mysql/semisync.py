@@ -15,8 +15,6 @@ Replicas log applied transactions if they use GTIDs, for which MySQL 5.6 require
 ``log-slave-updates``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Final
 

@@ -3,8 +3,6 @@
 Any server without a configured master counts as a master. Model card: ``docs/models/mysql.md``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable
 from typing import ClassVar, Final, Literal, NamedTuple
 

@@ -4,8 +4,6 @@ Source: the MySQL 5.6 to 8.4 Reference Manuals, server system variables and repl
 distributions are not MySQL options; they describe durations in the model.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, ClassVar, Final, Literal
 

@@ -3,8 +3,6 @@
 Its lag delays a promotion but loses no data, because the relay log can still be applied.
 """
 
-from __future__ import annotations
-
 from sengu.models.mysql.gtid import GtidSet
 
 

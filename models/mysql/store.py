@@ -1,7 +1,5 @@
 """A MySQL master and its replicas as a data store."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from typing import ClassVar, Final
 

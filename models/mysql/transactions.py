@@ -8,8 +8,6 @@ After an absence, a replica receives its backlog at once and applies it within o
 ``sql-thread-lag``. A replica that was unavailable for hours is therefore in sync too early.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.hosts.process import Process

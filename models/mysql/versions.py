@@ -4,8 +4,6 @@ Source: "CHANGE REPLICATION SOURCE TO" and "What Is New in MySQL 8.4" in the man
 means 8.0.26 and later, which accept the old keywords and most of the new ones.
 """
 
-from __future__ import annotations
-
 from typing import Final, Literal
 
 Version = Literal["5.6", "5.7", "8.0", "8.4"]

@@ -6,8 +6,6 @@ Sources, in MySQL 8.0: ``MetadataCache::refresh_thread`` in ``metadata_cache.cc`
 ``kPrimaryFailoverTimeout`` and ``on_instances_change`` in ``dest_metadata_cache.cc``.
 """
 
-from __future__ import annotations
-
 from typing import ClassVar, Final, NamedTuple
 
 from sengu.models.base.hosts.infrastructure import Infrastructure

@@ -4,8 +4,6 @@ The defaults are those that ``mysqlrouter --bootstrap`` writes, and ``kDefaultMe
 in ``cluster_metadata.h``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, ClassVar
 

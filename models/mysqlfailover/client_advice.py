@@ -1,7 +1,5 @@
 """Proposed changes for clients that do not follow a failover."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 

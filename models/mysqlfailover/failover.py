@@ -12,8 +12,6 @@ main consequences:
 In the model, only CHANGE MASTER, waits and name lookups take time.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.hosts.thread import ProgramExit, Wait, Work

@@ -5,8 +5,6 @@ Source: ``run_script`` in ``topology.py``. Scripts have no timeout. An exit code
 failure is only logged.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial

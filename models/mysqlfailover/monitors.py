@@ -1,7 +1,5 @@
 """The mysqlfailover instances of a MySQL group, acting as its failover manager."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from typing import ClassVar, Final
 

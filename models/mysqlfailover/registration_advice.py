@@ -4,8 +4,6 @@ A monitor that is cut off from the master may be cut off from Consul's leader to
 that master and cannot publish the new one, clients have neither.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 

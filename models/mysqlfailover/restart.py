@@ -7,12 +7,9 @@ advice and the runbooks both take their text from here, and `MysqlFailover.kill_
 simulates it.
 """
 
-from __future__ import annotations
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
-if TYPE_CHECKING:
-    from sengu.models.mysqlfailover.spec import MysqlFailoverSpec
+lazy from sengu.models.mysqlfailover.spec import MysqlFailoverSpec
 
 SIGNAL: Final = "SIGKILL"
 FORCE: Final = "--force"

@@ -5,8 +5,6 @@ Source: the ``finally`` clauses of ``auto_failover`` and ``auto_failover_as_daem
 ``term-foreground`` and ``term-detached`` in ``tests/fidelity/data/mysqlfailover-failovers``.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from sengu.models.mysqlfailover.start import unregister

@@ -5,8 +5,6 @@ and Linux's tcp(7). ``--connection-timeout`` is omitted because it never reaches
 ``--max-position``, ``--seconds-behind`` and ``--report-values`` affect only the report.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Annotated, ClassVar, Literal, Self, get_args
 

@@ -8,8 +8,6 @@ The tool registers with a row in ``mysql.failover_console`` on the master (``reg
 row, even its own from before a restart, falls back to ``fail`` mode.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.hosts.thread import ProgramExit, Wait, Work

@@ -1,7 +1,5 @@
 """System descriptor for mysqlfailover: labels, timeline lanes and proposed changes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import reduce
 from math import ceil

@@ -1,7 +1,5 @@
 """The resolver of programs that query the local Consul agent directly (``resolver: consul``)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from ipaddress import IPv4Interface
 from typing import Final

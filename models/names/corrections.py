@@ -1,7 +1,5 @@
 """Manual corrections of a master's name, for as long as a fault keeps the name service wrong."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Hand-written entries of the hosts file, which no health check updates."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import partial
 from ipaddress import IPv4Interface

@@ -6,12 +6,10 @@ forwards ``.consul`` to the agent. The resolver reads the file and queries dnsma
 in a check script.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import partial
 from ipaddress import IPv4Interface
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.hosts_file import HostsFile
@@ -27,9 +25,7 @@ from sengu.models.names.spec import NamesSpec
 from sengu.models.resolver.runtimes import CachedName, Runtime, cached_name
 from sengu.models.resolver.system_resolver import SystemResolver
 from sengu.sim.engine import Kernel
-
-if TYPE_CHECKING:
-    from sengu.models.base.hosts.infrastructure import ProcessTable
+lazy from sengu.models.base.hosts.infrastructure import ProcessTable
 
 # glibc queries without EDNS, and all simulated Consul versions limit such a UDP answer to 3
 # addresses (``udp_answer_limit``).

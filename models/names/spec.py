@@ -1,7 +1,5 @@
 """The ``names`` block of a design: distribution of names from Consul to programs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, ClassVar
 

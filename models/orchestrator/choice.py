@@ -4,8 +4,6 @@ Source: ``InstancesSorterByExec`` in ``instance_utils.go``, ``chooseCandidateRep
 ``instance_topology.go``, ``SuggestReplacementForPromotedReplica`` in ``topology_recovery.go``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple, get_args
 

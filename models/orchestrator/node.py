@@ -4,8 +4,6 @@ Source: ``ContinuousDiscovery`` in ``orchestrator.go``; ``runEmergentOperations`
 ``checkAndRecoverDeadMaster`` and ``GracefulMasterTakeover`` in ``topology_recovery.go``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 

@@ -1,7 +1,5 @@
 """The Orchestrators of one MySQL topology: their leader election and shared recovery state."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from typing import ClassVar, Final, cast

@@ -4,8 +4,6 @@ Source: ``ReadOutdatedInstanceKeys`` and ``ReadTopologyInstanceBufferable`` in `
 ``GetReplicationAnalysis`` in ``analysis_dao.go``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, Literal, NamedTuple
 

@@ -3,8 +3,6 @@
 The defaults are from ``newConfiguration`` in ``go/config/config.go``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Annotated, ClassVar, Literal, Self
 

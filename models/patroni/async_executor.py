@@ -4,8 +4,6 @@ Source: ``async_executor.py``. The HA loop holds a lock during each cycle. An ac
 starts only after the current cycle, and is marked finished only after the cycle in which it ends.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -3,8 +3,6 @@
 Source: ``Cluster`` and its parts in ``dcs/__init__.py`` of Patroni.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import lru_cache
 from typing import Final, NamedTuple

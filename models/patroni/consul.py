@@ -13,8 +13,6 @@ Simplifications: reads and renewals take as long as writes. Patroni sees every c
 whereas the real one watches only the leader key.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable
 from typing import Final
 

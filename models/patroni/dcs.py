@@ -7,8 +7,6 @@ Blocking calls are generators that run on Patroni's thread (``thread.py``). They
 the real client, so an unresponsive server costs the full timeouts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Mapping
 from typing import Final
 

@@ -5,8 +5,6 @@ Source: ``Etcd3`` in ``dcs/etcd3.py`` of Patroni 3.0.2 to 4.1.5; the differences
 member holds it** (``_update_leader``). Later versions write it only if it is free or their own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Mapping
 from typing import ClassVar, Final
 

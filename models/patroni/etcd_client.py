@@ -8,8 +8,6 @@ failure the client refreshes the member list**, which has no deadline and may ta
 Simplification: the periodic refresh of the member list, every ``10 * ttl``, takes no time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Final

@@ -10,8 +10,6 @@ follows a new leader, and switches over to a candidate that an operator names.
 which a cycle changes something, and idle cycles are never run, whichever engine is used.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 

@@ -6,8 +6,6 @@ goes stale until the client switches members, or TCP keepalive closes the connec
 (``enable_keepalive`` in ``utils.py``).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

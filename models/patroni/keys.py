@@ -1,7 +1,5 @@
 """The DCS of a Patroni cluster: etcd, Consul or the Kubernetes API."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import NamedTuple
 

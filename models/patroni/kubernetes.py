@@ -10,8 +10,6 @@ own last renewal late, and so holds the lock for longer than the others assume. 
 write wins, and the other gets a conflict.
 """
 
-from __future__ import annotations
-
 from typing import ClassVar, Final
 
 from sengu.models.base.hosts.process import Process

@@ -9,8 +9,6 @@ A replica wakes when the leader writes its status, so its cycles follow the lead
 ``dcs/etcd3.py``).
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

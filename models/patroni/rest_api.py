@@ -7,8 +7,6 @@ key's ttl expires, whatever PostgreSQL does. PostgreSQL's own role matters only 
 while the DCS is unreachable. An unknown path returns 503.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 from urllib.parse import parse_qs, urlsplit
 

@@ -5,8 +5,6 @@ leader's Patroni requests a checkpoint after the promotion, and announces its co
 member key.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable
 from typing import Final, Literal
 

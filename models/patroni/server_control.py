@@ -4,8 +4,6 @@ Source: ``start``, ``stop``, ``promote`` and ``follow`` in ``postgresql/__init__
 server starts, Patroni polls it once a second.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, Literal
 

@@ -5,8 +5,6 @@ a replica with it. The position grows linearly between changes of the write rate
 the last skipped cycle can be computed at such a change, and when skipping ends.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.base.stores.leased_keys import LeasedKeys

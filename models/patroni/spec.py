@@ -4,8 +4,6 @@ Source: ``config.py`` (``__DEFAULT_CONFIG``), ``global_config.py`` and ``validat
 3.0.2 and 4.1.5. Options under ``postgresql`` and ``watchdog`` are nested the same way here.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal
 

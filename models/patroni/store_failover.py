@@ -1,9 +1,7 @@
 """The Patroni processes of a PostgreSQL cluster, as its failover manager."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING, ClassVar, Final
+from typing import ClassVar, Final
 
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.connection import Port
@@ -20,9 +18,7 @@ from sengu.models.patroni.patroni import Patroni
 from sengu.models.patroni.spec import PatroniSpec, TagsSpec
 from sengu.models.patroni.system import PATRONICTL
 from sengu.models.postgresql.store import PostgresqlStore
-
-if TYPE_CHECKING:
-    from sengu.models.base.spec.health_checks import CheckOption
+lazy from sengu.models.base.spec.health_checks import CheckOption
 
 _STABLE_ROLES: Final = ("primary", "replica")
 

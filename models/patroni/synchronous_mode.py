@@ -8,8 +8,6 @@ configuration without the standby's name. After a restart, commits therefore wai
 although the DCS says that they do.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 from typing import TYPE_CHECKING, Final
 

@@ -3,8 +3,6 @@
 Source: ``config.py`` (``__DEFAULT_CONFIG``) and ``global_config.py`` of Patroni 3.0.2 and 4.1.5.
 """
 
-from __future__ import annotations
-
 from functools import cache
 from typing import Final, NamedTuple
 

@@ -3,8 +3,6 @@
 The behaviour itself is implemented where each flag is used.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.base.spec.releases import Releases

@@ -5,8 +5,6 @@ watchdog fires ``safety_margin`` before the key could expire. If Patroni is kill
 watchdog keeps counting.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Operator actions on a PostgreSQL cluster, through its manager or else with ``pg_ctl``."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 

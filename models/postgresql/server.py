@@ -4,8 +4,6 @@ Model card: ``docs/models/postgresql.md``. Source: PostgreSQL 15. A server never
 itself; an operator or a manager such as Patroni starts, promotes and repoints it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, Literal
 

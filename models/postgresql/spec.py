@@ -6,8 +6,6 @@ PostgreSQL options. Their defaults were measured with PostgreSQL 15.18 and a 30 
 database.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, ClassVar, Final, Literal
 

@@ -1,7 +1,5 @@
 """A PostgreSQL cluster as a data store of the simulated world."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from sengu.models.base.hosts.infrastructure import Infrastructure

@@ -6,8 +6,6 @@ is detected after ``wal_receiver_timeout``. The standby retries immediately, and
 ``wal_retrieve_retry_interval``.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.postgresql.wal_stream import WalStream

@@ -5,8 +5,6 @@ Source: PostgreSQL 15, ``replication/walsender.c``. An unresponsive standby stay
 removed immediately.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from sengu.sim.alarm import Alarm

@@ -9,8 +9,6 @@ Source: PostgreSQL 15. An idle primary still logs a snapshot 15 s after the last
 ``wal_sender_timeout`` (``WalSndKeepaliveIfNecessary`` in ``replication/walsender.c``).
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.network.tcp_direction import Sender, TcpDirection

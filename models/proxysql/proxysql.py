@@ -8,8 +8,6 @@ replication, every server that is not read-only is a writer, and a refused conne
 timeout.
 """
 
-from __future__ import annotations
-
 from typing import ClassVar, Final, Literal, NamedTuple
 
 from sengu.models.base.hosts.infrastructure import Infrastructure

@@ -3,8 +3,6 @@
 The defaults are from the constructor of ``MySQL_Threads_Handler`` in ``lib/MySQL_Thread.cpp``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Annotated, ClassVar
 

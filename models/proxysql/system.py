@@ -1,7 +1,5 @@
 """System descriptor for ProxySQL: labels and timeline lanes."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.base.changes import propose_local_proxies, propose_supervisor

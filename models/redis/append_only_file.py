@@ -6,8 +6,6 @@ and blocks when the file system does. A blocked server does not answer PING, so 
 hung. Writes are assumed to arrive all the time, on replicas too.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.base.hosts.host import JOURNAL_COMMIT_NS

@@ -9,8 +9,6 @@ A partitioned master does not learn that its replicas have switched to another m
 until their last ACK is too old. A restarted master has no replicas until they reconnect.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.redis.replication import Replication

@@ -3,8 +3,6 @@
 Each branch of the write history corresponds to one replication ID.
 """
 
-from __future__ import annotations
-
 import math
 from typing import Final
 

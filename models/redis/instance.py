@@ -1,7 +1,5 @@
 """The interface of a Redis server to Sentinel: INFO and REPLICAOF."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 

@@ -4,8 +4,6 @@ Source: Redis 7.0.15, ``src/replication.c``, which has the C functions named her
 of a stream after a partition, see ``models/base/network/tcp_direction.py``.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final, Literal
 

@@ -10,8 +10,6 @@ arrives during the transfer waits for the next one (``syncCommand``, case 2), wh
 (``rdbPipeReadHandler``).
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The runbook of a Redis group, which uses its manager if possible and ``redis-cli`` otherwise."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 

@@ -5,8 +5,6 @@ Writes are modelled as a rate, and positions in the data set are its integral. S
 card: ``docs/models/redis.md``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import ClassVar, Final, Literal
 

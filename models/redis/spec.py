@@ -1,7 +1,5 @@
 """The options of a Redis server, named as in redis.conf (2.8/3.0: ``slave`` for ``replica``)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal
 

@@ -1,21 +1,16 @@
 """A Redis master and its replicas as a data store."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, ClassVar, Final
+from typing import ClassVar, Final
 
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.server import Server
-from sengu.models.base.stores.store import BranchingStore
+from sengu.models.base.stores.store import BranchingStore, Role
 from sengu.models.redis.good_replicas import count_good_replicas
 from sengu.models.redis.history import History
 from sengu.models.redis.replication import Replication
 from sengu.models.redis.server import RedisServer
 from sengu.models.redis.spec import RedisGroupSpec
-
-if TYPE_CHECKING:
-    from sengu.models.base.stores.store import Role
 
 
 class RedisStore(BranchingStore[RedisServer]):

@@ -1,7 +1,5 @@
 """System descriptor for a Redis server: labels, timeline lanes and proposed changes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Final

@@ -5,8 +5,6 @@ The differences were found by comparing release tags. They are implemented in ``
 own differences since 8.0.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.base.spec.releases import Releases

@@ -5,8 +5,6 @@ so the bus is idle. When a node fails or returns, the bus first replays the PING
 seconds, because the age of the PONGs determines how soon a failure is detected.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import partial
 from typing import Final

@@ -5,10 +5,8 @@ Differences between versions are in ``models/redis/versions.py``. Slots are not 
 individually: all slots of a shard have one owner.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 from sengu.models.redis.replication import Replication
 from sengu.models.redis.versions import (
@@ -19,13 +17,11 @@ from sengu.models.redis.versions import (
     REPLICAS_BROADCAST_FAIL,
 )
 from sengu.models.redis_cluster.server import ClusterServer
+from sengu.models.redis_cluster.spec import RedisClusterSpec
 from sengu.sim.clock import NS_PER_S, from_seconds
 from sengu.sim.engine import Kernel
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.streams import Stream
-
-if TYPE_CHECKING:
-    from sengu.models.redis_cluster.spec import RedisClusterSpec
 
 TICK_NS: Final = from_seconds(0.1)
 """``clusterCron`` runs ten times a second."""

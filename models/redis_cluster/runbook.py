@@ -1,7 +1,5 @@
 """Runbook of a shard, for failovers that the cluster does not do itself."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.base.network.server import Server

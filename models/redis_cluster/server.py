@@ -1,7 +1,5 @@
 """A Redis server with ``cluster-enabled``."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import ClassVar, Final
 

@@ -1,7 +1,5 @@
 """The nodes of a Redis Cluster as the failover manager of each shard."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import ClassVar, Final
 

@@ -1,7 +1,5 @@
 """Options of a Redis Cluster, named as in redis.conf."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Annotated, ClassVar

@@ -9,8 +9,6 @@ not, and it leaves a cached address in place. A change of the hosts file flushes
 addresses are never stale. Lookups are assumed to be frequent.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.base.hosts.process import Process

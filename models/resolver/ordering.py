@@ -6,8 +6,6 @@ elsewhere. The sort is stable. Source: glibc 2.17 and 2.36, ``sysdeps/posix/geta
 measured with 2.36.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import lru_cache
 from ipaddress import IPv4Interface

@@ -11,8 +11,6 @@
 Programs are assumed to look names up more often than their answers expire.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, Literal
 

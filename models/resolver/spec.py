@@ -3,8 +3,6 @@
 Defaults are glibc's: ``RES_TIMEOUT`` and ``RES_DFLRETRY`` in ``resolv/resolv.h``, and host.conf(5).
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal
 
 from pydantic import Field, model_validator

@@ -6,8 +6,6 @@ file never reaches dnsmasq or Consul. resolv.conf points to 127.0.0.1. If a boot
 ``.consul`` nor the short names.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from ipaddress import IPv4Interface
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple, Protocol

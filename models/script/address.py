@@ -1,7 +1,5 @@
 """A floating IP address that scripts move between hosts with ``ip address`` and ``arping``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The design blocks for user scripts and their addresses, and the lookup of their code."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Annotated, ClassVar
 

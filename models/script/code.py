@@ -4,8 +4,6 @@ A design contains only a script's name and the hash of its code, so opening some
 study never executes code. This module looks up the supplied code by function name or by hash.
 """
 
-from __future__ import annotations
-
 import ast
 import builtins
 import linecache

@@ -1,7 +1,5 @@
 """Interrupt a script that never yields, which would otherwise block the whole run."""
 
-from __future__ import annotations
-
 import signal
 import threading
 from collections.abc import Callable

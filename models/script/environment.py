@@ -1,7 +1,5 @@
 """The ``host`` object of a user script: a SimPy environment bound to a simulated host."""
 
-from __future__ import annotations
-
 from functools import cached_property
 from math import inf
 from typing import TYPE_CHECKING, Any, Final

@@ -8,8 +8,6 @@ If any part cannot be serialised, there is no fingerprint and the script is simu
 in other modules is not captured; ``static_checks.py`` finds the scripts that may have such state.
 """
 
-from __future__ import annotations
-
 import pickle
 from io import BytesIO
 from types import (

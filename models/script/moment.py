@@ -5,8 +5,6 @@ time, so its rounds can be skipped (``rounds.py``). A script that uses the absol
 example to test for Monday, cannot be skipped. Differences are exact to the nanosecond.
 """
 
-from __future__ import annotations
-
 from functools import total_ordering
 from typing import TYPE_CHECKING, Any
 

@@ -4,8 +4,6 @@
 standard error, because standard output carries the result.
 """
 
-from __future__ import annotations
-
 import builtins
 import sys
 from types import ModuleType

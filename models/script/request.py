@@ -6,8 +6,6 @@ port refuses at once. A hung program receives the request in its socket, and rep
 resumes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 

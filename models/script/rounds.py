@@ -6,8 +6,6 @@ sleeps until a reply would change, and replays the current round up to that inst
 recorded replies. The result is identical to simulating every round.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -3,8 +3,6 @@
 Model card: ``docs/models/script.md``.
 """
 
-from __future__ import annotations
-
 import inspect
 import traceback
 from collections.abc import Callable

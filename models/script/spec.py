@@ -1,7 +1,5 @@
 """The options of a user script in a design."""
 
-from __future__ import annotations
-
 from typing import Annotated, ClassVar
 
 from pydantic import Field, PlainSerializer, PlainValidator, WithJsonSchema

@@ -5,8 +5,6 @@ object. A script that may store state elsewhere, such as in a module or a file, 
 full. A script that reads the real clock or unseeded random numbers is not reproducible.
 """
 
-from __future__ import annotations
-
 import ast
 import re
 import sys

@@ -1,7 +1,5 @@
 """System descriptor for a user's script: labels and timeline lanes."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.base.fault_coverage import FaultCoverage

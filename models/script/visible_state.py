@@ -5,8 +5,6 @@ Python shows a generator's locals, but not its evaluation stack. That stack hold
 them gets a variable. The lines at which the stack may hold anything else are reported.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 from itertools import count

@@ -5,17 +5,15 @@ Source: Redis 7.0.15, ``src/sentinel.c``. ``sentinelVoteLeader``, ``sentinelProc
 and ``sentinelRefreshInstanceInfo`` write the file before they log; a master switch is logged first.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from sengu.sim.state import Entity, state
 from sengu.sim.watch import Watch
+lazy from sengu.models.sentinel.peer_view import PeerView
+lazy from sengu.models.sentinel.redis_view import RedisView
 
 if TYPE_CHECKING:
-    from sengu.models.sentinel.peer_view import PeerView
-    from sengu.models.sentinel.redis_view import RedisView
     from sengu.models.sentinel.sentinel import Sentinel
 
 

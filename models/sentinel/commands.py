@@ -1,7 +1,5 @@
 """Commands that scripts can send to a Sentinel."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.base.spec.commands import Command

@@ -4,8 +4,6 @@ Source: Redis 7.0.15, ``sentinelFlushConfig`` in ``src/sentinel.c``. Each write 
 in Redis 2.8.19 and 3.0.0 it costs one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

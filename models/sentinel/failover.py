@@ -5,8 +5,6 @@ x ``failover-timeout`` apart), ``sentinelFailoverStateMachine`` and its callees,
 ``sentinelSelectSlave`` (the choice of replica).
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING, Final, Literal
 

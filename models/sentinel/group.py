@@ -1,7 +1,5 @@
 """The Sentinels of one monitored master, and the Redis servers that they can discover."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

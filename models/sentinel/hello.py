@@ -5,8 +5,6 @@ peer (Redis 7.0.15, ``sentinelSendHello`` in ``src/sentinel.c``). Only hellos th
 new information are simulated.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.sentinel.link import Link

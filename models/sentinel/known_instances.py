@@ -5,8 +5,6 @@ Once seen, a peer counts towards the majority until SENTINEL RESET. Source: Redi
 ``sentinelResetMaster``, ``sentinelGetLeader``.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from sengu.models.base.hosts.process import Process

@@ -21,8 +21,6 @@ way. :class:`TcpConnection` models when it carries data again after a partition,
 :class:`LateAnswers` models replies that packet loss delays.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from statistics import NormalDist
 from typing import Final, Literal

@@ -4,8 +4,6 @@ The talk's operator moves a Sentinel to the other host after each failover. The 
 demotes a second master if no Sentinel does.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.base.hosts.infrastructure import Infrastructure, ProcessTable

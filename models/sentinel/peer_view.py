@@ -4,8 +4,6 @@ Source: Redis 7.0.15, ``src/sentinel.c``: ``sentinelAskMasterStateToOtherSentine
 second; a reply is valid for 5 s) and ``sentinelReceiveIsMasterDownReply``.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.sentinel.link import Link

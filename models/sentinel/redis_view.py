@@ -5,8 +5,6 @@ Source: Redis 7.0.15, ``src/sentinel.c``: ``sentinelCheckSubjectivelyDown`` (SDO
 reconfiguration of old masters and of replicas that follow the wrong master).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final, Literal
 

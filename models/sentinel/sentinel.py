@@ -4,8 +4,6 @@ Source: ``src/sentinel.c`` of Redis 7.0.15, with 2.8.19 and 3.0.0 as options. Th
 in this package are in that file. Model card: ``docs/models/sentinel.md``.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final, cast
 
 from sengu.models.base.hosts.process import Process

@@ -1,7 +1,5 @@
 """The options of Redis Sentinel for one monitored master, named as in sentinel.conf."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Annotated, ClassVar
 

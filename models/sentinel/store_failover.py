@@ -1,7 +1,5 @@
 """The Sentinels of a Redis group, acting as its failover manager."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from typing import ClassVar, Final

@@ -1,7 +1,5 @@
 """A client's subscription to ``+switch-master``, which makes it leave the old master at once."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING, Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """System descriptor for a Redis Sentinel: labels and timeline lanes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 

@@ -4,8 +4,6 @@ The values are the constants at the top of ``src/sentinel.c`` in Redis 7.0.15. T
 2.8.19 and 3.0.0.
 """
 
-from __future__ import annotations
-
 from math import sqrt
 from statistics import NormalDist
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Build the virtual IP addresses that vip-manager assigns to Patroni's leader."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from sengu.models.base.hosts.infrastructure import Infrastructure

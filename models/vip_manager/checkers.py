@@ -15,10 +15,8 @@ in etcd; with Consul or Patroni, it polls.
   (``backoff/backoff.go`` of gRPC). Events may resume up to two minutes after the member is back.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Final, NamedTuple, Protocol
+from typing import Final, NamedTuple, Protocol
 
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.stores.dcs import EtcdConnection, Items, find
@@ -34,9 +32,7 @@ from sengu.sim.state import Entity, hidden, state
 from sengu.sim.streams import Stream
 from sengu.sim.tcp import TCP_TIMEOUT_NS, compute_resume_time
 from sengu.sim.watch import Watch
-
-if TYPE_CHECKING:
-    from sengu.models.patroni.rest_api import RestApi
+lazy from sengu.models.patroni.rest_api import RestApi
 
 _CHECKS_WITHOUT_LEADER: Final = 3
 _MAX_BACKOFF_S: Final = 120.0

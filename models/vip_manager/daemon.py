@@ -5,8 +5,6 @@ address that a previous process left behind. **It releases the address only on S
 stops it with SIGTERM, so the address stays, as after a crash.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

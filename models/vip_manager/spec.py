@@ -3,8 +3,6 @@
 Source: vip-manager 1.0.2 to 5.0.0, ``vipconfig/config.go`` (``defineFlags``, ``setDefaults``).
 """
 
-from __future__ import annotations
-
 import warnings
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal

@@ -1,7 +1,5 @@
 """System descriptor for vip-manager: labels and timeline lanes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 

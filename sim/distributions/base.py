@@ -3,13 +3,10 @@
 import math
 from abc import abstractmethod
 from itertools import pairwise
-from typing import TYPE_CHECKING, Final, Protocol, runtime_checkable
+from typing import Final, Protocol, runtime_checkable
 
 from sengu.sim.clock import from_seconds
-
-if TYPE_CHECKING:
-    # Only sampling needs a stream, so distributions can be parsed without importing numpy.
-    from sengu.sim.streams import Stream
+lazy from sengu.sim.streams import Stream
 
 MAX_DURATION_S: Final = 1e18
 """Upper limit of parameters and draws, in seconds. The age of the universe is 4e17 s."""

@@ -6,13 +6,11 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import lru_cache
 from itertools import accumulate
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.sim.clock import from_seconds
 from sengu.sim.distributions.base import Distribution, SamplingMixin, check_durations, mean
-
-if TYPE_CHECKING:
-    from sengu.sim.streams import Stream
+lazy from sengu.sim.streams import Stream
 
 _SMALLEST_U: Final = 2.0**-54
 _LARGEST_U: Final = 1.0 - 2.0**-53

@@ -5,8 +5,6 @@ over its seeds. That of whole years falls with the square root of their number, 
 a long study and scaled.
 """
 
-from __future__ import annotations
-
 import argparse
 import time
 import warnings

@@ -5,8 +5,6 @@ process of its own, start-up included, with one worker unless it says otherwise.
 the line above it. The annual downtime is printed too, since a wider interval is no speed-up.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import shlex

@@ -3,8 +3,6 @@
 ``python -m tests.benchmarks.board [DESIGN ...]`` moves each host in turn to another site.
 """
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Iterator, Mapping

@@ -6,8 +6,6 @@ size. The baseline is charged for that many, and at least 100, but not for inter
 the number had been known in advance.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Check out an earlier version and time commands, for before-and-after benchmarks."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import tarfile

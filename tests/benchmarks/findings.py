@@ -4,8 +4,6 @@ The findings are those of ``sengu FILE --all``. A share below `TARGET` is printe
 source that has no finding, and makes the exit code 1.
 """
 
-from __future__ import annotations
-
 import json
 from argparse import ArgumentParser
 from pathlib import Path

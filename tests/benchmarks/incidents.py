@@ -3,8 +3,6 @@
 To time another version, run this file with that version's directory as ``PYTHONPATH``.
 """
 
-from __future__ import annotations
-
 import json
 from time import process_time
 from typing import Final

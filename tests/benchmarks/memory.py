@@ -5,8 +5,6 @@ measured in a separate process, with the production code, on a study whose chunk
 complete. The chunks repeat a few simulated years.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import resource

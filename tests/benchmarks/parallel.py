@@ -5,8 +5,6 @@ cache; two independent one-worker runs show the speed-up that the machine can gi
 virtual time is one run of ``virtual_clock.py`` with an empty cache, and needs only one core.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

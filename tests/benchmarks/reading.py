@@ -3,8 +3,6 @@
 Prints the CPU time and peak memory of each command, start-up included.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -9,8 +9,6 @@ Wall times need an idle machine with two processors. Dask's overhead is therefor
 the CPU time of the threads that do not simulate, which hardly depends on other load.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import sys

@@ -6,8 +6,6 @@ seeds, each time up to its first chain. For both, the expected cost to the first
 the total cost divided by the hits; without a hit, the total is a lower bound.
 """
 
-from __future__ import annotations
-
 import sys
 import time
 from statistics import geometric_mean

@@ -7,8 +7,6 @@ independent of the others. There are three layouts: one 5-host system plus ``idl
 the machine.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import resource

@@ -6,8 +6,6 @@ hours, so a few minutes are timed and extrapolated. That is valid because the na
 every tick, so its cost does not depend on faults.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import resource

@@ -1,7 +1,5 @@
 """A service in three zones with any number of data stores and hosts."""
 
-from __future__ import annotations
-
 from typing import Any
 
 

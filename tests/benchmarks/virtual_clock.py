@@ -12,8 +12,6 @@ workers save the cache by the real clock, and so a few percent too often. Only `
 covered; whole years and Dask use other pools.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import resource

@@ -3,8 +3,6 @@
 The counts are the same on every machine. The command starts with an empty cache.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import sys

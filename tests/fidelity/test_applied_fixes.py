@@ -3,8 +3,6 @@
 The setups and results are in ``data/applied-fixes/README.md``.
 """
 
-from __future__ import annotations
-
 from statistics import median
 
 import pytest

@@ -1,7 +1,5 @@
 """Test simulated calls against real HTTP clients with three hosts lines (``data/hosts-real``)."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import pytest

@@ -3,8 +3,6 @@
 A *chain* is a scripted sequence of overlapping faults. The measurements are in ``data/chains``.
 """
 
-from __future__ import annotations
-
 from statistics import median
 from typing import get_args
 

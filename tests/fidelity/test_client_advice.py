@@ -1,7 +1,5 @@
 """Check that every client setting that ``sengu check`` recommends was tested on the real client."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.models.application.clients import CLIENTS

@@ -1,7 +1,5 @@
 """Test simulated connection pools against real clients after a failover (``data/clients-real``)."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.validation.real_programs.clients import (

@@ -4,8 +4,6 @@ Source: ``AddCheck`` in ``command/agent/agent.go`` and ``handleReload`` in
 ``command/agent/command.go`` of consul v0.5.2.
 """
 
-from __future__ import annotations
-
 import statistics
 
 import pytest

@@ -5,8 +5,6 @@ v1.19.2; ``requestVote`` in ``raft.go`` of hashicorp/raft v1.5.0; ``handleDeregi
 ``consul/leader.go`` and ``Leave`` in ``consul/server.go`` of consul v0.5.2.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.models.consul.spec import Era

@@ -5,8 +5,6 @@ server in /etc/resolv.conf: the local dnsmasq. Any failure counts as 0 addresses
 passes. A master that cannot see the other master's record therefore stays listed.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.names_worlds import NamesWorld

@@ -1,7 +1,5 @@
 """Consul's thresholds, deregistration and TTLs, against Consul 1.7.3 and dnsmasq 2.90."""
 
-from __future__ import annotations
-
 import csv
 
 import pytest

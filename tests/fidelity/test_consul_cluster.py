@@ -3,8 +3,6 @@
 The data are in ``data/consul-real`` and ``data/compressed-years``.
 """
 
-from __future__ import annotations
-
 from statistics import fmean
 
 import pytest

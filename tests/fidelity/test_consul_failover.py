@@ -4,8 +4,6 @@ The tests set the roles: A (on host d) fails, and F seconds later B (on e) repor
 expected means come from formulas for the check's rules, or from a simulation of those rules alone.
 """
 
-from __future__ import annotations
-
 import statistics
 from typing import Literal, NamedTuple
 

@@ -5,8 +5,6 @@ consul v0.5.2; ``nextFSMState``, ``retrySyncFullEventFn`` and ``resetNextFullSyn
 ``agent/ae/ae.go`` of v1.19.2.
 """
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import pytest

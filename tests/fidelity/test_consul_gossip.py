@@ -3,8 +3,6 @@
 The expected means come from a simulation of the probes in memberlist (``state.go``, ``config.go``).
 """
 
-from __future__ import annotations
-
 import statistics
 from collections.abc import Callable
 

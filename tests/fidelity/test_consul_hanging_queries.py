@@ -5,8 +5,6 @@ since September 2015; ``RPC`` in ``consul/client.go`` and ``antiEntropy`` in
 ``command/agent/local.go`` of consul v0.5.2.
 """
 
-from __future__ import annotations
-
 import statistics
 
 import pytest

@@ -4,8 +4,6 @@ Source: ``serviceLookup`` in ``command/agent/dns.go`` and ``antiEntropy`` in
 ``command/agent/local.go`` of consul v0.5.2.
 """
 
-from __future__ import annotations
-
 import statistics
 
 import pytest

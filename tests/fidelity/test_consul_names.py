@@ -3,8 +3,6 @@
 The expected behaviour is that of consul-template v0.10.0, dnsmasq and glibc.
 """
 
-from __future__ import annotations
-
 import statistics
 
 import pytest

@@ -4,8 +4,6 @@ Source: ``antiEntropy`` in ``command/agent/local.go`` and ``leaderLoop`` in ``co
 consul v0.5.2; ``StateSyncer`` in ``agent/ae/ae.go`` of v1.19.2.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.models.consul.anti_entropy import AntiEntropy

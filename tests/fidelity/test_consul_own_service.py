@@ -6,8 +6,6 @@ The service appears in ``/v1/catalog/services``, and therefore in a template tha
 services (slide 84 of the talk).
 """
 
-from __future__ import annotations
-
 from tests.support.names_worlds import NamesWorld
 
 SERVICE = "consul.service.dc1.consul"

@@ -5,8 +5,6 @@ the status that its agent last sent, and reports role:master for another D secon
 values come from a simulation of the check's rules alone.
 """
 
-from __future__ import annotations
-
 import statistics
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ Source: ``runCandidate``, ``electSelf``, ``requestVote`` and ``appendEntries`` i
 ``handleStaleTerm`` in ``replication.go`` of hashicorp/raft as pinned by consul v0.5.2.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.models.consul.raft import Server

@@ -3,8 +3,6 @@
 The expected shares of time are derived from the script's rules.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.models.consul.spec import CheckSpec, Script

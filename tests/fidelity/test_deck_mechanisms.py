@@ -4,8 +4,6 @@ No model hard-codes this behaviour. It must follow from the 30 s check interval,
 of the Sentinels, and Consul's catalogue.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from statistics import mean
 

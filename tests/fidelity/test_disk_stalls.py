@@ -1,7 +1,5 @@
 """Stalled disks, compared with real Redis, MySQL and PostgreSQL servers and their managers."""
 
-from __future__ import annotations
-
 import json
 from typing import Final
 

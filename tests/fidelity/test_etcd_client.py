@@ -3,8 +3,6 @@
 ``data/own/README.md`` describes the data.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from functools import cache
 from math import sqrt

@@ -1,7 +1,5 @@
 """Test restarts of Redis after a failover against ``data/forgotten-roles``."""
 
-from __future__ import annotations
-
 import csv
 from functools import cache
 from pathlib import Path

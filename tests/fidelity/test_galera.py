@@ -1,7 +1,5 @@
 """Test the Galera model against measured failures of real clusters (``data/galera``)."""
 
-from __future__ import annotations
-
 import csv
 from functools import cache
 from math import inf

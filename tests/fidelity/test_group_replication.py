@@ -1,7 +1,5 @@
 """Test Group Replication against measured failures of MySQL 8.4 (``data/mysql-group``)."""
 
-from __future__ import annotations
-
 import csv
 from collections.abc import Iterator
 from contextlib import contextmanager

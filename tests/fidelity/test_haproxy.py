@@ -1,7 +1,5 @@
 """Compare when HAProxy marks servers DOWN and UP with measurements (``data/patroni-real``)."""
 
-from __future__ import annotations
-
 import csv
 from collections.abc import Mapping
 from functools import cache

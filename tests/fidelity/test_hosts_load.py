@@ -6,8 +6,6 @@ template's lines, glibc's reading of them, and a check every 10 s. These tests c
 consequences.
 """
 
-from __future__ import annotations
-
 from itertools import pairwise
 from statistics import mean
 

@@ -1,7 +1,5 @@
 """Test the failover and failback of a keepalived address against ``data/keepalived``."""
 
-from __future__ import annotations
-
 import csv
 from functools import cache
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Test node failure detection and pod eviction against ``data/kubernetes-nodes-real``."""
 
-from __future__ import annotations
-
 import csv
 from pathlib import Path
 from statistics import mean

@@ -1,7 +1,5 @@
 """Test the parts of the fault-chain lab (``tests/validation/chains``) that need no servers."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

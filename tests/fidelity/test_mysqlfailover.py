@@ -3,8 +3,6 @@
 `make validate` makes the same comparison with twenty times as many phases.
 """
 
-from __future__ import annotations
-
 import csv
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Whole failovers, with clients and hooks, compared with the real mysqlfailover and MySQL."""
 
-from __future__ import annotations
-
 from statistics import median
 from typing import Final
 

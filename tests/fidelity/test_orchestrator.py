@@ -1,7 +1,5 @@
 """Test the Orchestrator model against measured failures of real servers (``data/orchestrator``)."""
 
-from __future__ import annotations
-
 import csv
 from functools import cache, partial
 from math import inf

@@ -3,8 +3,6 @@
 ``data/own/README.md`` describes the data.
 """
 
-from __future__ import annotations
-
 from itertools import combinations
 
 import pytest

@@ -1,7 +1,5 @@
 """Test the Patroni model against real clusters (``data/patroni-real`` and ``data/own``)."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import numpy as np

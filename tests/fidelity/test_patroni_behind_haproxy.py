@@ -1,7 +1,5 @@
 """Compare how quickly HAProxy follows a Patroni failover with ``data/patroni-real``."""
 
-from __future__ import annotations
-
 import csv
 from functools import cache
 from pathlib import Path

@@ -4,8 +4,6 @@ The times depend on when the leader last renewed its annotations before the faul
 counted from that renewal.
 """
 
-from __future__ import annotations
-
 import csv
 from pathlib import Path
 from statistics import mean, median

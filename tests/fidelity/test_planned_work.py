@@ -1,7 +1,5 @@
 """Test the simulated impact of planned maintenance against ``data/planned-real``."""
 
-from __future__ import annotations
-
 import csv
 from collections.abc import Callable
 from functools import cache

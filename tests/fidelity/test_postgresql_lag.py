@@ -1,7 +1,5 @@
 """Test PostgreSQL's replication lag against real servers (``data/own/postgresql_lag.csv``)."""
 
-from __future__ import annotations
-
 import csv
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The lines that sengu prints are those that the lab (``tests/validation/plans``) has proved."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Reproduce published outages in which the failover worked but the application stayed down."""
 
-from __future__ import annotations
-
 from statistics import median
 
 import pytest

@@ -1,7 +1,5 @@
 """Test a partition with and without a readiness check against ``data/readiness``."""
 
-from __future__ import annotations
-
 import csv
 from pathlib import Path
 from statistics import median

@@ -1,7 +1,5 @@
 """Test each step of a Redis Cluster failover against measurements (``data/redis-cluster``)."""
 
-from __future__ import annotations
-
 import csv
 from collections.abc import Iterator
 from functools import cache

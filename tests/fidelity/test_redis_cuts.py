@@ -4,8 +4,6 @@ The model is in ``network/tcp_direction.py``. Measured with redis-server 7.0.15 
 M9c and M9d isolate a replica for 30, 10 and 75 s, and M15 isolates the master for 4 s.
 """
 
-from __future__ import annotations
-
 from statistics import median
 
 import pytest

@@ -4,8 +4,6 @@ The code is in ``RedisServer.on_stop`` and ``discard``. Measured (M15 in ``data/
 rate, a 4 s partition followed by a kill 1.5 s later lost 550 writes.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.sentinel_worlds import log_of, trial

@@ -6,8 +6,6 @@ Each docstring names the function in the Redis source, and the measurement in ``
 M8b) if there is one.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.models.base.stores.branches import Head

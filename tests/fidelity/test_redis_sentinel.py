@@ -1,7 +1,5 @@
 """Test Sentinel failovers against measurements of 16 configurations, 8 of them in ``data/own``."""
 
-from __future__ import annotations
-
 from functools import cache
 
 import pytest

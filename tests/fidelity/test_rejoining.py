@@ -4,8 +4,6 @@ Each measured trial (``returns.csv`` in ``data/mysql-group`` and ``data/galera``
 its own start-up time, which depends on the machine's load rather than on the protocol.
 """
 
-from __future__ import annotations
-
 import csv
 import re
 from collections.abc import Iterator

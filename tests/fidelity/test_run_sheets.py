@@ -1,7 +1,5 @@
 """Test that each runbook had its predicted impact on real servers (``data/run-sheets``)."""
 
-from __future__ import annotations
-
 import csv
 import re
 from pathlib import Path

@@ -4,8 +4,6 @@ Each docstring names the function in the Redis source, and the measurement if th
 hosts a, b and c each run a Sentinel and a Redis server; the master is on a.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.simulation.trials.event_log import EventLog

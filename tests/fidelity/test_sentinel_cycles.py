@@ -3,8 +3,6 @@
 Each docstring names the function in the Redis source, and the measurement if there is one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from statistics import median
 

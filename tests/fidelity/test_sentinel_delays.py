@@ -1,7 +1,5 @@
 """Test Sentinel elections between distant hosts against 1,816 measured trials (``data/own``)."""
 
-from __future__ import annotations
-
 from statistics import median
 
 import pytest

@@ -1,7 +1,5 @@
 """Test which of a near and a far replica is promoted, against ``data/elections``."""
 
-from __future__ import annotations
-
 import csv
 from pathlib import Path
 from typing import Final

@@ -4,8 +4,6 @@ The order was not measured. It follows ``sentinel.c`` of Redis 7.0, and the docs
 functions. Each fsync takes 0.3 s, and a flush needs three fsyncs.
 """
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import pytest

@@ -1,7 +1,5 @@
 """A ``down-after-milliseconds`` below one second, against Redis 7.0.15 (redis issue 8607)."""
 
-from __future__ import annotations
-
 import pytest
 from scipy.stats import fisher_exact
 

@@ -5,8 +5,6 @@ asserts what the talk reports or what follows from its design. The commands are 
 ``docs/reference/talk-failures.md``.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Check that every change that sengu recommends was tested on the real programs."""
 
-from __future__ import annotations
-
 import csv
 from itertools import permutations
 

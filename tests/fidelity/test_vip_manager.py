@@ -1,7 +1,5 @@
 """Compare when vip-manager moves, keeps and drops its address with ``data/vip-manager``."""
 
-from __future__ import annotations
-
 import csv
 from functools import cache
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A process stays down for as long as its fault says, whoever would like to start it."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.simulation.trials.trial import list_targets

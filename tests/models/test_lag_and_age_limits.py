@@ -4,8 +4,6 @@ Such a quantity grows while ticks are skipped, so both engines could agree on a 
 two values of a case are as far apart as the phases of the program's timers require.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ The tables have the outcomes of mysqlfailover 1.6.5 with MySQL 5.7.20, and of Re
 three Sentinels: a replica breaks, 100 writes follow, and the master is killed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A quick sample of the campaign on generated designs; `make campaign` runs hundreds."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import cache
 

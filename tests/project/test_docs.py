@@ -1,7 +1,5 @@
 """Check the documentation against the program: examples run, links resolve, tables are current."""
 
-from __future__ import annotations
-
 import io
 import os
 import re

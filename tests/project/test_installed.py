@@ -5,8 +5,6 @@ install dependencies from the package registry: the newest versions, and
 the lowest versions that `pyproject.toml` allows.
 """
 
-from __future__ import annotations
-
 import tomllib
 import zipfile
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests of the validation that limits the cost of a single simulated year."""
 
-from __future__ import annotations
-
 from tests.validation.consistency.longest_years import Years, compare_with_median, count_events
 
 

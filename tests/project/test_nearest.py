@@ -1,7 +1,5 @@
 """Test how `make check` selects the tests for changed files."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.nearest import nearest

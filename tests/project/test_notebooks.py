@@ -1,7 +1,5 @@
 """Test that the notebooks run, reproduce their saved output, and use only the public API."""
 
-from __future__ import annotations
-
 import ast
 import re
 from base64 import b64decode

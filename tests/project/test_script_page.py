@@ -1,7 +1,5 @@
 """Run the design, code and commands in ``docs/scripts.md`` and its reference, as a reader would."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from pathlib import Path

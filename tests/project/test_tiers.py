@@ -1,7 +1,5 @@
 """CI runs every test that is not slow exactly once, whatever the list of long tests says."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

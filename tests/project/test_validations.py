@@ -1,7 +1,5 @@
 """``python -m tests.validation``: its list of validations, and its verdict."""
 
-from __future__ import annotations
-
 import re
 from types import SimpleNamespace
 

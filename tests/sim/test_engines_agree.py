@@ -1,7 +1,5 @@
 """The three engines produce identical traces of whole designs under high fault rates."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Cached reads of many entities."""
 
-from __future__ import annotations
-
 from sengu.sim.engine import Kernel
 from sengu.sim.gather import gather
 from sengu.sim.state import Entity, state

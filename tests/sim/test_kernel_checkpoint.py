@@ -1,7 +1,5 @@
 """A world that is restored from a checkpoint behaves like a new one."""
 
-from __future__ import annotations
-
 import random
 from collections import defaultdict, deque
 from collections.abc import Callable

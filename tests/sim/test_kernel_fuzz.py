@@ -1,7 +1,5 @@
 """Fuzz the kernel with random models full of ties, and check that the fuzzing detects bugs."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from functools import cache

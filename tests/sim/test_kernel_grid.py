@@ -1,7 +1,5 @@
 """Tick grids, checked against brute-force enumeration."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable
 

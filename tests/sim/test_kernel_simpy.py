@@ -1,7 +1,5 @@
 """SimPy's processes, events and resources on the kernel, compared with plain SimPy."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """Observable state: dependency tracking, caching and misuse."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """Tickers, watches, alarms, timers and meters."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """Paths exist only between hosts that may communicate."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.sim.clock import NS_PER_S

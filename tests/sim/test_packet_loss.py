@@ -1,7 +1,5 @@
 """Packet loss: the distribution of stalls, and the combination of several faults."""
 
-from __future__ import annotations
-
 import math
 from itertools import pairwise
 

@@ -10,8 +10,6 @@ Hiding any declaration therefore stops these worlds with a StateError. The last 
 this for a sample of declarations.
 """
 
-from __future__ import annotations
-
 import importlib
 import pkgutil
 from collections.abc import Iterator

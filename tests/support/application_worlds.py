@@ -1,7 +1,5 @@
 """A small world with one application instance, and stores that the test controls."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 
 from sengu.models.application.application import Application

@@ -3,8 +3,6 @@
 As a program, it prints predictions. Its arguments are scenarios and callers, separated by commas.
 """
 
-from __future__ import annotations
-
 import csv
 import sys
 from collections import defaultdict

@@ -3,8 +3,6 @@
 Each claim is checked by new simulations through the public interface, not by the code that made it.
 """
 
-from __future__ import annotations
-
 import io
 import json
 import re

@@ -1,7 +1,5 @@
 """Test cases for the advice of `sengu check`: files before and after the fix, and a fault."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Test cases for each rule of `sengu check`: files that trigger it, and files that do not."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Small Consul worlds for tests: hosts, a network, agents, and a Redis whose role a test sets."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Literal
 

@@ -1,7 +1,5 @@
 """Write a small configuration repository, and inspect how sengu reads it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from pathlib import Path
 

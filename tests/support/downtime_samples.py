@@ -1,7 +1,5 @@
 """Samples of yearly downtime with a known mean, for tests of confidence intervals."""
 
-from __future__ import annotations
-
 import hashlib
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Remove estimates of run time from a command's output: only a slow machine prints them."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from typing import Final

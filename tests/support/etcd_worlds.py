@@ -1,7 +1,5 @@
 """Small etcd clusters for tests, with Patroni's client on each host."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from sengu.models.base.hosts.host import Host

@@ -1,7 +1,5 @@
 """A small design model with one field of each type, for testing the spec parser."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from pydantic import Field, model_validator

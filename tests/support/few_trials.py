@@ -1,7 +1,5 @@
 """Limit commands to one trial per fault, for tests that check only the printed output."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 

@@ -1,17 +1,12 @@
 """Read the texts of a figure, and check that all of them are legible."""
 
-from __future__ import annotations
-
 from itertools import combinations
-from typing import TYPE_CHECKING
 
 from matplotlib.text import Text
+lazy from matplotlib.axes import Axes
+lazy from matplotlib.figure import Figure
 
 from sengu.experiments.figures.fonts import use_system_fonts
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-    from matplotlib.figure import Figure
 
 LEAST_POINTS = {"slide": 12.0, "document": 7.0}
 """The minimum font size for each figure size."""

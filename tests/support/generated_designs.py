@@ -6,8 +6,6 @@ nothing from sengu, so a seed gives the same design for every release. For extre
 invalid designs, see ``random_designs.py``.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from itertools import count

@@ -4,8 +4,6 @@ Under them, a few hundred whole years give a mean to about 5 %. Each has host cr
 the faults that shortcuts find hardest. Half also have a fault that lasts for days.
 """
 
-from __future__ import annotations
-
 from random import Random
 
 from tests.support.generated_designs import Block

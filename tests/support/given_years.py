@@ -1,11 +1,11 @@
 """The annual figures of years that a test specifies, without a study on disk."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING
+
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from sengu.experiments.estimate.analysis.whole_years import WholeYears
 from sengu.experiments.figures.ccdf import collect_downtime, plot_exceedance
@@ -14,10 +14,6 @@ from sengu.experiments.results.metrics import WORST_YEAR
 from sengu.experiments.results.statistics.quantiles import quantile
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.stored_years import StoredYears
-
-if TYPE_CHECKING:
-    import pandas as pd
-    from matplotlib.axes import Axes
 
 
 def given_years(runs: pd.DataFrame, summaries: Sequence[DesignSummary] = ()) -> WholeYears:

@@ -1,7 +1,5 @@
 """A small world with one HAProxy and the servers that it checks."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Final
 

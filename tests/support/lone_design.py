@@ -1,7 +1,5 @@
 """The smallest design: one Redis server without a replica."""
 
-from __future__ import annotations
-
 LONE = """
 title: A Redis by itself
 hosts:

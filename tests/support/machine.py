@@ -1,7 +1,5 @@
 """Keep the machine's fonts, settings and programs from deciding a test."""
 
-from __future__ import annotations
-
 import atexit
 import os
 import shutil

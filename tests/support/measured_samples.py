@@ -1,7 +1,5 @@
 """Kolmogorov-Smirnov comparison of measured and simulated times, for small samples."""
 
-from __future__ import annotations
-
 from math import sqrt
 from statistics import median
 from typing import Final

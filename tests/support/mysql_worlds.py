@@ -1,7 +1,5 @@
 """Small MySQL worlds for tests, with one server per host and an adjustable write rate."""
 
-from __future__ import annotations
-
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
 from sengu.models.mysql.acked_writes import AckedWrites

@@ -1,7 +1,5 @@
 """Small worlds for mysqlfailover: an admin host, and fake servers that a test controls."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Final
 

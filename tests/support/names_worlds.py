@@ -1,7 +1,5 @@
 """Small worlds for service discovery: Consul, consul-template, dnsmasq and the resolver."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from ipaddress import IPv4Interface

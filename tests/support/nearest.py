@@ -4,8 +4,6 @@ Tests mirror the source: `models/keepalived/vrrp.py` is covered by `tests/models
 system also has fidelity tests, and a command all test files that begin with its name.
 """
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from collections.abc import Iterable, Iterator

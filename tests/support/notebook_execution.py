@@ -6,8 +6,6 @@ Paths of notebooks, as arguments, select some of them.
 every run.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Trials of MySQL replication with Orchestrator, behind ProxySQL."""
 
-from __future__ import annotations
-
 import sengu
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.profile import PeopleSpec

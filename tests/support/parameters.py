@@ -1,7 +1,5 @@
 """Mark tests, or some of their parameters, as slow."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from itertools import chain, repeat
 from typing import Any

@@ -1,7 +1,5 @@
 """Trials of the shipped design with three hosts, PostgreSQL, Patroni and etcd."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from sengu.experiments.simulation.trials.event_log import EventLog

@@ -1,7 +1,5 @@
 """Complete worlds with on-call operators, under faults that a test injects."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from sengu.experiments.simulation.recording.recorder import Recorder

@@ -1,7 +1,5 @@
 """Small PostgreSQL clusters for tests, with adjustable write rates."""
 
-from __future__ import annotations
-
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.stores.branches import Branches

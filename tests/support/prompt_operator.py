@@ -1,7 +1,5 @@
 """An operator who responds within seconds, for tests of manual recovery."""
 
-from __future__ import annotations
-
 from sengu.experiments.spec.profile import PeopleSpec
 from sengu.sim.distributions import Fixed
 

@@ -5,8 +5,6 @@ tested as soon as it exists. Everything is drawn from one ``Random``, which lets
 failing design.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from functools import reduce

@@ -1,7 +1,5 @@
 """Random models that exercise only the kernel, on a time grid so coarse that ties are common."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Small Redis worlds for tests, with one server per host and an adjustable write rate."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from sengu.models.base.hosts.host import Host

@@ -5,8 +5,6 @@ them, put ``docker-compose``, ``helm``, ``kubectl`` and ``ansible-inventory`` on
 ``python -m tests.support.rendered_pairs``.
 """
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 from tempfile import TemporaryDirectory

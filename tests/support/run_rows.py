@@ -1,7 +1,5 @@
 """Result tables built from rows that a test specifies, without simulating."""
 
-from __future__ import annotations
-
 from sengu.experiments.estimate.analysis.whole_years import WholeYears
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.tables import Tables, table_from_rows

@@ -3,8 +3,6 @@
 Each of the hosts a, b and c runs a Sentinel and a Redis server.
 """
 
-from __future__ import annotations
-
 from sengu.experiments.simulation.trials.event_log import Event, EventLog
 from sengu.experiments.simulation.trials.trial import (
     Attach,

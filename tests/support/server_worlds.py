@@ -1,7 +1,5 @@
 """The common base of the small database worlds, and random action sequences for them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 
 from hypothesis import strategies as st

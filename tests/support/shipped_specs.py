@@ -1,7 +1,5 @@
 """Cached shipped designs and profiles. Loading one takes as long as running a trial."""
 
-from __future__ import annotations
-
 from functools import cache
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Trials of a design that a test writes out in a few lines of YAML."""
 
-from __future__ import annotations
-
 from functools import cache
 
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial

@@ -1,7 +1,5 @@
 """Shrink a design that fails a check, and limit the CPU time of the check."""
 
-from __future__ import annotations
-
 import signal
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

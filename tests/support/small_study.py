@@ -1,7 +1,5 @@
 """A study that takes a fraction of a second, and a way to interrupt it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

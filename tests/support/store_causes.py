@@ -1,7 +1,5 @@
 """Check the printed causes of a finding against meters of their own in the replayed trial."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial

@@ -1,7 +1,5 @@
 """Store a test's tables as the files of a study."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from tempfile import TemporaryDirectory
 

@@ -1,7 +1,5 @@
 """Variants of a design that differ in one switch, and a seeded series of faults to try them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from itertools import combinations
 from random import Random

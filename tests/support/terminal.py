@@ -1,7 +1,5 @@
 """Run a program in an emulated terminal of 80 by 24, and read the screen that it leaves."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from collections.abc import Sequence

@@ -4,8 +4,6 @@ The test functions in `tests/long_tests.txt` get the marker `long`. All others a
 list can make `make test` slower, but cannot drop a test. `make tiers` rewrites the list.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Generator, Iterable, Mapping
 from itertools import groupby

@@ -1,7 +1,5 @@
 """Virtual environments outside the checkout, and a smoke test of sengu installed in one."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

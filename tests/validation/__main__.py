@@ -3,8 +3,6 @@
 Exits with 1 if a simulated milestone deviates by more than the sampling error of the measurements.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import sys

@@ -1,7 +1,5 @@
 """Compare simulated values with a measured sample or a published figure."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from typing import Final, NamedTuple

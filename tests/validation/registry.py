@@ -1,7 +1,5 @@
 """The validations that ``make validate`` runs, by name."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Validation reports: pass/fail checks and comparison tables."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple

@@ -1,13 +1,14 @@
 """The annual effect of the steps before the first purchase."""
 
-from __future__ import annotations
-
 from itertools import takewhile
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.advice.search.confirmation import estimate_effect
 from sengu.experiments.advice.steps.step import PlanSteps, get_settings
+from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.estimate.annual.amounts import format_mean, write_downtime
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.decisions.materiality import judge_harm
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import is_unseen, write_probability
@@ -18,11 +19,6 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
-    from sengu.experiments.assessment.differences.evaluator import FixEvaluator
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
 
 SHOWN_HARMS: Final = (DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST)
 """The annual rows of the outcome table, which have the present figures."""

@@ -5,33 +5,29 @@ question, and the ranking's sample the second. Trials help only where those are 
 Any other finding is judged by its trials.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from itertools import pairwise
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.advice.effects.rises import select_causes
 from sengu.experiments.assessment.causes.attribution import MIN_EFFECT
 from sengu.experiments.assessment.causes.finding_trials import reduces, replay_worst
+from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.changes import ENOUGH, measure_alike
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.differences.variants import Settings
+from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.incidents.harm_groups import (
     METRIC_OF_HARM,
     Extent,
     HarmGroup,
     group_incidents,
 )
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual.harm import WEIGHTS_S
-
-if TYPE_CHECKING:
-    from sengu.experiments.advice.search.sample import Sample
-    from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
-    from sengu.experiments.assessment.differences.evaluator import FixEvaluator
-    from sengu.experiments.assessment.differences.variants import Settings
-    from sengu.experiments.assessment.findings.finding import Finding
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.models.base.system import ProposedChange
+from sengu.models.base.system import ProposedChange
+lazy from sengu.experiments.advice.search.sample import Sample
 
 _LARGE_SHARE: Final = 0.2
 """Heuristic: a step is credited with a finding if it has this share of the gain of all steps."""

@@ -4,16 +4,14 @@ It screens every fault with one seed, mostly with the trials that have checked t
 faults that are fatal with or without the steps get all seeds, and losses as many as in any verdict.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
-from typing import TYPE_CHECKING
 
 from sengu.experiments.assessment.analysis import find_weaknesses, judge_design
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import BASELINE, Scenario, Settings
+from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.findings.finding_builder import describe_harm
 from sengu.experiments.assessment.findings.weaknesses import MAX_PLACEMENTS, list_weaknesses
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
@@ -27,19 +25,15 @@ from sengu.experiments.assessment.verdict.survival import (
     select_lasting_trials,
 )
 from sengu.experiments.outcomes.clauses import hosts_of_masters
-from sengu.experiments.outcomes.failure_modes import possible_faults
+from sengu.experiments.outcomes.failure_modes import FailureMode, possible_faults
 from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.placements import INITIAL, Placement, reached_placements
 from sengu.experiments.outcomes.rates import FaultRates
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import NEW_SHARE, TrialSummary
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.differences.regressions import Regression
-    from sengu.experiments.assessment.findings.finding import Finding
-    from sengu.experiments.outcomes.failure_modes import FailureMode
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.experiments.simulation.trials.causes import HarmKind
-    from sengu.models.assembly.design.design import DesignSpec
+from sengu.experiments.simulation.trials.causes import HarmKind
+from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.assessment.differences.regressions import Regression
 
 _Tables = defaultdict[Placement, dict["FailureMode", "FaultOutcome"]]
 """The trials of the final design, by placement and fault."""

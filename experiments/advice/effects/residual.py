@@ -3,32 +3,27 @@
 Most of its trials are those that have checked the last step.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import inf
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.advice.effects.final_survival import find_final_survival
 from sengu.experiments.advice.effects.rises import AnnualRise, find_rises
 from sengu.experiments.advice.steps.costs import replay_costs
+from sengu.experiments.advice.steps.step import PlanStep
 from sengu.experiments.assessment.candidates.errors import RemainingError, list_remaining_errors
+from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.regressions import Regression
 from sengu.experiments.assessment.differences.variants import Scenario
+from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
-from sengu.experiments.outcomes.failure_modes import QUICK_RESTART
+from sengu.experiments.assessment.verdict.survival import Survival
+from sengu.experiments.outcomes.failure_modes import QUICK_RESTART, FailureMode
+from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.fault_row import PERSON, fault_row
 from sengu.experiments.outcomes.rates import FaultRates
-
-if TYPE_CHECKING:
-    from sengu.experiments.advice.steps.step import PlanStep
-    from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
-    from sengu.experiments.assessment.findings.finding import Finding
-    from sengu.experiments.assessment.verdict.survival import Survival
-    from sengu.experiments.outcomes.failure_modes import FailureMode
-    from sengu.experiments.outcomes.fault import Fault
-    from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.design.design import DesignSpec
 
 _SHOWN_COSTS: Final = 2
 """Heuristic: further ones are only counted."""

@@ -1,18 +1,14 @@
 """The annual harms that the recommended steps raise, by fault of the profile."""
 
-from __future__ import annotations
-
 from collections.abc import Container
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual.harm import WEIGHTS_S
 from sengu.experiments.estimate.decisions.materiality import judge_harm
 from sengu.experiments.results.metrics import Metric
 from sengu.experiments.results.wording import formatter_for
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
 
 
 class AnnualRise(NamedTuple):

@@ -1,7 +1,5 @@
 """The attempts of one pass: the sets of steps that annual estimates judge, the boldest first."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from sengu.experiments.advice.search.companions import list_joint_steps

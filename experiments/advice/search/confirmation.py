@@ -1,7 +1,5 @@
 """The annual estimate that confirms a pass of the search, or rejects it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from sengu.experiments.advice.search.dropping import measure_marginal_gain_s

@@ -4,8 +4,6 @@ One kind makes the loss of a host or site fatal. The other is a timer that seems
 changed design: faster detection can turn the brief faults of a new site into failovers.
 """
 
-from __future__ import annotations
-
 from sengu.experiments.advice.search.confirmation import estimate_effect
 from sengu.experiments.advice.search.forward_pass import StepSearch
 from sengu.experiments.advice.search.race import MIN_GAIN_S

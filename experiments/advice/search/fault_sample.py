@@ -3,11 +3,9 @@
 That is an estimate from whole years, as with a script or planned switchovers, or none at all.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 import numpy as np
 
@@ -20,14 +18,12 @@ from sengu.experiments.assessment.differences.variants import BASELINE, Scenario
 from sengu.experiments.assessment.findings.weaknesses import screen_placements
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
 from sengu.experiments.estimate.annual.distribution import DrawnYears
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual.harm import WEIGHTS_S, Floats
+from sengu.experiments.outcomes.consequences import Consequences
+from sengu.experiments.outcomes.failure_modes import FailureMode
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.sim.clock import to_seconds
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.outcomes.consequences import Consequences
-    from sengu.experiments.outcomes.failure_modes import FailureMode
 
 
 class RatedFault(NamedTuple):

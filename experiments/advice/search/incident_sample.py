@@ -4,8 +4,6 @@ It ranks changes, and no figure of it is printed: it lacks the faults of new hos
 a design's states it knows only where the masters are.
 """
 
-from __future__ import annotations
-
 from bisect import bisect
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence

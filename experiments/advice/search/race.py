@@ -5,11 +5,9 @@ ones on some more, and the finalists on all of them. The heats count only gains 
 since another replica may yet remove the losses of a safeguard.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.advice.search.incident_sample import draw_systematically
 from sengu.experiments.advice.search.sample import Sample
@@ -25,10 +23,8 @@ from sengu.experiments.estimate.annual.harm import WEIGHTS_S, Floats
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.results.margins import NEGLIGIBLE
 from sengu.experiments.results.metrics import DOWNTIME
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
 
 
 class Heat(NamedTuple):

@@ -7,12 +7,10 @@ failover managers, data stores and applications over the hosts and sites. It the
 Much of it does not pay, and some of it does harm. ``recipe_pruning.py`` omits those parts by name.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from itertools import takewhile
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.candidates.changed_design import ChangedEvaluator, merge_changes
 from sengu.experiments.assessment.candidates.changes import (
@@ -34,11 +32,9 @@ from sengu.experiments.assessment.candidates.tiebreakers import count_majorities
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
 from sengu.experiments.spec.catalogue import read_path
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.changes import list_new_hosts
 from sengu.models.base.system import ChangeKind, ProposedChange
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
 
 NEW_SITE: Final = "a new site"
 """The name of the part that all changes which add a site share."""

@@ -1,7 +1,5 @@
 """The annual estimates of the recipe: a sample of its own year, and the choice of its new site."""
 
-from __future__ import annotations
-
 from sengu.experiments.advice.search.confirmation import estimate_effect
 from sengu.experiments.advice.search.fault_sample import draw_sample
 from sengu.experiments.advice.search.forward_pass import StepSearch

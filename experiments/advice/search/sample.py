@@ -1,18 +1,14 @@
 """A sample of faults on which changes are ranked. No figure of it is printed."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, ClassVar, Protocol
+from typing import ClassVar, Protocol
 
 import numpy as np
 
 from sengu.experiments.estimate.annual.harm import WEIGHTS_S, Floats
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.differences.variants import Settings
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
+lazy from sengu.experiments.assessment.differences.variants import Settings
+lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
 
 
 class SampleCase(Protocol):

@@ -1,7 +1,5 @@
 """The price of surviving the loss of a site, for a design whose recommended steps do not."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 A *cost* is a `Regression`: a fault whose outcome a change makes worse.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterable, Iterator

@@ -3,20 +3,16 @@
 Both come from one trial of each loss and partition, in the design after each step.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.advice.steps.step import PlanSteps, get_settings
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
 from sengu.experiments.assessment.verdict.survival import select_lasting_trials
-
-if TYPE_CHECKING:
-    from sengu.experiments.outcomes.failure_modes import FailureMode
-    from sengu.experiments.outcomes.fault import Fault
-    from sengu.experiments.simulation.trials.causes import HarmKind
+from sengu.experiments.outcomes.failure_modes import FailureMode
+from sengu.experiments.outcomes.fault import Fault
+from sengu.experiments.simulation.trials.causes import HarmKind
 
 _MIN_NEW_TRIALS: Final = 2
 """Heuristic: a step must add this many fatal trials. One may be a rare race that it has shifted."""

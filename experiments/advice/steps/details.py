@@ -1,7 +1,5 @@
 """The details that only the full reports show: each step's own costs and its example."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from sengu.experiments.advice.steps.costs import find_completion

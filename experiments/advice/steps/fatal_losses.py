@@ -1,7 +1,5 @@
 """A quick verdict on the loss of each host and site in a changed design."""
 
-from __future__ import annotations
-
 from itertools import islice
 
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator

@@ -1,7 +1,5 @@
 """What is left of some steps without one of them."""
 
-from __future__ import annotations
-
 from functools import reduce
 from itertools import pairwise
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """A safe order of the steps: by their kind, as `ChangeKind` lists them. It needs no simulation."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import product
 

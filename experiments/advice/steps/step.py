@@ -1,9 +1,7 @@
 """One step of the recommended changes, and its check against all single faults."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.assessment.candidates.changes import omit_applied
@@ -26,10 +24,8 @@ from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.simulation.trials.causes import HarmKind
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
 
 _CLEAR_SHARE: Final = 0.2
 """Heuristic: a trial can be the example of a step that changes one of its harms by this share."""

@@ -1,7 +1,5 @@
 """Drop the steps for a program that no client uses any more."""
 
-from __future__ import annotations
-
 from sengu.experiments.advice.steps.omission import omit_step
 from sengu.experiments.advice.steps.step import PlanSteps, append_restated, get_settings
 from sengu.experiments.assessment.candidates.errors import (

@@ -1,7 +1,5 @@
 """Vetoes: why a change that pays does not become a step."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """An evaluator whose baseline is a design with some changes already made."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from sengu.experiments.assessment.candidates.changes import undoes

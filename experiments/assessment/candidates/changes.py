@@ -4,12 +4,9 @@ They come from the systems' own proposals, and from the options of its programs 
 The package ``differences`` decides what each of them does.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import reduce
-from typing import TYPE_CHECKING
 
 from sengu.experiments.assessment.candidates.options import list_option_blocks
 from sengu.experiments.spec.catalogue import read_path
@@ -17,10 +14,8 @@ from sengu.experiments.spec.overrides import read_override, read_value
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.changes import combine
-
-if TYPE_CHECKING:
-    from sengu.experiments.outcomes.fault import Fault
-    from sengu.models.base.system import Harm, ProposedChange
+from sengu.models.base.system import Harm, ProposedChange
+lazy from sengu.experiments.outcomes.fault import Fault
 
 
 def proposed_changes(design: DesignSpec, *, only_for_errors: bool = False) -> list[ProposedChange]:

@@ -1,9 +1,7 @@
 """The errors of `sengu check` in a changed design, and the changes that would remove each."""
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.assessment.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.assessment.candidates.changes import (
@@ -15,11 +13,9 @@ from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
 from sengu.experiments.assessment.differences.violations import list_violations, locate_violations
 from sengu.experiments.spec.loose_ends import find_unread_part
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.cache import cache_per_design
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.base.system import ProposedChange
+from sengu.models.base.system import ProposedChange
 
 
 class CheckError(NamedTuple):

@@ -4,11 +4,9 @@ It may take several changes, of which none helps alone: a replica, its manager, 
 clients to follow. A change is part of it if it ends the outage, or uncovers the next cause.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from itertools import islice
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.assessment.candidates.changed_design import ChangedEvaluator, merge_changes
 from sengu.experiments.assessment.candidates.changes import (
@@ -20,13 +18,11 @@ from sengu.experiments.assessment.candidates.changes import (
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import BASELINE, Scenario, Settings
 from sengu.experiments.outcomes.clauses import list_stores_by_master
+from sengu.experiments.outcomes.failure_modes import FailureMode
 from sengu.experiments.outcomes.fault import lose_host
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import Harm, TrialSummary
-
-if TYPE_CHECKING:
-    from sengu.experiments.outcomes.failure_modes import FailureMode
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.models.base.system import ProposedChange
+from sengu.models.base.system import ProposedChange
 
 MAX_CHANGES: Final = 3
 MAX_BRANCHES: Final = 2

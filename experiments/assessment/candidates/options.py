@@ -4,24 +4,20 @@ The specs supply the types, defaults, tuning ranges and safeguards,
 and `System.facts` excludes the keys that an operator cannot choose.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple, get_args, get_origin
+from typing import Final, Literal, NamedTuple, get_args, get_origin
 
 from sengu.experiments.config_files.assembly.instructions import PACKAGES, find_renderer
 from sengu.experiments.phrases import join_words
 from sengu.models.base.override import parse_override
+from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.blocks import iter_blocks
 from sengu.models.base.spec.cache import cache_per_design
 from sengu.models.base.spec.quantities import file_key
 from sengu.models.base.system import ChangeKind, ProposedChange
 from sengu.models.consul.spec import DEREGISTER_SCRIPT, REGISTER_SCRIPT
 from sengu.sim.clock import NS_PER_S, format_duration, parse_duration
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.base.spec.base import StrictModel
+lazy from sengu.models.assembly.design.design import DesignSpec
 
 SHORT_TIMER_NS: Final = 5 * NS_PER_S
 """Heuristic: the value proposed for a slow timer. `sengu tune` searches for the best one."""

@@ -4,12 +4,10 @@ The loss of a host or site is *fatal* if the outage that follows is not brief. A
 second change that makes such a loss survivable again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Container, Iterator, Sequence
 from functools import partial
 from itertools import islice
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.assessment.candidates.changes import (
     adds_second_site,
@@ -20,11 +18,9 @@ from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import BASELINE, Scenario
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.changes import combine
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.base.system import ProposedChange
+from sengu.models.base.system import ProposedChange
 
 MAX_RESTORERS: Final = 3
 """Heuristic: the changes that are tried to restore the redundancy that another change gives up."""

@@ -1,18 +1,13 @@
 """Split a combined change, so that each step has one subject."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from functools import reduce
-from typing import TYPE_CHECKING
 
 from sengu.experiments.assessment.candidates.changes import proposed_changes
 from sengu.experiments.spec.catalogue import read_path
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.changes import combine
 from sengu.models.base.system import ChangeKind, ProposedChange
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
 
 
 def split_subjects(change: ProposedChange, design: DesignSpec) -> list[ProposedChange]:

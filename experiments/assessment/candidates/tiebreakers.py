@@ -4,13 +4,12 @@ A *monitor* is a failover manager that runs on a single host. A new site *gets a
 there ends a majority at one site.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.assessment.differences.violations import count_violations
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.changes import (
     describe_location,
     is_voter,
@@ -20,9 +19,6 @@ from sengu.models.base.changes import (
 )
 from sengu.models.base.system import ChangeKind, ProposedChange
 from sengu.models.mysqlfailover.registration_advice import list_missing_retry
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
 
 _MAJORITY_RULE: Final = "majority-at-one-site"
 

@@ -1,10 +1,8 @@
 """Attribute a harm to a setting, but only if a simulation with another value changes the harm."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.assessment.candidates.changes import (
     candidate_fixes,
@@ -13,12 +11,10 @@ from sengu.experiments.assessment.candidates.changes import (
 )
 from sengu.experiments.assessment.candidates.options import describe_option
 from sengu.experiments.assessment.findings.finding import BlamedOption
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.override import parse_override
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.base.stores.cause import Cause
-    from sengu.models.base.system import ProposedChange
+from sengu.models.base.stores.cause import Cause
+from sengu.models.base.system import ProposedChange
 
 MIN_EFFECT: Final = 0.2
 """Heuristic: a setting matters if another value changes the harm by this share."""

@@ -1,9 +1,6 @@
 """Replay the trials of a finding in a changed design."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
-from typing import TYPE_CHECKING
 
 from sengu.experiments.assessment.differences.changes import is_reduced
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
@@ -12,11 +9,9 @@ from sengu.experiments.assessment.differences.screening import screen_change
 from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.outcomes.placements import INITIAL
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.simulation.maps import count_local_workers
-
-if TYPE_CHECKING:
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.models.base.system import ProposedChange
+from sengu.models.base.system import ProposedChange
 
 
 def replay_worst(

@@ -1,9 +1,7 @@
 """The suspects of a finding: the changes whose options may be its cause, the likeliest first."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.assessment.candidates.changes import (
     add_joint_changes,
@@ -18,11 +16,9 @@ from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.assessment.differences.violations import count_violations
 from sengu.experiments.assessment.findings.finding import Finding
+from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.models.base.override import parse_override
-
-if TYPE_CHECKING:
-    from sengu.experiments.simulation.trials.causes import HarmKind
-    from sengu.models.base.system import Harm, ProposedChange
+from sengu.models.base.system import Harm, ProposedChange
 
 TARGETED_HARMS: Final[dict[HarmKind, tuple[Harm, ...]]] = {
     "outage": ("outage",),

@@ -1,10 +1,7 @@
 """Verify the cause of a finding: name a setting only if another value changes the harm."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from statistics import fmean
-from typing import TYPE_CHECKING
 
 from sengu.experiments.assessment.causes.attribution import (
     find_responsible_options,
@@ -24,10 +21,8 @@ from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.findings.finding_builder import describe_harm
 from sengu.experiments.assessment.verdict.failovers import choose_failover_seeds
 from sengu.experiments.outcomes.fault import Fault, lose_host
+from sengu.models.base.stores.cause import Cause
 from sengu.models.base.system import ChangeKind, ProposedChange
-
-if TYPE_CHECKING:
-    from sengu.models.base.stores.cause import Cause
 
 
 def verify_causes(findings: Iterable[Finding], evaluator: FixEvaluator) -> Iterator[Finding]:

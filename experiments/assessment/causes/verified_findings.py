@@ -1,18 +1,13 @@
 """The findings of a design, with the settings that are shown to cause them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from sengu.experiments.assessment.analysis import Analysis, analyse
 from sengu.experiments.assessment.causes.verification import verify_causes
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.findings.finding import SHOWN, Finding
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.differences.evaluator import FixEvaluator
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.outcomes.survey import FaultOutcome
 
 
 def find_causes(

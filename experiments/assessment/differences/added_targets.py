@@ -4,8 +4,6 @@ A selector such as ``on: hosts`` includes new targets, but a list of names does 
 would otherwise gain by moving the master to a host that never fails.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Set
 from typing import NamedTuple
 

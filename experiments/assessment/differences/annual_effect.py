@@ -1,13 +1,12 @@
 """The annual effect of a change: what it gains, and what it costs."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import lru_cache
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.estimate.analysis.model_estimates import ModelEstimates
 from sengu.experiments.estimate.annual.amounts import format_mean
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual.harm import WEIGHTS_S
 from sengu.experiments.estimate.decisions.materiality import judge_harm
 from sengu.experiments.estimate.decisions.recommendation import Recommendation, recommend
@@ -21,10 +20,6 @@ from sengu.experiments.results.metrics import (
     WORST_YEAR,
     Metric,
 )
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-
 
 HOST_GAIN_S: Final = 60.0
 HOST_GAIN_SHARE: Final = 0.25

@@ -4,10 +4,8 @@ A table gives some rows more trials than others, and the worst of more trials is
 Each row is therefore compared on the same seeds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.assessment.differences.changes import (
     UNCHANGED,
@@ -16,17 +14,18 @@ from sengu.experiments.assessment.differences.changes import (
     find_changes,
     sort_changes,
 )
-from sengu.experiments.assessment.differences.counterparts import Counterparts, match_faults
+from sengu.experiments.assessment.differences.counterparts import (
+    Counterparts,
+    SurveyedDesign,
+    match_faults,
+)
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.outcomes.clauses import hosts_of_masters
 from sengu.experiments.outcomes.fault import lose_host
+from sengu.experiments.outcomes.outcomes import Outcomes
 from sengu.experiments.outcomes.placements import INITIAL, Placement
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.differences.counterparts import SurveyedDesign
-    from sengu.experiments.outcomes.outcomes import Outcomes
-    from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.survey import FaultOutcome
 
 
 class TriedDesign(NamedTuple):

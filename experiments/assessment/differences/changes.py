@@ -4,8 +4,6 @@ Both designs are simulated with the same seeds, so their timers have the same ph
 the change does not affect has exactly the same consequences.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from statistics import fmean
 from typing import Final, NamedTuple

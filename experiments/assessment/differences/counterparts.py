@@ -5,8 +5,6 @@ site the one that shares most hosts. Anything left exists in one design only, an
 other.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import product

@@ -1,13 +1,10 @@
 """`DesignSource`: what an assessment needs of the public `Design`, which it does not import."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Protocol, Self
+from typing import Protocol, Self
 
-if TYPE_CHECKING:
-    from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.config_files.assembly.deployment import Deployment
+lazy from sengu.models.assembly.design.design import DesignSpec
 
 
 class DesignSource(Protocol):

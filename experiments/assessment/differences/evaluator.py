@@ -1,11 +1,9 @@
 """The evaluator of fixes: all that is known of a design and of its changed variants."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from copy import copy
 from functools import cached_property
-from typing import TYPE_CHECKING, Self
+from typing import Self
 
 from sengu.experiments.assessment.differences.design_source import DesignSource
 from sengu.experiments.assessment.differences.trial_cache import TrialCache
@@ -18,10 +16,8 @@ from sengu.experiments.outcomes.failure_modes import (
 from sengu.experiments.outcomes.rates import FaultRates
 from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.reporter import SILENT, Reporter
-
-if TYPE_CHECKING:
-    from sengu.experiments.simulation.maps import MapInOrder
-    from sengu.experiments.spec.profile import ProfileSpec
+from sengu.experiments.simulation.maps import MapInOrder
+from sengu.experiments.spec.profile import ProfileSpec
 
 TRIALS = 8
 """Heuristic: the seeds of each fault, unless the caller's own table has another number."""

@@ -1,24 +1,20 @@
 """Regressions: the faults that a change makes worse, and the costs of a change as clauses."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.assessment.differences.changes import is_serious, worsened_harm
 from sengu.experiments.outcomes.clauses import describe_effect, describe_fault
 from sengu.experiments.outcomes.failure_modes import CLEAN_RESTART, OPERATIONS, FailureMode
 from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.outcomes.placements import Placement
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.results.formatting import short_number
+from sengu.experiments.simulation.trials.causes import HarmKind
+from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.system import ProposedChange
 from sengu.sim.clock import NS_PER_S
-
-if TYPE_CHECKING:
-    from sengu.experiments.outcomes.placements import Placement
-    from sengu.experiments.outcomes.rates import FaultRates
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.experiments.simulation.trials.causes import HarmKind
-    from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.base.system import ProposedChange
+lazy from sengu.experiments.outcomes.rates import FaultRates
 
 
 class Regression(NamedTuple):

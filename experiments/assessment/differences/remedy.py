@@ -1,15 +1,13 @@
 """A change with its costs and its configuration lines. The package ``advice`` searches for it."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.assessment.differences.regressions import Regression, list_costs
 from sengu.experiments.config_files.base.instructions import Step, describe_risks
+from sengu.models.base.system import ProposedChange
 
 if TYPE_CHECKING:
     from sengu.experiments.assessment.differences.annual_effect import Objection
-    from sengu.models.base.system import ProposedChange
 
 
 class Remedy(NamedTuple):

@@ -4,9 +4,7 @@ Each fault is screened with one seed. It is replayed with all seeds if that tria
 differently, or if the outcome depends on the phases of timers.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.assessment.differences.changes import worsened_harm
 from sengu.experiments.assessment.differences.counterparts import match_faults
@@ -21,9 +19,7 @@ from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.placements import INITIAL, Placement, list_exposed_masters
 from sengu.experiments.outcomes.rates import FaultRates
 from sengu.experiments.outcomes.survey import FaultOutcome
-
-if TYPE_CHECKING:
-    from sengu.models.base.system import ProposedChange
+from sengu.models.base.system import ProposedChange
 
 
 class _Comparison(NamedTuple):

@@ -4,15 +4,13 @@ All variants get the same seeds, so a fault that a change does not affect has th
 It is not simulated again if it touches only other data stores.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from copy import copy
 from dataclasses import replace
 from functools import partial
 from itertools import chain
-from typing import TYPE_CHECKING, Self
+from typing import Self
 
 from sengu.experiments.assessment.differences.design_source import DesignSource
 from sengu.experiments.assessment.differences.variants import BASELINE, Scenario, Variants
@@ -25,9 +23,7 @@ from sengu.experiments.outcomes.failure_modes import (
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.survey import FaultOutcome, survey_with
 from sengu.experiments.spec.parts import SHARED, DesignParts
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.design.design import DesignSpec
 
 
 class TrialCache:

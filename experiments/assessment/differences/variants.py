@@ -1,15 +1,14 @@
 """The variants of a design: with the overrides of a change, and with its masters moved."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cached_property, partial
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.differences.added_targets import extend_profile
 from sengu.experiments.assessment.differences.design_source import DesignSource
 from sengu.experiments.assessment.differences.workers import Workers
 from sengu.experiments.config_files.assembly.instructions import list_steps
+from sengu.experiments.config_files.base.instructions import Step
 from sengu.experiments.outcomes.failure_modes import (
     OPERATIONS,
     REPAIRED_NS,
@@ -23,14 +22,11 @@ from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.simulation.trials.trial import parse_script
 from sengu.experiments.spec.catalogue import load_profile
 from sengu.experiments.spec.errors import SpecError
+from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.site_kinds import infer_site_kind
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.remarks import warn_once
-
-if TYPE_CHECKING:
-    from sengu.experiments.config_files.base.instructions import Step
-    from sengu.experiments.spec.profile import ProfileSpec
-    from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.base.system import ProposedChange
+from sengu.models.base.system import ProposedChange
 
 _MAX_APPLIED: Final = 32
 """Heuristic: the changed designs whose documents are kept."""

@@ -1,21 +1,15 @@
 """The errors and warnings of `sengu check`, for a design and for the files that it came from."""
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING
 
 from sengu.experiments.config_files.base.findings import Finding, find
 from sengu.experiments.spec.errors import Mark
 from sengu.models.base.spec.cache import cache_per_design
-lazy from sengu.experiments.config_files.assembly.from_design import design_to_deployments
+lazy from sengu.experiments.config_files.assembly.deployment import Deployment
+lazy from sengu.experiments.config_files.assembly.from_design import Locator, design_to_deployments
 lazy from sengu.experiments.config_files.assembly.lint import RULES
 lazy from sengu.experiments.config_files.programs.application.path_rules import no_client_uses_it
-
-if TYPE_CHECKING:
-    from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.config_files.assembly.from_design import Locator
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.models.assembly.design.design import DesignSpec
 
 
 def list_violations(design: DesignSpec, files: Deployment | None = None) -> list[Finding]:

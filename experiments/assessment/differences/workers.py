@@ -1,16 +1,10 @@
 """The processes on which an evaluator simulates; they can be replaced while it lives."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import TYPE_CHECKING
 
-from sengu.experiments.simulation.maps import count_local_workers
+from sengu.experiments.simulation.maps import MapInOrder, count_local_workers
 from sengu.experiments.workers.worker_map import worker_map
-
-if TYPE_CHECKING:
-    from sengu.experiments.simulation.maps import MapInOrder
 
 
 class Workers:

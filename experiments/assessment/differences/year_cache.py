@@ -1,22 +1,16 @@
 """The annual estimates of the variants of a design."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import TYPE_CHECKING
 
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.variants import BASELINE, Scenario, Settings, Variants
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.annual.estimator import OnProgress
 from sengu.experiments.estimate.annual_study import estimate_year
-from sengu.experiments.simulation.maps import map_nested
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.estimate.annual.estimator import OnProgress
-    from sengu.experiments.simulation.maps import MapInOrder
-    from sengu.experiments.spec.profile import ProfileSpec
-    from sengu.models.assembly.design.design import DesignSpec
+from sengu.experiments.simulation.maps import MapInOrder, map_nested
+from sengu.experiments.spec.profile import ProfileSpec
+from sengu.models.assembly.design.design import DesignSpec
 
 
 class YearCache:

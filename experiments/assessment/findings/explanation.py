@@ -1,32 +1,28 @@
 """Combine some annual incidents with the trial that reproduces them, and describe the result."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.findings.finding_builder import describe_harm
 from sengu.experiments.assessment.findings.harm_rules import is_lost_by_split_brain
 from sengu.experiments.assessment.findings.weaknesses import explain_inherent
+from sengu.experiments.assessment.incidents.annual_share import AnnualShare
 from sengu.experiments.assessment.incidents.examples import Example, is_lost_after_trial
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
+from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.outcomes.clauses import describe_any, label_faults
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.rates import RARE_PER_YEAR
 from sengu.experiments.phrases import join_first
 from sengu.experiments.results.wording import cause_label, formatter_for
+from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.simulation.trials.trial import list_targets
+from sengu.experiments.spec.profile import ProfileSpec
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.stores.cause import NO_CAUSE
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.differences.evaluator import FixEvaluator
-    from sengu.experiments.assessment.findings.finding import Finding
-    from sengu.experiments.assessment.incidents.annual_share import AnnualShare
-    from sengu.experiments.estimate.annual.sources import IncidentSource
-    from sengu.experiments.simulation.trials.causes import HarmKind
-    from sengu.experiments.spec.profile import ProfileSpec
-    from sengu.models.assembly.design.design import DesignSpec
 
 _MEAN_EFFECTS: Final[Mapping[HarmKind, str]] = {
     "outage": "users are down for {} on average",

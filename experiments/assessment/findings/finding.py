@@ -4,24 +4,22 @@
 it into words. ``analysis.py`` chooses and ranks the findings.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.assessment.findings import finding_wording
 from sengu.experiments.assessment.incidents.annual_share import AnnualShare, sum_amounts
+from sengu.experiments.assessment.incidents.harm_groups import HarmGroup
 from sengu.experiments.outcomes.consequences import LONG_S
+from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.placements import INITIAL, Placement
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.results.formatting import format_rate
+from sengu.experiments.simulation.trials.causes import HarmKind
+from sengu.models.base.stores.cause import Cause
 
 if TYPE_CHECKING:
-    from sengu.experiments.assessment.incidents.harm_groups import HarmGroup
     from sengu.experiments.assessment.incidents.incident_causes import IncidentCause
-    from sengu.experiments.outcomes.fault import Fault
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.experiments.simulation.trials.causes import HarmKind
-    from sengu.models.base.stores.cause import Cause
 
 SHOWN: Final = 3
 """Heuristic: the findings that are printed by default, and whose causes are verified."""

@@ -1,9 +1,5 @@
 """Make a finding from the trials of one fault or chain."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.findings.harm_rules import harms_of
 from sengu.experiments.outcomes.clauses import (
@@ -13,12 +9,10 @@ from sengu.experiments.outcomes.clauses import (
     describe_fault_duration,
 )
 from sengu.experiments.outcomes.placements import INITIAL, UNTIL_MOVED, Placement
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.phrases import join_words
-
-if TYPE_CHECKING:
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.experiments.simulation.trials.causes import HarmKind
-    from sengu.models.assembly.design.design import DesignSpec
+from sengu.experiments.simulation.trials.causes import HarmKind
+from sengu.models.assembly.design.design import DesignSpec
 
 
 def build_finding(

@@ -1,22 +1,19 @@
 """Put a finding into words: its heading, its labelled details, and its advice."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.assessment.incidents.annual_share import AnnualShare, describe_shares
 from sengu.experiments.outcomes.clauses import describe_any
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.phrases import capitalise_first, join_words, lowercase_first
 from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.models.base.stores.cause import Cause
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
-
     from sengu.experiments.assessment.findings.finding import Finding
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.experiments.simulation.trials.causes import HarmKind
 
 NOT_IDENTIFIED: Final = "not identified"
 IDLE_SPLIT: Final = "Clients rarely write to both masters."

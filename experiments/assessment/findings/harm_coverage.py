@@ -3,26 +3,21 @@
 A finding explains its incidents only if it states their cause.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.findings.explanation import describe_source
+from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.incidents.examples import SIMILAR
-from sengu.experiments.assessment.incidents.harm_groups import is_notable_risk
+from sengu.experiments.assessment.incidents.harm_groups import HarmGroup, is_notable_risk
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.results.margins import NOTEWORTHY
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST, Metric
 from sengu.experiments.results.schema import AFTERMATH
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.findings.finding import Finding
-    from sengu.experiments.assessment.incidents.harm_groups import HarmGroup
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.estimate.annual.sources import IncidentSource
-    from sengu.experiments.spec.profile import ProfileSpec
-    from sengu.models.assembly.design.design import DesignSpec
+from sengu.experiments.spec.profile import ProfileSpec
+from sengu.models.assembly.design.design import DesignSpec
 
 ANNUAL_HARMS: Final = (DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST)
 """The harms in the annual rows of the first screen."""

@@ -1,17 +1,11 @@
 """Classify the trials of a fault: which harms they show, and which of those are weaknesses."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from sengu.experiments.assessment.differences.changes import FEW_WRITES
 from sengu.experiments.outcomes.failure_modes import STOP_ALL
 from sengu.experiments.outcomes.fault_row import LONG, fault_row
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.results.margins import MANY_WRITES
-
-if TYPE_CHECKING:
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.experiments.simulation.trials.causes import HarmKind
+from sengu.experiments.simulation.trials.causes import HarmKind
 
 
 def harms_of(outcome: FaultOutcome) -> list[HarmKind]:

@@ -4,27 +4,22 @@ Incidents of one fault that differ only in their targets are added up. Another f
 cause becomes one of the ``repeats`` of the costliest.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING
 
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.assessment.findings.explanation import Explanation, build_explanation
+from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.findings.ranking import covers, explains, is_example_for
+from sengu.experiments.assessment.incidents.annual_share import AnnualShare
 from sengu.experiments.assessment.incidents.harm_groups import (
     METRIC_OF_HARM,
     is_negligible,
     is_notable_risk,
 )
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.findings.finding import Finding
-    from sengu.experiments.assessment.incidents.annual_share import AnnualShare
-    from sengu.experiments.simulation.trials.causes import HarmKind
-    from sengu.models.assembly.design.design import DesignSpec
+from sengu.experiments.simulation.trials.causes import HarmKind
+from sengu.models.assembly.design.design import DesignSpec
 
 
 def merge_causes(explanations: Iterable[Explanation], evaluator: FixEvaluator) -> list[Finding]:

@@ -1,9 +1,7 @@
 """The order of the findings, and the choice of those that are printed by default."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.assessment.findings.finding import SHOWN, Finding
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM, is_negligible
@@ -11,9 +9,7 @@ from sengu.experiments.estimate.annual.harm import WEIGHTS_S
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.results.margins import MANY_WRITES, NOTEWORTHY
 from sengu.experiments.results.metrics import WRITES_LOST
-
-if TYPE_CHECKING:
-    from sengu.experiments.simulation.trials.causes import HarmKind
+from sengu.experiments.simulation.trials.causes import HarmKind
 
 
 class _HarmSource(NamedTuple):

@@ -1,10 +1,8 @@
 """Weaknesses: the findings that the table of single faults shows, whatever their rates."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.differences.changes import worsened_harm
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
@@ -13,7 +11,7 @@ from sengu.experiments.assessment.findings.finding import BRIEF_OUTAGE, Finding
 from sengu.experiments.assessment.findings.finding_builder import describe_harm
 from sengu.experiments.assessment.findings.harm_rules import weaknesses_of
 from sengu.experiments.outcomes.clauses import hosts_of_masters
-from sengu.experiments.outcomes.failure_modes import STOP_ALL
+from sengu.experiments.outcomes.failure_modes import STOP_ALL, FailureMode
 from sengu.experiments.outcomes.fault import lose_host
 from sengu.experiments.outcomes.fault_row import (
     LONG,
@@ -29,13 +27,10 @@ from sengu.experiments.outcomes.placements import (
     reached_placements,
 )
 from sengu.experiments.outcomes.rates import FaultRates
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.results.margins import MANY_WRITES
-
-if TYPE_CHECKING:
-    from sengu.experiments.outcomes.failure_modes import FailureMode
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.experiments.spec.profile import ProfileSpec
-    from sengu.models.assembly.design.design import DesignSpec
+from sengu.experiments.spec.profile import ProfileSpec
+from sengu.models.assembly.design.design import DesignSpec
 
 MAX_PLACEMENTS: Final = 4
 """Heuristic: the master placements that are examined besides the initial one."""

@@ -1,22 +1,18 @@
 """The worst loss of a host or site that a design does not survive. It is always a finding."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.findings.finding_builder import describe_harm
 from sengu.experiments.assessment.findings.weaknesses import Severity, measure_severity
 from sengu.experiments.assessment.incidents.examples import Example
+from sengu.experiments.assessment.incidents.harm_groups import HarmGroup
 from sengu.experiments.outcomes.failure_modes import resolve_faults
 from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.placements import INITIAL
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.incidents.harm_groups import HarmGroup
-    from sengu.experiments.spec.profile import ProfileSpec
-    from sengu.models.assembly.design.design import DesignSpec
+from sengu.experiments.spec.profile import ProfileSpec
+from sengu.models.assembly.design.design import DesignSpec
 
 
 class FatalLoss(NamedTuple):

@@ -1,10 +1,8 @@
 """The part of a design's annual figures that one fault of a finding accounts for."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from math import isfinite
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM, HarmGroup
 from sengu.experiments.estimate.annual.harm import WEIGHTS_S
@@ -12,9 +10,7 @@ from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_rate
 from sengu.experiments.results.metrics import SPLIT_BRAIN, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.wording import formatter_for
-
-if TYPE_CHECKING:
-    from sengu.experiments.simulation.trials.causes import HarmKind
+from sengu.experiments.simulation.trials.causes import HarmKind
 
 
 class AnnualShare(NamedTuple):

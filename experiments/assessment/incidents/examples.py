@@ -1,15 +1,16 @@
 """Explain a group of annual incidents by a single-fault trial that reproduces a typical one."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import islice
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.assessment.incidents.extents import find_lost_application
 from sengu.experiments.assessment.incidents.harm_groups import SEVERE, HarmGroup
+from sengu.experiments.assessment.incidents.incident_causes import IncidentCause
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.annual.incident_rows import IncidentRow
 from sengu.experiments.outcomes.consequences import LONG_S
 from sengu.experiments.outcomes.failure_modes import (
     BEGINS_NS,
@@ -22,18 +23,13 @@ from sengu.experiments.outcomes.failure_modes import (
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.fault_row import PERSON, fault_row
 from sengu.experiments.outcomes.placements import INITIAL, Placement, locate_masters
+from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.simulation.trials.trial import list_targets
+from sengu.experiments.spec.profile import FaultSpec
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.people.operator import DEFAULT_OPERATOR
 from sengu.sim.clock import NS_PER_S, from_seconds
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.incidents.incident_causes import IncidentCause
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.estimate.annual.incident_rows import IncidentRow
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.experiments.simulation.trials.causes import HarmKind
-    from sengu.experiments.spec.profile import FaultSpec
-    from sengu.models.assembly.design.design import DesignSpec
 
 MAX_ATTEMPTS: Final = 8
 """Heuristic: the number of ways in which the incidents of one group are tried."""

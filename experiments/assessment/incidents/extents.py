@@ -4,15 +4,10 @@ If none is spared, users are down whatever the data stores do. The other inciden
 causes, so one example cannot explain both.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM, Extent, HarmGroup
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.design.design import DesignSpec
 
 
 def split_by_extent(groups: Sequence[HarmGroup], design: DesignSpec) -> list[HarmGroup]:

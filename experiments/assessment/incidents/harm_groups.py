@@ -4,19 +4,18 @@ Brief and long harms of one source are separate groups. A host crash may cause a
 twice a year and a lasting outage once in a century, and these have different causes.
 """
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import accumulate
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import numpy as np
 
 from sengu.experiments.estimate.analysis.year_totals import SimulatedYears
 from sengu.experiments.estimate.annual.distribution import DrawnYears
+from sengu.experiments.estimate.annual.estimate import YearlyFault, YearlyTotal
 from sengu.experiments.estimate.annual.harm import LONG, MEASURED, index_of
 from sengu.experiments.estimate.annual.incident_rows import (
     FaultPair,
@@ -24,6 +23,7 @@ from sengu.experiments.estimate.annual.incident_rows import (
     list_incident_rows,
     list_pairs,
 )
+from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.estimate.decisions.materiality import is_material
 from sengu.experiments.outcomes.consequences import LONG_S
 from sengu.experiments.results.margins import MANY_WRITES, NEGLIGIBLE, NOTEWORTHY
@@ -36,11 +36,7 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.estimate import YearlyFault, YearlyTotal
-    from sengu.experiments.estimate.annual.sources import IncidentSource
-    from sengu.experiments.simulation.trials.causes import HarmKind
+from sengu.experiments.simulation.trials.causes import HarmKind
 
 METRIC_OF_HARM: Final[Mapping[HarmKind, Metric]] = {
     "outage": DOWNTIME,

@@ -4,28 +4,24 @@ Such an incident has a history, operators and random numbers that ``sengu inject
 It therefore gives a cause, but no example.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import cached_property
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.assessment.incidents.harm_groups import HarmGroup, group_incidents
 from sengu.experiments.estimate.annual.distribution import DrawnYears
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual.estimator import recall_incidents
 from sengu.experiments.estimate.annual.incidents import Incident, NotIntegrable, observe
+from sengu.experiments.simulation.recording.driven_world import DrivenWorld
 from sengu.experiments.simulation.trials.causes import CauseRecorder, HarmKind
 from sengu.experiments.simulation.trials.fault_script import FaultCommand
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, attach_server_meters
 from sengu.models.assembly.faults.options import FaultOptions
 from sengu.models.base.stores.cause import Cause
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.differences.evaluator import FixEvaluator
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.simulation.recording.driven_world import DrivenWorld
-    from sengu.sim.faults import FaultOccurrence
+from sengu.sim.faults import FaultOccurrence
+lazy from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 
 
 class IncidentCause(NamedTuple):

@@ -1,10 +1,8 @@
 """Explain a group of overlapping faults by a trial that reproduces a typical pair."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from itertools import islice, product
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario
@@ -19,6 +17,9 @@ from sengu.experiments.assessment.incidents.examples import (
     list_start_states,
     round_duration_ns,
 )
+from sengu.experiments.assessment.incidents.harm_groups import HarmGroup
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.annual.incident_rows import FaultPair, IncidentRow
 from sengu.experiments.outcomes.failure_modes import (
     BEGINS_NS,
     FailureMode,
@@ -26,14 +27,9 @@ from sengu.experiments.outcomes.failure_modes import (
     build_overlap,
 )
 from sengu.experiments.outcomes.placements import Placement
+from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.sim.clock import to_seconds
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.incidents.harm_groups import HarmGroup
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.estimate.annual.incident_rows import FaultPair, IncidentRow
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.experiments.simulation.trials.causes import HarmKind
 
 _HOUR_S: Final = 3600
 

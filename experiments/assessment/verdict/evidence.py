@@ -4,29 +4,24 @@ Eight trials miss an outcome of 4 % more often than not. The loss of a master's 
 30. A loss whose trials end in different ways gets 100, unless its first 30 show that it is fatal.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
+from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.findings.weaknesses import (
     MAX_PLACEMENTS,
     Tables,
     screen_placements,
 )
 from sengu.experiments.assessment.verdict.failovers import choose_failover_seeds, list_failovers
-from sengu.experiments.outcomes.fault import lose_host
+from sengu.experiments.outcomes.failure_modes import FailureMode
+from sengu.experiments.outcomes.fault import Fault, lose_host
 from sengu.experiments.outcomes.placements import INITIAL, Placement, reached_placements
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import FATAL, NEW_SHARE, Harm, TrialSummary
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.findings.finding import Finding
-    from sengu.experiments.outcomes.failure_modes import FailureMode
-    from sengu.experiments.outcomes.fault import Fault
-    from sengu.experiments.outcomes.survey import FaultOutcome
 
 MANY_TRIALS: Final = 100
 """Heuristic: these show an outcome of 4 % in 98 % of the samples."""

@@ -1,12 +1,10 @@
 """Failover times: how long users wait after the loss of a host or site, before its repair."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.outcomes.clauses import explain_slow_failover, hosts_of_masters
-from sengu.experiments.outcomes.fault import lose_host
+from sengu.experiments.outcomes.fault import Fault, lose_host
 from sengu.experiments.outcomes.fault_row import (
     SLOW,
     SOME_TIME,
@@ -15,6 +13,7 @@ from sengu.experiments.outcomes.fault_row import (
     failover_row,
 )
 from sengu.experiments.outcomes.placements import INITIAL, Placement
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import Harm, TrialSummary
 from sengu.experiments.results.wording import MAX_STORES
 from sengu.experiments.simulation.trials.slow_failovers import (
@@ -22,13 +21,9 @@ from sengu.experiments.simulation.trials.slow_failovers import (
     SlowCase,
     find_slow_case,
 )
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.stores.cause import NO_CAUSE
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.differences.evaluator import FixEvaluator
-    from sengu.experiments.outcomes.fault import Fault
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 
 _MAX_GROWTH: Final = 4
 """Heuristic: a failover gets at most this many times the table's trials, so few trials stay few."""

@@ -5,23 +5,19 @@ Trials find the minimal cut sets, as in fault tree analysis: the smallest sets o
 has the outcome. This assumes that the loss of further hosts does not cure it.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.outcomes.failure_modes import build_failure_mode
 from sengu.experiments.outcomes.fault import Fault, lose_host
 from sengu.experiments.outcomes.placements import INITIAL, Placement, locate_masters
 from sengu.experiments.outcomes.rates import FaultRates
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.models.assembly.design.design import DesignSpec
+from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.models.assembly.design.design import DesignSpec
 
 MAX_TRIALS: Final = 40
 """Heuristic: the trials in one placement. If more are needed, no rate is given."""

@@ -1,25 +1,20 @@
 """The words of the outcome table: what the trials of one fault in one placement show."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from math import log
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.assessment.findings.finding_wording import name_together
 from sengu.experiments.outcomes.clauses import build_clause, build_label, list_stores_by_master
-from sengu.experiments.outcomes.consequences import LONG_S
+from sengu.experiments.outcomes.consequences import LONG_S, Consequences
+from sengu.experiments.outcomes.fault import Fault
+from sengu.experiments.outcomes.placements import Placement
 from sengu.experiments.outcomes.trial_summary import Harm, TrialSummary
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.results.margins import MANY_WRITES
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
-
-if TYPE_CHECKING:
-    from sengu.experiments.outcomes.consequences import Consequences
-    from sengu.experiments.outcomes.fault import Fault
-    from sengu.experiments.outcomes.placements import Placement
-    from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.design.design import DesignSpec
 
 NO_OUTAGE: Final = "no outage"
 NOT_APPLICABLE: Final = "does not apply"

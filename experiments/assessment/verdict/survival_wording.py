@@ -1,12 +1,11 @@
 """The sentences of a verdict on the faults that a design survives or does not."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+from sengu.experiments.assessment.verdict.failovers import Failover
 from sengu.experiments.assessment.verdict.outcome_wording import describe_trials
-from sengu.experiments.assessment.verdict.survival import rank_faults
+from sengu.experiments.assessment.verdict.survival import FatalFault, Survival, rank_faults
 from sengu.experiments.outcomes.clauses import build_label
 from sengu.experiments.outcomes.consequences import LASTING_RETURNS
 from sengu.experiments.outcomes.failure_modes import (
@@ -15,17 +14,13 @@ from sengu.experiments.outcomes.failure_modes import (
     STOP_ALL,
     UPGRADE,
 )
+from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.placements import UNTIL_MOVED
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.phrases import join_words, lowercase_first
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 from sengu.models.base.spec.host_ranges import compress_names
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.verdict.failovers import Failover
-    from sengu.experiments.assessment.verdict.survival import FatalFault, Survival
-    from sengu.experiments.outcomes.fault import Fault
 
 _NOUNS: Final = {
     "cut": "a partition",

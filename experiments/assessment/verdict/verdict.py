@@ -1,12 +1,11 @@
 """The verdict on a design: the losses that it survives, and its worst single fault."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.differences.changes import FEW_WRITES
 from sengu.experiments.assessment.differences.violations import list_violations
+from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.findings.finding_builder import describe_harm
 from sengu.experiments.assessment.findings.weaknesses import Tables, measure_severity
 from sengu.experiments.assessment.verdict.survival import (
@@ -16,6 +15,7 @@ from sengu.experiments.assessment.verdict.survival import (
     judge_other_faults,
 )
 from sengu.experiments.assessment.verdict.survival_wording import describe_survival
+from sengu.experiments.config_files.base.findings import Finding as Violation
 from sengu.experiments.config_files.base.findings import finding_sort_key
 from sengu.experiments.config_files.blocking_errors import (
     BlockingError,
@@ -24,16 +24,11 @@ from sengu.experiments.config_files.blocking_errors import (
 )
 from sengu.experiments.outcomes.failure_modes import STOP_ALL
 from sengu.experiments.outcomes.placements import INITIAL
+from sengu.experiments.outcomes.rates import FaultRates
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.phrases import join_first, join_words, lowercase_first
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.findings.finding import Finding
-    from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.config_files.base.findings import Finding as Violation
-    from sengu.experiments.outcomes.rates import FaultRates
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.models.assembly.design.design import DesignSpec
-
+from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.config_files.assembly.deployment import Deployment
 
 _HARMFUL_PAIRS: Final = "But much of its harm comes from two faults at once."
 

@@ -1,7 +1,5 @@
 """Cache keys of whole answers. They include every argument that is not explicitly ignored."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 
 from sengu.experiments.api.designs import Loaded

@@ -1,15 +1,11 @@
 """How the applications of a design find their masters, as lines and as JSON rows."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from sengu.experiments.phrases import join_words
 from sengu.models.application.routes import Route, list_routes
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.designs import Design
+lazy from sengu.experiments.api.designs import Design
 
 
 def _list_marked_routes(design: Design) -> Iterator[tuple[Route, bool]]:

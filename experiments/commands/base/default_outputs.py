@@ -1,7 +1,5 @@
 """Protect files whose names the user did not choose, such as ``review.html``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

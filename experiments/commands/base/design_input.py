@@ -1,7 +1,5 @@
 """The input of a command: a design or configuration files, and a profile for its sites."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path

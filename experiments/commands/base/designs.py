@@ -1,7 +1,5 @@
 """The designs that a command was given."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from sengu.experiments.api.arguments import as_list

@@ -1,16 +1,14 @@
 """The user's own file with only the requested edits, for ``show --short`` and ``--save``."""
 
-from __future__ import annotations
-
 import codecs
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from sengu.experiments.display.terminal import print_to_stderr
 lazy from sengu.experiments.api.designs import Design
 lazy from sengu.experiments.results.atomic_write import atomic_write, is_special_file
+lazy from sengu.experiments.spec.catalogue import Document
 lazy from sengu.experiments.spec.completion import assumption_comments
 lazy from sengu.experiments.spec.contents import MAX_BYTES, read_bytes
 lazy from sengu.experiments.spec.errors import SpecError
@@ -18,11 +16,8 @@ lazy from sengu.experiments.spec.resolved import resolved_yaml
 lazy from sengu.experiments.spec.rewriting.editing import anchor_paths
 lazy from sengu.experiments.spec.rewriting.source_comments import mark_changes
 lazy from sengu.experiments.spec.rewriting.splicing import list_lost_comments
+lazy from sengu.models.assembly.design.design import DesignSpec
 lazy from sengu.models.base.spec.quantities import printable
-
-if TYPE_CHECKING:
-    from sengu.experiments.spec.catalogue import Document
-    from sengu.models.assembly.design.design import DesignSpec
 
 
 def edit_design(

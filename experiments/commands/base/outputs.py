@@ -1,7 +1,5 @@
 """Check output files and directories in advance, so that user data is never overwritten."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path

@@ -4,8 +4,6 @@ The commands and the Python functions share this module, so they raise the same 
 for a file or an override, ArgumentError for an argument.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, replace

@@ -1,16 +1,11 @@
 """Prices: the annual cost of a host and the cost of a minute of downtime."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.results.formatting import short_number
 from sengu.models.base.spec.quantities import printable
-
-if TYPE_CHECKING:
-    pass
 
 _MAX_PRICE: Final = 1e15
 """An arbitrary finite upper limit, far above any real price."""

@@ -1,7 +1,5 @@
 """The profile of a command that was given none: the one that matches the sites of its designs."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from sengu.experiments.api.design_types import DesignLike, ProfileLike

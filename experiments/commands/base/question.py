@@ -6,8 +6,6 @@ returned `Answer` is printed. Its module imports the implementation lazily, so t
 ``sengu --help`` stays quick.
 """
 
-from __future__ import annotations
-
 import inspect
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence

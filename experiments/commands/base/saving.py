@@ -1,19 +1,14 @@
 """The overrides, the file name and the shell command that save a design with all steps."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from sengu.experiments.assessment.differences.variants import Settings
 from sengu.experiments.spec.draft_location import DRAFT_NAME, suggest_directory
 from sengu.experiments.spec.overrides import is_replaced
 from sengu.experiments.spec.site_kinds import infer_site_kind
 from sengu.models.base import local_shell
-
-if TYPE_CHECKING:
-    from sengu.experiments.advice.plan import Plan
-    from sengu.experiments.api.designs import Design
+lazy from sengu.experiments.advice.plan import Plan
+lazy from sengu.experiments.api.designs import Design
 
 
 def list_saved_settings(plan: Plan, design: Design) -> Settings:

@@ -1,7 +1,5 @@
 """Run, resume or extend a study and show its progress, in Python or on the command line."""
 
-from __future__ import annotations
-
 import math
 import sys
 import warnings

@@ -1,7 +1,5 @@
 """The result of a board session."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from pathlib import Path
 

@@ -4,13 +4,11 @@ When a program moves, references to its old host follow it. When a master is rem
 is promoted first.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Container, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from itertools import combinations, count, cycle
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.spec.errors import SpecError
@@ -21,12 +19,10 @@ from sengu.experiments.spec.rewriting.editing import (
     edit_tree,
     locate_in_tree,
 )
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.host_ranges import expand_range
 from sengu.models.base.spec.quantities import read_name
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.base.system import PlacedProgram
+from sengu.models.base.system import PlacedProgram
 
 Parse = Callable[[str], Design]
 

@@ -1,11 +1,9 @@
 """Fault playback: the animation frames, main steps and timeline lanes of a trial."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import groupby, pairwise
 from operator import itemgetter
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from sengu.experiments.figures.drawings.drawing import draw, service_status
 from sengu.experiments.figures.drawings.html import svg
@@ -16,10 +14,8 @@ from sengu.experiments.phrases import join_first
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import to_seconds
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
 
 MAX_STEPS: Final = 5
 

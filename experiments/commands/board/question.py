@@ -1,18 +1,13 @@
 """`sengu.board` and ``sengu board``: edit and simulate a design in the browser."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Price
 from sengu.experiments.commands.base.question import question
+lazy from sengu.experiments.api.design_types import DesignLike, ProfileLike
 lazy from sengu.experiments.commands.base.prices import read_prices
+lazy from sengu.experiments.commands.board.answer import Board
 lazy from sengu.experiments.commands.board.server import open_board, serve
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.design_types import DesignLike, ProfileLike
-    from sengu.experiments.commands.board.answer import Board
 
 
 @question(

@@ -1,13 +1,11 @@
 """The handlers of the page's requests. Each takes the JSON body, and sends JSON messages."""
 
-from __future__ import annotations
-
 import warnings
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from sengu.experiments.advice.advise import plan_changes
 from sengu.experiments.advice.plan import Plan
@@ -34,21 +32,19 @@ from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.review.differences import list_differences
 from sengu.experiments.commands.review.question import review
 from sengu.experiments.display.stages import ProgressDisplay
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual.sources import list_sources
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.outcomes.survey import survey_with
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
+from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.site_kinds import KINDS
 from sengu.experiments.text.advice.before_after import BeforeAfter
 from sengu.experiments.text.outcomes.source_table import list_share_rows
-
-if TYPE_CHECKING:
-    from sengu.experiments.commands.board.state import BoardState
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.spec.profile import ProfileSpec
-    from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.commands.board.state import BoardState
 
 Body = Mapping[str, Any]
 Send = Callable[[Body], object]

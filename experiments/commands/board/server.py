@@ -4,8 +4,6 @@ Other local programs and pages of other origins do not know the token in the pag
 ``Host`` and ``Origin`` headers are also checked, to block DNS rebinding and cross-site requests.
 """
 
-from __future__ import annotations
-
 import hmac
 import json
 import secrets
@@ -19,12 +17,14 @@ from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from importlib.resources import files
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 from urllib.parse import parse_qs, urlsplit
 
 from sengu.experiments.api.arguments import ArgumentError, read_integer
+from sengu.experiments.api.design_types import DesignLike, ProfileLike
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.commands.base.design_input import DesignInput
+from sengu.experiments.commands.base.prices import Prices
 from sengu.experiments.commands.board.answer import Board
 from sengu.experiments.commands.board.routes import ROUTES, Route
 from sengu.experiments.commands.board.simulator import OutdatedError
@@ -37,10 +37,6 @@ from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.rewriting.editing import apply_settings
 from sengu.experiments.workers.interruption import raise_on_termination
 from sengu.sim.process_lock import PROCESS_LOCK, suspend_lock
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.design_types import DesignLike, ProfileLike
-    from sengu.experiments.commands.base.prices import Prices
 
 LOOPBACK: Final = "127.0.0.1"
 NEW_FILE: Final = Path("my-design.yaml")

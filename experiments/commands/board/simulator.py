@@ -4,31 +4,27 @@ Single faults run in one pool. The yearly estimate takes longer and runs in a se
 priority. A request holds the process lock except while it waits for a worker.
 """
 
-from __future__ import annotations
-
 import threading
 from collections import OrderedDict, deque
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import CancelledError, Future
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from sengu.experiments.commands.faults.answer import TRIALS
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.outcomes.survey import TrialBatch
 from sengu.experiments.simulation.maps import MapInOrder
+from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.workers.pool import (
     InlineExecutor,
     WorkerPool,
     WorkStopped,
     count_processors,
 )
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.process_lock import PROCESS_LOCK, suspend_lock
-
-if TYPE_CHECKING:
-    from sengu.experiments.spec.profile import ProfileSpec
-    from sengu.models.assembly.design.design import DesignSpec
 
 Pool = WorkerPool | InlineExecutor
 

@@ -1,7 +1,5 @@
 """The state of a board: the design file, its unsaved variants, the profile and the prices."""
 
-from __future__ import annotations
-
 import warnings
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -10,17 +8,15 @@ from functools import lru_cache
 from io import StringIO
 from itertools import count
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
+from sengu.experiments.api.design_types import ProfileLike
 from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.commands.base.prices import NO_PRICES, Prices
 from sengu.experiments.commands.board.simulator import Simulator
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.spec.site_kinds import KINDS, infer_site_kind
 from sengu.sim.encoding import decode_text
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.design_types import ProfileLike
 
 _CACHED_DESIGNS: Final = 32
 """Heuristic: the parser's cache size. Edits and *Undo* parse the same texts repeatedly."""

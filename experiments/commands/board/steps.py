@@ -1,10 +1,9 @@
 """The recommended steps as JSON for the page."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from sengu.experiments.config_files.base.instructions import format_steps
+from sengu.experiments.text.advice.before_after import Outlook
 from sengu.experiments.text.advice.brief_changes import describe_open_findings, give_reason
 from sengu.experiments.text.advice.brief_outlook import list_outlook
 from sengu.experiments.text.advice.proposals import (
@@ -12,10 +11,7 @@ from sengu.experiments.text.advice.proposals import (
     describe_steps,
 )
 from sengu.experiments.text.outcomes.annual_rows import list_annual_rows
-
-if TYPE_CHECKING:
-    from sengu.experiments.advice.plan import Plan
-    from sengu.experiments.text.advice.before_after import Outlook
+lazy from sengu.experiments.advice.plan import Plan
 
 
 def serialise_plan(plan: Plan, outlook: Outlook | None = None) -> dict[str, Any]:

@@ -4,12 +4,10 @@ Crashes and partitions are simulated first, once each, which takes about a secon
 are simulated as in `sengu faults`, at last also after a failover. The table is sent as it grows.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator, Sequence
 from operator import itemgetter
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from sengu.experiments.assessment.assess import assess_faults
 from sengu.experiments.assessment.differences.changes import Change
@@ -34,13 +32,11 @@ from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.survey import FaultOutcome, sort_worst_first, survey_with
 from sengu.experiments.results.formatting import short_number
+from sengu.experiments.simulation.maps import MapInOrder
+from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.text.outcomes.fault_table import select_harmful
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.designs import Design
-    from sengu.experiments.simulation.maps import MapInOrder
-    from sengu.experiments.spec.profile import ProfileSpec
-    from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.api.designs import Design
 
 Json = dict[str, Any]
 

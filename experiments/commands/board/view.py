@@ -1,9 +1,7 @@
 """The view of a design, as JSON for the page: its drawing, editable parts and problems."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from sengu.experiments.api.configs import check_design
 from sengu.experiments.api.designs import Design, get_display_title
@@ -12,9 +10,7 @@ from sengu.experiments.commands.tune.timeouts import TunableOption, list_timeout
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.spec.positions import locate
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.design.design import DesignSpec
 
 Json = dict[str, Any]
 

@@ -3,15 +3,14 @@
 When the user changes an MTBF, the incidents are reweighted immediately, and then simulated again.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterator
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from sengu.experiments.advice.steps.step import list_paid_hosts
 from sengu.experiments.estimate.analysis.model_estimates import ModelEstimates
 from sengu.experiments.estimate.annual.amounts import write_mean
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.decisions.recommendation import recommend
 from sengu.experiments.results.estimate_text import write_probability
 from sengu.experiments.results.formatting import (
@@ -25,6 +24,7 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
 )
+from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.text.conclusion.facts import describe_difference
 from sengu.experiments.text.estimates.annual_table import format_rate_range
 from sengu.experiments.text.estimates.assumed_rates import (
@@ -33,13 +33,9 @@ from sengu.experiments.text.estimates.assumed_rates import (
     format_frequency,
     mtbf_path,
 )
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import parse_duration, to_seconds
-
-if TYPE_CHECKING:
-    from sengu.experiments.commands.base.prices import Prices
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.spec.profile import ProfileSpec
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.commands.base.prices import Prices
 
 _MAIN_RATES: Final = 4
 _MTBFS: Final = ("1d", "7d", "30d", "90d", "1y", "3y", "10y", "30y", "100y")

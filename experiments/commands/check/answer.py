@@ -1,7 +1,5 @@
 """The findings of `sengu check`, as text, JSON and GitHub annotations."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Classify an argument as configuration files, a design or a profile."""
 
-from __future__ import annotations
-
 import os
 from collections import Counter
 from collections.abc import Iterable

@@ -1,16 +1,10 @@
 """`sengu.check` and ``sengu check``: lint configuration files and designs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING
 
 from sengu.experiments.commands.base.question import ViewOption, question
-lazy from sengu.experiments.commands.check.answer import check_files
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.design_types import DesignLike
-    from sengu.experiments.commands.check.answer import Checked
+lazy from sengu.experiments.api.design_types import DesignLike
+lazy from sengu.experiments.commands.check.answer import Checked, check_files
 
 
 @question(

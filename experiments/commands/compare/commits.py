@@ -3,18 +3,13 @@
 Simulated years count lost writes, but do not show that synchronous commits slow every write down.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING
 
 from sengu.experiments.phrases import QUOTED
 from sengu.experiments.results.formatting import short_number
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.sim.clock import NS_PER_S
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.models.assembly.design.design import DesignSpec
 
 
 def describe_commit_latency(designs: Mapping[str, DesignSpec]) -> Iterator[str]:

@@ -1,7 +1,5 @@
 """`FaultContrast`: what the single faults of compared designs show. Every result can hold one."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 

@@ -1,20 +1,15 @@
 """The annual table of a comparison, in which clear differences are marked, and its conclusion."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING
+
+lazy from rich.table import Table
 
 from sengu.experiments.display.fields import Field, format_fields, format_heading
 from sengu.experiments.text.estimates.year_table import describe_intervals, read_summary, year_table
-
-if TYPE_CHECKING:
-    from rich.table import Table
-
-    from sengu.experiments.estimate.analysis.paired_comparison import Ranking
-    from sengu.experiments.estimate.conclusion.record import Choice
-    from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.text.conclusion.text import Statement
+lazy from sengu.experiments.estimate.analysis.paired_comparison import Ranking
+lazy from sengu.experiments.estimate.conclusion.record import Choice
+lazy from sengu.experiments.results.summary import DesignSummary
+lazy from sengu.experiments.text.conclusion.text import Statement
 
 
 def format_comparison(

@@ -1,28 +1,23 @@
 """The table of faults and designs that opens a comparison."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
+from sengu.experiments.api.designs import Design
 from sengu.experiments.assessment.assess import assess_faults
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.verdict.survival import Survival
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.display.progress import emit, show_phase
 from sengu.experiments.display.stages import ProgressDisplay
 from sengu.experiments.estimate.losses import Losses
+from sengu.experiments.study.plan import Study
 from sengu.experiments.text.outcomes.comparison import list_differing_lines, warn_of_threshold
 from sengu.experiments.text.outcomes.outcome_rows import DesignTrials
 from sengu.experiments.text.outcomes.outcome_table import tabulate_outcomes
 from sengu.experiments.workers.worker_map import worker_map
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.designs import Design
-    from sengu.experiments.assessment.verdict.survival import Survival
-    from sengu.experiments.commands.compare.contrast import FaultContrast
-    from sengu.experiments.study.execution import Execution
-    from sengu.experiments.study.plan import Study
+lazy from sengu.experiments.commands.compare.contrast import FaultContrast
+lazy from sengu.experiments.study.execution import Execution
 
 
 def contrast_faults(

@@ -1,7 +1,5 @@
 """The result of ``sengu design``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from sengu.experiments.api.answer import Answer, ExitStatus

@@ -1,7 +1,5 @@
 """``sengu design``: draft a design from configuration files. In Python, use `sengu.draft`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 

@@ -1,10 +1,9 @@
 """The table of single faults as a figure, with a coloured cell for each harm."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
+lazy from matplotlib.axes import Axes
 lazy from matplotlib.patches import Rectangle
 
 from sengu.experiments.figures.labels import choose_title, ensure_height, set_footnote, set_heading
@@ -33,9 +32,6 @@ from sengu.experiments.outcomes.outcomes import FaultCase
 from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.results.margins import MANY_WRITES
 from sengu.experiments.text.outcomes.headline import headline
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
 
 MAX_ROWS: Final = 40
 """The maximum number of rows that are drawn. Less harmful faults appear only in the table."""

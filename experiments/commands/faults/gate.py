@@ -1,19 +1,14 @@
 """``sengu faults --max-down``: the rows that fail a CI job, and its exit status."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.api.answer import ExitStatus
-from sengu.experiments.assessment.differences.changes import OUTAGE
+from sengu.experiments.assessment.differences.changes import OUTAGE, Change
 from sengu.experiments.outcomes.outcomes import FaultCase, Outcomes
 from sengu.experiments.outcomes.placements import INITIAL
 from sengu.experiments.phrases import join_first
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.differences.changes import Change
 
 
 class Limit(NamedTuple):

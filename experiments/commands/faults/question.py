@@ -1,20 +1,15 @@
 """`sengu.faults` and ``sengu faults``: FMEA by fault injection, and the search for chains."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any, overload
+from typing import Any, overload
 
 from sengu.experiments.api.argument_types import Output
 from sengu.experiments.commands.base.question import FileOption, ViewOption, question
 lazy from sengu.experiments.api.arguments import ArgumentError, make_conflict_error
-lazy from sengu.experiments.commands.faults.answer import tabulate_faults
+lazy from sengu.experiments.api.design_types import DesignLike, ProfileLike
+lazy from sengu.experiments.commands.faults.answer import FaultChanges, Faults, tabulate_faults
+lazy from sengu.experiments.commands.faults.search.answer import FaultChains
 lazy from sengu.experiments.commands.faults.search.command import find_chains
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.design_types import DesignLike, ProfileLike
-    from sengu.experiments.commands.faults.answer import FaultChanges, Faults
-    from sengu.experiments.commands.faults.search.answer import FaultChains
 
 LASTS = "30min"
 

@@ -1,19 +1,15 @@
 """The worst incidents of a study, as a table."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Mapping
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
+lazy import pandas as pd
 lazy from rich.table import Table
 lazy from rich.text import Text
 
 from sengu.experiments.api.answer import Rows
 from sengu.experiments.results.formatting import format_elapsed
-
-if TYPE_CHECKING:
-    import pandas as pd
 
 
 class Incidents(Rows):

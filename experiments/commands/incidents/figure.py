@@ -1,8 +1,9 @@
 """The timeline of a stored incident, drawn from a replay of its run."""
 
-from __future__ import annotations
+from typing import Any, Final
 
-from typing import TYPE_CHECKING, Any, Final
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from sengu.experiments.commands.incidents.listing import IncidentError
 from sengu.experiments.commands.incidents.stored_run import (
@@ -16,10 +17,6 @@ from sengu.experiments.figures.timeline import MAX_ROWS, draw_timeline, harm_tit
 from sengu.experiments.results.metrics import HARM
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.timeline.timeline import Timeline, build_timeline
-
-if TYPE_CHECKING:
-    import pandas as pd
-    from matplotlib.axes import Axes
 
 MARGIN_SHARE: Final = 0.08
 """The margin shown before and after the incident, as a fraction of the incident's duration."""

@@ -3,15 +3,14 @@
 The table is read in batches, so that a million years need little memory.
 """
 
-from __future__ import annotations
-
 import difflib
 import heapq
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
+lazy import pandas as pd
 lazy import pyarrow as pa
 lazy import pyarrow.compute as pc
 
@@ -24,9 +23,6 @@ from sengu.sim.suggestions import did_you_mean
 lazy from sengu.experiments.results.parquet import iter_batches
 lazy from sengu.experiments.results.schema import ResultsError
 lazy from sengu.experiments.results.tables import table_from_rows
-
-if TYPE_CHECKING:
-    import pandas as pd
 
 SORTS: Final[Mapping[str, str]] = {
     **HARM_COLUMNS,

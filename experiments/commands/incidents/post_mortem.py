@@ -1,10 +1,8 @@
 """The post-mortem of an incident in Markdown: impact, causes, events, and observers' views."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import dropwhile
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from sengu.experiments.display.markdown import escape_markdown, format_code, table
 from sengu.experiments.phrases import pluralise
@@ -14,10 +12,8 @@ from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.local_shell import quote
 from sengu.models.base.stores.stages import STAGES, Stage
 from sengu.sim.clock import to_seconds
-
-if TYPE_CHECKING:
-    from sengu.experiments.simulation.timeline.timeline import Timeline
-    from sengu.sim.recorded_faults import RecordedFault
+lazy from sengu.experiments.simulation.timeline.timeline import Timeline
+lazy from sengu.sim.recorded_faults import RecordedFault
 
 OBSERVERS: Final = {"name": "published name"} | {
     kind: label for system in SYSTEMS for kind, label in system.observer_lanes.items()

@@ -1,24 +1,17 @@
 """``sengu incidents``, ``replay`` and ``shrink``: list and investigate a study's incidents."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output, Share
 from sengu.experiments.commands.base.question import FileOption, ViewOption, question
 lazy from sengu.experiments.api.arguments import read_duration, read_integer
 lazy from sengu.experiments.commands.incidents.answer import Incidents
 lazy from sengu.experiments.commands.incidents.listing import find_worst_incidents
-lazy from sengu.experiments.commands.incidents.replaying import replay_incident
-lazy from sengu.experiments.commands.incidents.shrinking import shrink_incident
+lazy from sengu.experiments.commands.incidents.replaying import Replay, replay_incident
+lazy from sengu.experiments.commands.incidents.shrinking import Shrunk, shrink_incident
 lazy from sengu.experiments.commands.incidents.whole_years import provide_tables
 lazy from sengu.sim.clock import to_seconds
-
-if TYPE_CHECKING:
-    from sengu.experiments.commands.incidents.replaying import Replay
-    from sengu.experiments.commands.incidents.shrinking import Shrunk
 
 
 @question(

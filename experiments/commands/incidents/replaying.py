@@ -1,11 +1,11 @@
 """Replay an incident event by event, by simulating its run again."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
+
+lazy from matplotlib.axes import Axes
 
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.commands.incidents.listing import find_incident
@@ -25,12 +25,7 @@ from sengu.sim.recorded_faults import RecordedFault
 from sengu.sim.trace import Record
 lazy from sengu.experiments.commands.incidents.figure import draw_incident, format_incident_title
 lazy from sengu.experiments.commands.incidents.post_mortem import post_mortem
-lazy from sengu.experiments.figures.picture import make_target, to_picture
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-
-    from sengu.experiments.figures.picture import Picture
+lazy from sengu.experiments.figures.picture import Picture, make_target, to_picture
 
 MARGIN_SHARE: Final = 0.05
 """The margin reported before and after the incident, as a fraction of the incident's duration."""

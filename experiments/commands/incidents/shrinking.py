@@ -10,8 +10,6 @@ Earlier faults may matter too, because an earlier failover may have moved the ma
 that crashes now. If the faults during the incident are not enough, all earlier ones are included.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from itertools import pairwise

@@ -4,8 +4,6 @@ Random streams are keyed by seed and replication, so the same faults occur at th
 result is identical to the stored one, unless a later version has changed a model.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Find the whole years of a study, which the commands on incidents read."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path

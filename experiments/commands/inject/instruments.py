@@ -5,8 +5,6 @@ not part of any model: the delays are added to simulated milestones only to make
 with measured ones. The delays are drawn from a random stream that is specific to the trial.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from typing import Final

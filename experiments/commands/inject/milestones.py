@@ -3,8 +3,6 @@
 An event that did not occur has no column.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.experiments.commands.inject.instruments import DEFAULT_SETUP, MeasurementSetup

@@ -1,7 +1,5 @@
 """Whether a single trial is typical: the same faults with further seeds, within a budget."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """The outcome of a harm that outlasts its trial, according to a longer run of the same trial."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from functools import cache, cached_property

@@ -1,17 +1,12 @@
 """`sengu.inject` and ``sengu inject``: inject faults at given times."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output
 from sengu.experiments.commands.base.question import FileOption, ViewOption, question
 lazy from sengu.experiments.api.arguments import read_workers
+lazy from sengu.experiments.api.design_types import DesignLike, ProfileLike
 lazy from sengu.experiments.commands.inject.answer import Trials, plan_trials
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.design_types import DesignLike, ProfileLike
 
 
 @question(

@@ -5,8 +5,6 @@ since the first fault, and absent if the event did not occur. ``S1_...`` refers 
 ``s1@...``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

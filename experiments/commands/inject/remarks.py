@@ -4,8 +4,6 @@ A fault's effect is tested, not guessed. Random numbers are keyed by entity, so 
 without the fault has an identical trace and harm if and only if the fault had no effect.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 

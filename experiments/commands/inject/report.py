@@ -1,7 +1,5 @@
 """The report on a single trial: its impact in one paragraph, and its main events."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial

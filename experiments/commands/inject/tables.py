@@ -1,7 +1,5 @@
 """Repeated trials as tables: one CSV row for each trial, and the quantiles of each milestone."""
 
-from __future__ import annotations
-
 import csv
 from collections.abc import Iterable, Sequence
 from io import StringIO

@@ -1,7 +1,5 @@
 """The result of `sengu.learn`, and the steps from its arguments to a profile."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
@@ -10,13 +8,13 @@ from functools import partial
 from html import escape
 from os import PathLike
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, Self
+from typing import Final, Self
 
 from ruamel.yaml import YAML
 lazy import pandas as pd
 
 from sengu.experiments.api.answer import Answer
-from sengu.experiments.api.argument_types import RecordsLike
+from sengu.experiments.api.argument_types import Pairs, RecordsLike
 from sengu.experiments.api.arguments import (
     ArgumentError,
     ArgumentTypeError,
@@ -52,9 +50,6 @@ from sengu.experiments.spec.catalogue import Document, load_profile
 from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.resolved import resolved_yaml
 from sengu.models.base.spec.quantities import format_value
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import Pairs
 
 _FALLBACK_PROFILE: Final = "evidence-2026"
 """The profile that supplies any fault that is missing from the base profile."""

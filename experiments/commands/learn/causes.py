@@ -1,7 +1,5 @@
 """Classify the free-text cause of an outage as a fault of the profile."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Final

@@ -6,8 +6,6 @@ PagerDuty exports ``created_on``, ``resolved_on`` and ``description``; Opsgenie 
 ``timefrom`` and ``timeto``. German headers are recognised too.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final, Literal

@@ -3,8 +3,6 @@
 Nothing is guessed: the other dates in the file, or the user, must determine what 01/02/2026 means.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from datetime import UTC, datetime, timedelta, timezone, tzinfo

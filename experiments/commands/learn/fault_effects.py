@@ -5,8 +5,6 @@ of its targets, for several durations. Masters are on their initial hosts; `year
 corrects for failovers that move them.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

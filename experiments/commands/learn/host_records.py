@@ -5,8 +5,6 @@ shutdown follows a crash); ``show_log_ids`` in systemd ``src/journal/journalctl-
 queries" in the documentation of Prometheus' HTTP API.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from datetime import UTC, datetime, timedelta

@@ -4,8 +4,6 @@ Observation does not end with the last outage. Most lists cover calendar years, 
 first and last outage count in full, unless that would create a longer gap than any between outages.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 from itertools import pairwise

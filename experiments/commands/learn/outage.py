@@ -1,7 +1,5 @@
 """Records of real outages, in the form that all file readers return."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime

@@ -3,8 +3,6 @@
 Title rows may precede the header, and any common separator is accepted.
 """
 
-from __future__ import annotations
-
 import csv
 import io
 import re
@@ -13,7 +11,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from itertools import pairwise
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
+
+lazy import pandas as pd
 
 from sengu.experiments.commands.learn.columns import (
     AmbiguousColumnError,
@@ -35,9 +35,6 @@ from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.spec.errors import SpecError
 from sengu.models.base.local_shell import quote
 from sengu.models.base.spec.quantities import format_value
-
-if TYPE_CHECKING:
-    import pandas as pd
 
 _SEPARATORS: Final = (",", ";", "\t", "|")
 _MAX_TITLE_ROWS: Final = 30

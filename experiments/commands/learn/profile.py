@@ -4,8 +4,6 @@ Host records give fault rates directly, as counts per host-year. Service records
 outages that users noticed, so the underlying fault rates depend on the design.
 """
 
-from __future__ import annotations
-
 import warnings
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence

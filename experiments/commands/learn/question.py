@@ -1,20 +1,14 @@
 """`sengu.learn` and ``sengu learn``: estimate a profile from records of real outages."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
+from sengu.experiments.api.argument_types import Pairs, RecordsLike
 from sengu.experiments.commands.base.question import question
+lazy from sengu.experiments.api.design_types import DesignLike, ProfileLike
+lazy from sengu.experiments.api.designs import Profile
 lazy from sengu.experiments.commands.learn.answer import (
     learn_profile,
     read_parse_options,
     read_period,
 )
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import Pairs, RecordsLike
-    from sengu.experiments.api.design_types import DesignLike, ProfileLike
-    from sengu.experiments.api.designs import Profile
 
 
 @question(

@@ -9,8 +9,6 @@ event, but with many such causes, that would add several outages a year. All uno
 therefore share half an event, in proportion to their rates in the base profile.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from statistics import fmean, median, stdev

@@ -1,7 +1,5 @@
 """Detect the format of a file of records, and read its outages."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

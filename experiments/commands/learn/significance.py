@@ -5,8 +5,6 @@ Poisson distribution (H. H. Panjer, "Recursive evaluation of a family of compoun
 ASTIN Bulletin 12 (1981) 22-26).
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Sequence

@@ -5,8 +5,6 @@ links between zones, one is critical at first, but two are critical once the mas
 zone without applications.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Mapping

@@ -3,18 +3,17 @@
 Each part is printed as soon as it is known, so the simulator is imported only when needed.
 """
 
-from __future__ import annotations
-
 import re
 import textwrap
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import product
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.api.configs import check_configs, check_design, reject_unused_options
+from sengu.experiments.api.design_types import ProfileLike
 from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.commands.check.answer import describe_deployment, describe_findings
 from sengu.experiments.commands.check.documents import (
@@ -27,6 +26,7 @@ from sengu.experiments.commands.overview.files import read_all, write_draft
 from sengu.experiments.commands.overview.saving import require_one_result
 from sengu.experiments.commands.overview.violations import format_headlines
 from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.base.findings import Finding as Violation
 from sengu.experiments.config_files.blocking_errors import list_blocking_errors
 from sengu.experiments.config_files.inputs.drafts.build import draft_yaml, list_not_simulated
 from sengu.experiments.config_files.inputs.reports import (
@@ -39,13 +39,9 @@ from sengu.experiments.display.rendering import Verbatim, width
 from sengu.experiments.estimate.size_limit import refuse_large_design
 from sengu.experiments.spec.errors import SpecError
 from sengu.models.base.local_shell import quote
+lazy from sengu.experiments.commands.overview.assessment import Assessment
 lazy from sengu.experiments.commands.overview.simulation import FirstLook
 lazy from sengu.experiments.commands.run.promises import require_shares
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.design_types import ProfileLike
-    from sengu.experiments.commands.overview.assessment import Assessment
-    from sengu.experiments.config_files.base.findings import Finding as Violation
 
 MAX_LINES: Final = 5
 """Heuristic: how many unsimulated settings are listed without ``--all``."""

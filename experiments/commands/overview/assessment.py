@@ -1,10 +1,8 @@
 """The result of `sengu.assess`: the first screen of ``sengu FILE``, as values."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.designs import Design, Profile
@@ -17,15 +15,13 @@ from sengu.experiments.commands.overview.export import (
     export_outlook,
     export_step,
 )
+from sengu.experiments.display.progress import Part
 from sengu.experiments.study.plan import DEFAULT_YEARS
 from sengu.experiments.text.advice.proposals import describe_steps
-
-if TYPE_CHECKING:
-    from sengu.experiments.commands.faults.answer import Faults
-    from sengu.experiments.commands.overview.records import ScreenRecords
-    from sengu.experiments.commands.run.answer import Results
-    from sengu.experiments.commands.run.promises import SloRequest
-    from sengu.experiments.display.progress import Part
+lazy from sengu.experiments.commands.faults.answer import Faults
+lazy from sengu.experiments.commands.overview.records import ScreenRecords
+lazy from sengu.experiments.commands.run.answer import Results
+lazy from sengu.experiments.commands.run.promises import SloRequest
 
 
 class Assessment(Answer):

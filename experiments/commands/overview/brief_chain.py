@@ -1,18 +1,13 @@
 """The worst chain of faults on the first screen."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from sengu.experiments.display.fields import Field, format_fields, format_heading
 from sengu.experiments.outcomes.clauses import describe_fault
 from sengu.experiments.results.formatting import format_seconds
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import to_seconds
-
-if TYPE_CHECKING:
-    from sengu.experiments.commands.faults.search.preview import Preview
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.commands.faults.search.preview import Preview
 
 
 def format_chain(result: Preview, design: DesignSpec) -> Iterator[str]:

@@ -1,23 +1,17 @@
 """The sentences around the table of ``sengu FILE``: the answer, and what qualifies it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
-from sengu.experiments.assessment.verdict.verdict import is_partly_invented
+from sengu.experiments.assessment.verdict.verdict import DesignVerdict, is_partly_invented
 from sengu.experiments.estimate.annual.amounts import write_downtime
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import write_probability
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.text.estimates.guessed_rates import qualify_rates
 from sengu.experiments.text.outcomes.annual_rows import format_rate_range
-
-if TYPE_CHECKING:
-    from sengu.experiments.advice.plan import Plan
-    from sengu.experiments.api.designs import Profile
-    from sengu.experiments.assessment.verdict.verdict import DesignVerdict
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
+lazy from sengu.experiments.advice.plan import Plan
+lazy from sengu.experiments.api.designs import Profile
 
 
 def describe_year(year: YearlyTotal, profile: Profile, *, is_default: bool) -> str:

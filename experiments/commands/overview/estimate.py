@@ -1,18 +1,11 @@
 """The annual estimate of ``sengu FILE`` as a result of `sengu.run`, and its verdict on an SLO."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from sengu.experiments.api.answer import ExitStatus
 from sengu.experiments.display.progress import emit, send_output_to
-lazy from sengu.experiments.commands.run.promises import derive_slo_exit_code
+lazy from sengu.experiments.api.designs import Design, Profile
+lazy from sengu.experiments.commands.run.answer import Results
+lazy from sengu.experiments.commands.run.promises import SloRequest, derive_slo_exit_code
 lazy from sengu.experiments.commands.run.question import run
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.designs import Design, Profile
-    from sengu.experiments.commands.run.answer import Results
-    from sengu.experiments.commands.run.promises import SloRequest
 
 
 def estimate_quietly(

@@ -1,19 +1,15 @@
 """The errors, findings and steps of an assessment as plain values."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.text.outcomes.replay_commands import finding_command
-
-if TYPE_CHECKING:
-    from sengu.experiments.advice.plan import Plan
-    from sengu.experiments.assessment.findings.finding import Finding
-    from sengu.experiments.config_files.base.findings import Finding as Violation
-    from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.text.advice.proposals import Proposal
+lazy from sengu.experiments.advice.plan import Plan
+lazy from sengu.experiments.assessment.findings.finding import Finding
+lazy from sengu.experiments.config_files.base.findings import Finding as Violation
+lazy from sengu.experiments.results.statistics.interval import Interval
+lazy from sengu.experiments.text.advice.proposals import Proposal
 
 
 def export_error(error: Violation) -> dict[str, Any]:

@@ -1,22 +1,16 @@
 """``sengu FILE...``: a first look at configuration files or a design."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output, Share
 from sengu.experiments.commands.base.question import question
 lazy from sengu.experiments.api.arguments import as_list
+lazy from sengu.experiments.api.design_types import DesignLike, ProfileLike
 lazy from sengu.experiments.commands.base.design_input import DesignInput
-lazy from sengu.experiments.commands.overview.answer import report_on
+lazy from sengu.experiments.commands.overview.answer import Printed, report_on
+lazy from sengu.experiments.commands.overview.assessment import Assessment
 lazy from sengu.experiments.commands.overview.simulation import FirstLook
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.design_types import DesignLike, ProfileLike
-    from sengu.experiments.commands.overview.answer import Printed
-    from sengu.experiments.commands.overview.assessment import Assessment
 
 
 @question(

@@ -1,16 +1,16 @@
 """The records behind the first screen, and the form in which the cache holds them."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final, NamedTuple, cast
+from typing import Final, NamedTuple, cast
 
 from sengu.experiments.advice.cached_plan import PLAN_RECORDS, restore_effect
 from sengu.experiments.advice.plan import Plan
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.findings.finding import BlamedOption, Finding
 from sengu.experiments.assessment.incidents.annual_share import AnnualShare
 from sengu.experiments.assessment.incidents.harm_groups import Extent, HarmGroup
 from sengu.experiments.assessment.incidents.incident_causes import IncidentCause
+from sengu.experiments.assessment.verdict.survival import Survival
 from sengu.experiments.assessment.verdict.verdict import DesignVerdict
 from sengu.experiments.commands.faults.search.preview import Preview
 from sengu.experiments.config_files.base.instructions import Step
@@ -21,6 +21,7 @@ from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.text.advice.before_after import FaultEffect, Outlook
 from sengu.experiments.text.outcomes.outcome_table import OutcomeTable
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.distributions import (
     Counted,
     Empirical,
@@ -34,11 +35,6 @@ from sengu.sim.distributions import (
     Uniform,
     Weibull,
 )
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.differences.evaluator import FixEvaluator
-    from sengu.experiments.assessment.verdict.survival import Survival
-    from sengu.models.assembly.design.design import DesignSpec
 
 _DISTRIBUTIONS: Final = (
     *(Counted, Empirical, Exponential, Fixed, Gamma, Lognormal),

@@ -1,24 +1,28 @@
 """The two layouts of ``sengu FILE``: the first screen, and the full report of ``--all``."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from sengu.experiments.assessment.findings.finding import SHOWN
+from sengu.experiments.advice.plan import Plan
+from sengu.experiments.api.designs import Design, Profile
+from sengu.experiments.assessment.findings.finding import SHOWN, Finding
 from sengu.experiments.assessment.findings.harm_coverage import measure_coverage
+from sengu.experiments.assessment.verdict.verdict import DesignVerdict
 from sengu.experiments.commands.base.planning import StudyRequest, build_study, describe_unmodelled
 from sengu.experiments.commands.base.saving import format_command
 from sengu.experiments.commands.overview import brief_remarks
 from sengu.experiments.commands.overview.brief_chain import format_chain
 from sengu.experiments.commands.overview.violations import format_headlines
+from sengu.experiments.config_files.base.findings import Finding as Violation
 from sengu.experiments.display.fields import Field, format_fields
+from sengu.experiments.display.progress import Part
 from sengu.experiments.display.rendering import Verbatim, format_notes
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.results.formatting import format_percent
-from sengu.experiments.text.advice.before_after import Outlook
+from sengu.experiments.text.advice.before_after import BeforeAfter, Outlook
 from sengu.experiments.text.advice.brief_changes import format_advice
 from sengu.experiments.text.advice.brief_findings import format_brief_findings
 from sengu.experiments.text.advice.brief_outlook import format_outlook
@@ -37,18 +41,8 @@ from sengu.experiments.text.outcomes.annual_rows import list_annual_rows
 from sengu.experiments.text.outcomes.fault_table import format_all
 from sengu.experiments.text.outcomes.findings_text import format_findings
 from sengu.experiments.text.outcomes.source_table import format_sources
-
-if TYPE_CHECKING:
-    from sengu.experiments.advice.plan import Plan
-    from sengu.experiments.api.designs import Design, Profile
-    from sengu.experiments.assessment.findings.finding import Finding
-    from sengu.experiments.assessment.verdict.verdict import DesignVerdict
-    from sengu.experiments.commands.faults.search.preview import Preview
-    from sengu.experiments.commands.overview.records import RatedAssessment
-    from sengu.experiments.config_files.base.findings import Finding as Violation
-    from sengu.experiments.display.progress import Part
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.text.advice.before_after import BeforeAfter
+lazy from sengu.experiments.commands.faults.search.preview import Preview
+lazy from sengu.experiments.commands.overview.records import RatedAssessment
 
 CAPACITY: Final = "Not simulated: whether the remaining hosts can carry the load."
 

@@ -1,17 +1,13 @@
 """``sengu FILE --save``: its preconditions, and the comments in the saved design."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from textwrap import TextWrapper
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.api.arguments import ArgumentError
+lazy from sengu.experiments.advice.plan import Plan
 lazy from sengu.experiments.text.advice.proposals import describe_steps
-
-if TYPE_CHECKING:
-    from sengu.experiments.advice.plan import Plan
 
 _COMMENT_COLUMNS: Final = 96
 

@@ -1,18 +1,18 @@
 """The simulations of `sengu FILE`: single faults, an average year, and the search for changes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack
 from functools import cached_property, partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.advice.advise import add_details, plan_changes
 from sengu.experiments.advice.plan import SEARCH_STAGES, Plan
 from sengu.experiments.api.answer import ExitStatus
 from sengu.experiments.api.arguments import read_workers, report_write_errors
+from sengu.experiments.api.design_types import ProfileLike
+from sengu.experiments.api.designs import Design
 from sengu.experiments.assessment.assess import DesignAssessment, assess_design
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.cache.codec import Decoder, Uncacheable
@@ -66,10 +66,6 @@ lazy from sengu.experiments.commands.base.planning import StudyRequest, build_st
 lazy from sengu.experiments.commands.run.promises import SloRequest
 lazy from sengu.experiments.commands.tune.timeouts import list_timeouts
 lazy from sengu.experiments.estimate.frequent_faults import describe_frequent_faults
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.design_types import ProfileLike
-    from sengu.experiments.api.designs import Design
 
 _IGNORED: Final = ("_workers", "_faults", "_reporter")
 """The attributes that cannot change the records."""

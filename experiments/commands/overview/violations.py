@@ -3,11 +3,9 @@
 A violation comes from a static check of the settings, and a finding from a simulated fault.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING
 
+from sengu.experiments.config_files.base.findings import Finding as Violation
 from sengu.experiments.config_files.blocking_errors import (
     BlockingError,
     format_condition,
@@ -15,9 +13,6 @@ from sengu.experiments.config_files.blocking_errors import (
 from sengu.experiments.config_files.inputs.reports import format_finding_headline
 from sengu.experiments.display.fields import Field, format_fields, format_heading
 from sengu.experiments.display.rendering import Verbatim
-
-if TYPE_CHECKING:
-    from sengu.experiments.config_files.base.findings import Finding as Violation
 
 
 def format_headlines(violations: Iterable[Violation]) -> Iterator[str]:

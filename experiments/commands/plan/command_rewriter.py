@@ -4,8 +4,6 @@ The models give commands for a default Debian installation. Each method here sub
 user's files say about one program.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import PurePath

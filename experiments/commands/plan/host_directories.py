@@ -1,7 +1,5 @@
 """Infer host directories, the Linux distribution and current masters from copied files."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator, Sequence

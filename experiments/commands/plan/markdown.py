@@ -1,7 +1,5 @@
 """The runbook as a Markdown checklist, for a wiki or a ticket."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Final

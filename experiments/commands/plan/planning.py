@@ -1,7 +1,5 @@
 """Build a plan from the input: choose the hosts, place the masters, collect prerequisites."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Configuration changes that reduce the impact of maintenance if they are made beforehand."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 

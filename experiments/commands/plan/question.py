@@ -1,18 +1,13 @@
 """`sengu.plan` and ``sengu plan``: a runbook for rolling reboots and upgrades."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING
 
 from sengu.experiments.commands.base.question import FileOption, question
+lazy from sengu.experiments.api.design_types import DesignLike
 lazy from sengu.experiments.commands.base.design_input import DesignInput
+lazy from sengu.experiments.commands.plan.answer import Plan
 lazy from sengu.experiments.commands.plan.host_directories import find_host_directories, list_paths
 lazy from sengu.experiments.commands.plan.planning import build_plan
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.design_types import DesignLike
-    from sengu.experiments.commands.plan.answer import Plan
 
 
 @question(

@@ -5,8 +5,6 @@ A rollout is a trial driven by an operator rather than by a fault script. The re
 service does not count as down.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial

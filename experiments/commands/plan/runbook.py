@@ -4,8 +4,6 @@ The commands for a data store are those that the simulated rollout executed: see
 ``models/base/stores/runbook.py``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Single points of failure during maintenance, while one host is already down."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final
 

@@ -5,8 +5,6 @@ rewrite therefore inserts an inert marker, and `expand_markers` finally replaces
 word, quoted as its context requires.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from typing import Final

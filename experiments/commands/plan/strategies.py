@@ -1,7 +1,5 @@
 """Rollout strategies, and the search for the one with the least user impact."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final, NamedTuple
 

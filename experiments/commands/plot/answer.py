@@ -1,7 +1,5 @@
 """Validate the options of `sengu plot`, draw the figure and save it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 

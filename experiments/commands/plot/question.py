@@ -1,20 +1,14 @@
 """``sengu plot``: a figure of a study, as PNG, SVG or PDF."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output
 from sengu.experiments.api.arguments import read_integer, read_threshold_override
 from sengu.experiments.commands.base.question import question
 from sengu.experiments.figures.plot_options import PlotOptions
 lazy from sengu.experiments.commands.base.default_outputs import choose_output
-lazy from sengu.experiments.commands.plot.answer import plot_study
-
-if TYPE_CHECKING:
-    from sengu.experiments.commands.plot.answer import PlotResult
+lazy from sengu.experiments.commands.plot.answer import PlotResult, plot_study
 
 
 @question(

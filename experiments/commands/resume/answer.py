@@ -1,10 +1,7 @@
 """Reopen a stored study; a sweep prints its tables and its conclusion again."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from sengu.experiments.api.answer import ExitStatus
 from sengu.experiments.api.argument_types import Script
@@ -40,9 +37,6 @@ from sengu.experiments.study.storage import (
     read_stopping_outcome,
 )
 from sengu.experiments.study.stored_years import StoredYears
-
-if TYPE_CHECKING:
-    pass
 
 
 @expose_to_python

@@ -1,23 +1,17 @@
 """`sengu.resume` and ``sengu resume``."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
 
-from sengu.experiments.api.argument_types import Share
+from sengu.experiments.api.argument_types import Script, Share
 from sengu.experiments.commands.base.question import ViewOption, question
 lazy from sengu.experiments.api.arguments import read_threshold_override
 lazy from sengu.experiments.api.designs import load_scripts
 lazy from sengu.experiments.commands.base.studies import build_execution
 lazy from sengu.experiments.commands.resume.answer import resume_results
+lazy from sengu.experiments.commands.run.answer import Results
 lazy from sengu.experiments.commands.run.promises import read_slo
 lazy from sengu.models.script.code import use_code
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import Script
-    from sengu.experiments.commands.run.answer import Results
 
 
 @question(

@@ -1,29 +1,26 @@
 """The annual figures of the review page."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.assessment.differences.annual_effect import measure_year
 from sengu.experiments.assessment.differences.changes import FEW_WRITES
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import write_amount, write_estimate
-from sengu.experiments.results.formatting import format_percent, format_seconds
+from sengu.experiments.results.formatting import Formatter, format_percent, format_seconds
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
     Metric,
 )
+from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.wording import formatter_for
 from sengu.experiments.text.estimates.year_table import read_year
+lazy from sengu.experiments.commands.base.prices import Prices
 
 if TYPE_CHECKING:
-    from sengu.experiments.commands.base.prices import Prices
     from sengu.experiments.commands.review.review import Review
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.results.formatting import Formatter
-    from sengu.experiments.results.statistics.interval import Interval
 
 
 class HeadlineNumber(NamedTuple):

@@ -1,10 +1,10 @@
 """Write the review page, and format the terminal output of `sengu review`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+lazy from rich.table import Table
 
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.commands.base.default_outputs import choose_output
@@ -17,15 +17,11 @@ from sengu.experiments.display.rendering import format_paragraph
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.atomic_write import atomic_write, is_special_file
 from sengu.experiments.results.seal import add_seal
+from sengu.experiments.study.execution import Execution
 from sengu.experiments.text.estimates.assumed_rates import (
     describe_profile_guess,
     describe_profile_mismatch,
 )
-
-if TYPE_CHECKING:
-    from rich.table import Table
-
-    from sengu.experiments.study.execution import Execution
 
 DEFAULT_PAGE: Final = "review.html"
 

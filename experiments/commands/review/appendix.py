@@ -1,11 +1,9 @@
 """The appendix of the review page: the tables and figures of `run`, `compare` and `plot`."""
 
-from __future__ import annotations
-
 from base64 import b64encode
 from collections.abc import Iterator
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from markupsafe import Markup
 
@@ -17,9 +15,7 @@ from sengu.experiments.results.formatting import format_minutes
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
 from sengu.experiments.results.wording import METRICS, strip_time_unit
 from sengu.experiments.text.estimates.summary_table import render_summary
-
-if TYPE_CHECKING:
-    from sengu.experiments.commands.review.review import Review
+lazy from sengu.experiments.commands.review.review import Review
 
 _DPI: Final = 90
 """The resolution of embedded figures, at which a slide is 1,200 pixels wide."""

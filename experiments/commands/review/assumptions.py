@@ -1,9 +1,7 @@
 """The assumptions of a review: guesses about the design, failure rates, and operators."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.differences.changes import FEW_WRITES
 from sengu.experiments.commands.review.avoided_findings import list_avoided_findings
@@ -13,8 +11,10 @@ from sengu.experiments.estimate.analysis.first_year import (
     describe_first_year,
 )
 from sengu.experiments.estimate.analysis.model_limits import describe_wide_risk
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.outcomes.clauses import describe_effect, describe_fault
 from sengu.experiments.outcomes.rates import FaultRates
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.phrases import capitalise_first, join_words, pluralise
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.formatting import (
@@ -29,6 +29,7 @@ from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.simulation.world.unmodelled import describe_unmodelled_faults
+from sengu.experiments.spec.profile import FaultSpec, PeopleSpec, ProfileSpec
 from sengu.experiments.spec.provenance import Provenance, find_provenance
 from sengu.experiments.text.estimates.annual_table import describe_method, format_rate_range
 from sengu.experiments.text.estimates.assumed_rates import (
@@ -38,13 +39,8 @@ from sengu.experiments.text.estimates.assumed_rates import (
 )
 from sengu.experiments.text.estimates.latent_faults import describe_latent_faults
 from sengu.sim.clock import YEAR_S
-
-if TYPE_CHECKING:
-    from sengu.experiments.commands.review.review import Review
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.experiments.spec.profile import FaultSpec, PeopleSpec, ProfileSpec
-    from sengu.sim.distributions import Distribution
+from sengu.sim.distributions import Distribution
+lazy from sengu.experiments.commands.review.review import Review
 
 _EFFECTS: Final = {
     "kill": "crashes",

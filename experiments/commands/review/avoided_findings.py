@@ -1,19 +1,15 @@
 """The flaws of a review's recommended design that its annual figures omit, and a rival avoids."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import product
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.assessment.differences.counterparts import match_faults
 from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.phrases import QUOTED
-
-if TYPE_CHECKING:
-    from sengu.experiments.commands.review.review import Review
-    from sengu.experiments.outcomes.survey import FaultOutcome
+lazy from sengu.experiments.commands.review.review import Review
 
 
 class AvoidedFinding(NamedTuple):

@@ -3,16 +3,15 @@
 Positions are in the units of an SVG of `WIDTH` by `HEIGHT`.
 """
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import numpy as np
 
 from sengu.experiments.assessment.findings.finding import Finding
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.figures.palette import DESIGNS
 from sengu.experiments.figures.ticks import log_tick_values
@@ -30,13 +29,10 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
+from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.wording import cause_label, formatter_for
 from sengu.experiments.text.outcomes.source_table import OTHERS, format_shares, split_by_source
-
-if TYPE_CHECKING:
-    from sengu.experiments.commands.review.review import Review
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.results.statistics.interval import Interval
+lazy from sengu.experiments.commands.review.review import Review
 
 WIDTH, HEIGHT = 480, 215
 LEFT, RIGHT, TOP, BOTTOM = 80, 462, 20, 175

@@ -1,8 +1,6 @@
 """The title of a page on several designs: the conclusion of `compare`, and its reasons."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.commands.review.avoided_findings import list_avoided_findings
 from sengu.experiments.estimate.conclusion.difference_sources import explain_differences
@@ -10,9 +8,7 @@ from sengu.experiments.phrases import QUOTED, join_words
 from sengu.experiments.text.conclusion.headline import state_conclusion
 from sengu.experiments.text.conclusion.names import Names
 from sengu.experiments.text.conclusion.text import word_choice
-
-if TYPE_CHECKING:
-    from sengu.experiments.commands.review.review import Review
+lazy from sengu.experiments.commands.review.review import Review
 
 
 class PageVerdict(NamedTuple):

@@ -1,10 +1,8 @@
 """The table of the review page that has a row for each design and profile."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterator
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.advice.steps.step import list_paid_hosts
 from sengu.experiments.commands.review.annual_figures import (
@@ -24,9 +22,7 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
-
-if TYPE_CHECKING:
-    from sengu.experiments.commands.review.review import Review
+lazy from sengu.experiments.commands.review.review import Review
 
 _UNRANKED: Final = math.inf
 

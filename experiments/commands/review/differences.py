@@ -1,18 +1,14 @@
 """Describe a design, and the differences between two designs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from sengu.experiments.figures.drawings.drawing import Drawing, draw
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.phrases import join_words
 from sengu.experiments.spec.resolved import resolved_tree
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.base.system import System
+from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.system import System
 
 MAX_OPTIONS: Final = 4
 """Heuristic: designs that differ in more options have too little in common to list them."""

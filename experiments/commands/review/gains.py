@@ -1,22 +1,18 @@
 """The steps after which a year is estimated, and the annual figures that clearly change."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.advice.effects.before_purchase import SHOWN_HARMS, format_harm, judge_change
+from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.incidents.harm_groups import count_total_losses
 from sengu.experiments.commands.review.annual_figures import build_bad_year
 from sengu.experiments.estimate.analysis.first_year import list_erased_stores
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.results.estimate_text import write_amount
 from sengu.experiments.results.formatting import format_rate
 from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR, WRITES_LOST, Metric
-
-if TYPE_CHECKING:
-    from sengu.experiments.advice.plan import Plan
-    from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
+lazy from sengu.experiments.advice.plan import Plan
 
 MAX_ESTIMATES: Final = 3
 """Heuristic: the steps after which a year is estimated, since each takes as long as the first."""

@@ -1,17 +1,13 @@
 """The outcome table of the review page, and all its rows for the appendix."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import zip_longest
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.outcomes.trial_summary import Harm, TrialSummary
 from sengu.experiments.text.outcomes.fault_table import list_lines, select_harmful
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.verdict.verdict import DesignVerdict
-    from sengu.experiments.text.outcomes.outcome_table import OutcomeTable
+lazy from sengu.experiments.assessment.verdict.verdict import DesignVerdict
+lazy from sengu.experiments.text.outcomes.outcome_table import OutcomeTable
 
 
 class FaultCell(NamedTuple):

@@ -1,13 +1,13 @@
 """Render the review page as one HTML file, with inline styles and no scripts or external files."""
 
-from __future__ import annotations
-
 import os
 import time
 from datetime import UTC, datetime
 from functools import cache
 from string import ascii_uppercase
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+from jinja2 import Environment
 
 from sengu.experiments.api.designs import describe_assumptions
 from sengu.experiments.commands.base.saving import format_command
@@ -50,11 +50,7 @@ from sengu.experiments.text.outcomes.comparison import warn_of_threshold
 from sengu.experiments.text.outcomes.replay_commands import finding_command
 from sengu.experiments.version import program_version, source_digest
 from sengu.models.base import local_shell
-
-if TYPE_CHECKING:
-    from jinja2 import Environment
-
-    from sengu.experiments.commands.review.review import Review
+lazy from sengu.experiments.commands.review.review import Review
 
 _HELPERS: Final = {
     "appendix": appendix,

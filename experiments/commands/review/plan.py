@@ -1,12 +1,10 @@
 """Plan the studies behind a review page, and the commands that reproduce them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.api.argument_types import Varied
 from sengu.experiments.api.arguments import ArgumentError, as_list, read_integer
@@ -27,13 +25,10 @@ from sengu.experiments.estimate.size_limit import refuse_large_design
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.study.decision import DEFAULT_MARGIN
-from sengu.experiments.study.plan import DEFAULT_YEARS
+from sengu.experiments.study.plan import DEFAULT_YEARS, Study
 from sengu.experiments.text.outcomes.replay_commands import design_arguments
 from sengu.models.base import local_shell
 from sengu.models.script.blocks import format_script_options
-
-if TYPE_CHECKING:
-    from sengu.experiments.study.plan import Study
 
 _DEFAULT_RUNS: Final = 240
 """The default number of runs over all designs and profiles; at most two minutes on two cores."""

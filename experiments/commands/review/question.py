@@ -1,30 +1,23 @@
 """`sengu.review` and ``sengu review``: a web page for a design review."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import wraps
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from sengu.experiments.api.argument_types import DefaultIncidents, Output, Price, Share
+from sengu.experiments.api.argument_types import DefaultIncidents, Output, Price, Share, Varied
 from sengu.experiments.commands.base.question import question
 lazy from sengu.experiments.api.arguments import ArgumentError
+lazy from sengu.experiments.api.design_types import DesignLike, ProfileLike
 lazy from sengu.experiments.commands.base.default_outputs import choose_output
 lazy from sengu.experiments.commands.base.planning import StudyRequest
 lazy from sengu.experiments.commands.base.prices import read_prices
 lazy from sengu.experiments.commands.base.studies import build_execution
-lazy from sengu.experiments.commands.review.answer import DEFAULT_PAGE, write_page
+lazy from sengu.experiments.commands.review.answer import DEFAULT_PAGE, Page, write_page
 lazy from sengu.experiments.commands.review.plan import plan_page
 lazy from sengu.experiments.commands.review.review import run_review
 lazy from sengu.experiments.commands.run.promises import read_slo
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import Varied
-    from sengu.experiments.api.design_types import DesignLike, ProfileLike
-    from sengu.experiments.commands.review.answer import Page
-
 
 _OTHER_FORMATS = (".pdf", ".png", ".jpg", ".jpeg", ".svg", ".docx", ".pptx", ".md", ".json", ".csv")
 """Suffixes that indicate a format other than HTML."""

@@ -1,14 +1,12 @@
 """Run the simulations behind a review page: single faults, years, fixes and scenes."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, field, replace
 from itertools import product
 from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.advice.advise import add_details, plan_changes
 from sengu.experiments.advice.plan import Plan
@@ -25,11 +23,13 @@ from sengu.experiments.commands.compare.single_faults import read_losses
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.faults.search.preview import Preview, preview
 from sengu.experiments.commands.review.gains import select_milestones
+from sengu.experiments.commands.review.plan import PagePlan
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.display.progress import print_status, show_phase, show_status
 from sengu.experiments.display.stages import ProgressDisplay
 from sengu.experiments.estimate.analysis.model_estimates import ModelEstimates
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.estimate.conclusion.judging import conclude
 from sengu.experiments.estimate.conclusion.record import Conclusion
@@ -37,30 +37,24 @@ from sengu.experiments.estimate.context import StudyContext
 from sengu.experiments.estimate.decisions.recommendation import Recommendation
 from sengu.experiments.estimate.failover_outages import FailoverOutages
 from sengu.experiments.estimate.profile_targets import fit_profile
+from sengu.experiments.estimate.result import StudyResult
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
-from sengu.experiments.outcomes.survey import load_operators
+from sengu.experiments.outcomes.survey import FaultOutcome, load_operators
 from sengu.experiments.results.metrics import WEIGHTED_HARM
-from sengu.experiments.simulation.maps import map_nested
+from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.simulation.maps import MapInOrder, map_nested
 from sengu.experiments.simulation.trials.trial import TrialConfig
+from sengu.experiments.simulation.world.service_state import AvailabilityClass
+from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.claiming import claim_directory
+from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.plan import DEFAULT_YEARS
 from sengu.experiments.text.advice.before_after import BeforeAfter, Outlook
 from sengu.experiments.text.outcomes.outcome_rows import DesignTrials, list_example_cases
 from sengu.experiments.text.outcomes.outcome_table import OutcomeTable, tabulate_outcomes
 from sengu.experiments.workers.worker_map import worker_map
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import parse_duration, to_seconds
-
-if TYPE_CHECKING:
-    from sengu.experiments.commands.review.plan import PagePlan
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.estimate.result import StudyResult
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.simulation.maps import MapInOrder
-    from sengu.experiments.simulation.world.service_state import AvailabilityClass
-    from sengu.experiments.spec.profile import ProfileSpec
-    from sengu.experiments.study.execution import Execution
-    from sengu.models.assembly.design.design import DesignSpec
 
 
 class DesignReview(NamedTuple):

@@ -1,10 +1,8 @@
 """The first sheet of one design's review: the decision, the SLO, and what gets worse or remains."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from math import sqrt
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from markupsafe import Markup
 
@@ -20,17 +18,15 @@ from sengu.experiments.figures.drawings.drawing import (
     build_host_shapes,
     build_initial_scene,
 )
+from sengu.experiments.figures.drawings.scene import Scene
 from sengu.experiments.phrases import capitalise_first, join_first, join_words, pluralise
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
 from sengu.experiments.text.advice.brief_changes import describe_open_findings
 from sengu.experiments.text.advice.brief_outlook import list_outlook
 from sengu.experiments.text.advice.proposals import POWER_CONTROL, count_purchases, describe_price
-
-if TYPE_CHECKING:
-    from sengu.experiments.advice.plan import Plan
-    from sengu.experiments.commands.review.review import Review
-    from sengu.experiments.figures.drawings.scene import Scene
+lazy from sengu.experiments.advice.plan import Plan
+lazy from sengu.experiments.commands.review.review import Review
 
 UNFINISHED: Final = (
     "This page was written before any change was simulated. "

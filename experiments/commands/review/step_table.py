@@ -1,10 +1,8 @@
 """The table of steps on the review page: the main ones in full, with their gain and their price."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import groupby
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.regressions import list_costs
@@ -12,9 +10,7 @@ from sengu.experiments.commands.review.gains import AnnualChange, list_annual_ch
 from sengu.experiments.phrases import capitalise_first, join_first, join_words
 from sengu.experiments.text.advice.brief_changes import give_reason, shorten_change
 from sengu.experiments.text.advice.proposals import Proposal, describe_steps, list_needs
-
-if TYPE_CHECKING:
-    from sengu.experiments.commands.review.review import Review
+lazy from sengu.experiments.commands.review.review import Review
 
 _FEW_CHARACTERS: Final = 550
 _MAX_CHARACTERS: Final = 750

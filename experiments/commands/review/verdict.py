@@ -1,14 +1,17 @@
 """Sentences at the top of the review page: the state of a design, and the verdict on an SLO."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.assessment.verdict.survival_wording import MAX_NAMED
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.estimate.analysis.first_year import list_erased_stores
-from sengu.experiments.estimate.analysis.promise import error_budget_s, format_exact_percent
+from sengu.experiments.estimate.analysis.promise import (
+    Promise,
+    error_budget_s,
+    format_exact_percent,
+)
 from sengu.experiments.estimate.annual.amounts import format_mean, write_downtime
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import (
     format_elapsed,
@@ -19,11 +22,7 @@ from sengu.experiments.results.formatting import (
 from sengu.experiments.results.margins import MANY_WRITES
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.results.wording import cause_label
-
-if TYPE_CHECKING:
-    from sengu.experiments.commands.review.review import Review
-    from sengu.experiments.estimate.analysis.promise import Promise
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
+lazy from sengu.experiments.commands.review.review import Review
 
 _NOTABLE_RISK: Final = 0.01
 """Heuristic: the split-brain risk from which the summary names it."""

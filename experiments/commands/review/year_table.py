@@ -1,14 +1,13 @@
 """The annual figures of one design on the review page, now and with the changes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.advice.effects.before_purchase import SHOWN_HARMS, judge_change
 from sengu.experiments.advice.steps.step import list_paid_hosts
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect, measure_year
 from sengu.experiments.commands.review.annual_figures import build_bad_year, describe_yearly_cost
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.results.estimate_text import EstimateText
 from sengu.experiments.results.formatting import format_availability, format_seconds
 from sengu.experiments.results.margins import NEGLIGIBLE
@@ -22,12 +21,9 @@ from sengu.experiments.text.outcomes.annual_rows import (
     list_annual_rows,
 )
 from sengu.experiments.text.outcomes.outcome_table import CHANGED, NOW
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_S
-
-if TYPE_CHECKING:
-    from sengu.experiments.commands.review.review import Review
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.commands.review.review import Review
 
 
 class YearCell(NamedTuple):

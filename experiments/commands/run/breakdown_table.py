@@ -1,9 +1,7 @@
 """The data frame of `Results.breakdown`."""
 
-from __future__ import annotations
-
 import math
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 lazy import pandas as pd
 
@@ -16,9 +14,7 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
 )
 from sengu.experiments.results.wording import STAGES, cause_label
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
+lazy from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
 
 _DOWNTIME_COLUMN: Final = DOWNTIME.number
 

@@ -1,10 +1,7 @@
 """Convert a study's tables to data frames that NumPy, SciPy and scikit-learn accept."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from operator import itemgetter
-from typing import TYPE_CHECKING
 
 lazy import pandas as pd
 
@@ -15,12 +12,10 @@ from sengu.experiments.estimate.analysis.sweep.grid import (
 )
 from sengu.experiments.estimate.analysis.sweep.metrics import WRITE_OUTAGE
 from sengu.experiments.estimate.annual.harm import DOWN, LOST, SPLIT
+from sengu.experiments.results.summary import Point
 from sengu.experiments.results.tables import Tables
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.estimate.failover_outages import FailoverOutages
-    from sengu.experiments.results.summary import Point
+lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
+lazy from sengu.experiments.estimate.failover_outages import FailoverOutages
 
 SweptValues = Mapping[str, Mapping[str, str]]
 """The values of each point of a sweep, by its name; empty for any other study."""

@@ -1,19 +1,18 @@
 """The paired differences of each point from its reference, for data frames and JSON."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 lazy import pandas as pd
 
 from sengu.experiments.api.arguments import read_choice
+from sengu.experiments.results.metrics import Metric
+from sengu.experiments.results.statistics.interval import Interval
+lazy from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
+lazy from sengu.experiments.results.summary import DesignSummary
 
 if TYPE_CHECKING:
-    from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
-    from sengu.experiments.results.metrics import Metric
-    from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import DesignSummary, Point
+    from sengu.experiments.results.summary import Point
 
 _NUMBERS: Final = ("difference", "difference_low", "difference_high")
 

@@ -1,7 +1,5 @@
 """Which options each kind of figure takes; it refuses the others."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.experiments.api.arguments import ArgumentError

@@ -3,11 +3,11 @@
 Each function reads the data that its figure needs, and delegates the drawing to `figures`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
+
+lazy from matplotlib.figure import Figure
 
 from sengu.experiments.api.arguments import ArgumentError, read_choice
 from sengu.experiments.commands.incidents.figure import plot_incident_timeline, plot_names_timeline
@@ -69,6 +69,7 @@ from sengu.experiments.text.estimates.comparison_table import confidence_levels
 lazy from sengu.experiments.estimate.analysis.breakdown import split_metric
 lazy from sengu.experiments.estimate.analysis.one_at_a_time import effects_to_frame, load_effects
 lazy from sengu.experiments.estimate.analysis.verdict import verdicts
+lazy from sengu.experiments.estimate.result import StudyResult
 lazy from sengu.experiments.figures.ccdf import collect_downtime, plot_exceedance
 lazy from sengu.experiments.figures.convergence import convergence_table, plot_convergence
 lazy from sengu.experiments.figures.curve import CurveText, plot_curve
@@ -87,10 +88,6 @@ lazy from sengu.experiments.results.sample import NEEDED
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
-    from matplotlib.figure import Figure
-
-    from sengu.experiments.estimate.result import StudyResult
-    from sengu.experiments.results.summary import DesignSummary
 
 METRICS: Final[Mapping[str, Mapping[str, str]]] = {
     "curve": {metric.word: metric.number for metric in SWEPT},

@@ -1,13 +1,13 @@
 """The headline of `sengu run`: an average year, and where its harm comes from."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING
+
+lazy from rich.table import Table
 
 from sengu.experiments.display.rendering import format_paragraph
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.statistics.interval import INCIDENT
+from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.text.estimates.assumed_rates import (
     describe_mistakes,
     describe_profile_mismatch,
@@ -21,12 +21,7 @@ from sengu.experiments.text.estimates.summary_table import (
 )
 from sengu.experiments.text.estimates.year_table import describe_intervals, read_summary, year_table
 from sengu.experiments.text.outcomes.source_table import format_study_sources
-
-if TYPE_CHECKING:
-    from rich.table import Table
-
-    from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.plan import StudyPoint
+lazy from sengu.experiments.study.plan import StudyPoint
 
 
 def headline(

@@ -1,7 +1,5 @@
 """The ``metric`` argument of sweeps and curves: ``downtime``, ``split-brain-risk:cache``."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 
 from sengu.experiments.api.arguments import ArgumentError, read_choice

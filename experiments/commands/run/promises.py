@@ -1,7 +1,5 @@
 """Table of each design's compliance with an SLO, such as 99.95 %."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from numbers import Real
 from typing import Final, NamedTuple, cast

@@ -1,27 +1,21 @@
 """`sengu.run` and `sengu.compare`, and their commands."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output, Share
 from sengu.experiments.commands.base.question import FileOption, ViewOption, question
 lazy from sengu.experiments.api.arguments import ArgumentError, as_list
+lazy from sengu.experiments.api.design_types import DesignLike, ProfileLike
 lazy from sengu.experiments.commands.base.designs import load_designs
 lazy from sengu.experiments.commands.base.planning import StudyRequest
 lazy from sengu.experiments.commands.base.profile_choice import choose_profile_name
 lazy from sengu.experiments.commands.base.studies import build_execution, simulate_designs
 lazy from sengu.experiments.commands.compare.contrast import FaultContrast
 lazy from sengu.experiments.commands.compare.single_faults import contrast_faults
-lazy from sengu.experiments.commands.run.answer import Comparison, run_designs
+lazy from sengu.experiments.commands.run.answer import Comparison, Results, run_designs
 lazy from sengu.experiments.commands.run.promises import read_slo
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.design_types import DesignLike, ProfileLike
-    from sengu.experiments.commands.run.answer import Results
 
 
 @question(

@@ -1,9 +1,6 @@
 """The losses of a site that break an SLO, however rare they are."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from sengu.experiments.assessment.findings.finding_builder import build_finding
 from sengu.experiments.commands.run.promises import SloRequest
@@ -12,10 +9,8 @@ from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_fault
 from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.survey import survey_faults
 from sengu.experiments.results.formatting import format_elapsed
-
-if TYPE_CHECKING:
-    from sengu.experiments.study.execution import Execution
-    from sengu.experiments.study.plan import Study
+lazy from sengu.experiments.study.execution import Execution
+lazy from sengu.experiments.study.plan import Study
 
 
 def describe_site_losses(slo: SloRequest, study: Study, execution: Execution) -> Iterator[str]:

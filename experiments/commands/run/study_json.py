@@ -1,22 +1,18 @@
 """The JSON of a study: its provenance, and each point with its values and differences."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from sengu.experiments.results.checksums import COMPLETE, digest
+from sengu.experiments.results.summary import DesignSummary, Point
 from sengu.experiments.spec.overrides import read_value
 from sengu.experiments.study.spec_json import SPEC, encode_document
 from sengu.experiments.study.storage import read_json_object
 from sengu.experiments.text.estimates.estimate_json import interval_to_json, point_to_json
-
-if TYPE_CHECKING:
-    from sengu.experiments.commands.run.differences import Difference
-    from sengu.experiments.estimate.analysis.promise import Promise
-    from sengu.experiments.estimate.result import StudyResult
-    from sengu.experiments.results.summary import DesignSummary, Point
+lazy from sengu.experiments.commands.run.differences import Difference
+lazy from sengu.experiments.estimate.analysis.promise import Promise
+lazy from sengu.experiments.estimate.result import StudyResult
 
 
 def read_provenance(result: StudyResult) -> dict[str, Any]:

@@ -1,9 +1,9 @@
 """The metric table of `Results.summary`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING
+
+lazy import pandas as pd
+lazy from rich.table import Table
 
 from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.commands.run.data_frames import add_swept_columns
@@ -12,10 +12,6 @@ from sengu.experiments.figures.metrics_table import metrics_table
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.text.estimates.summary_table import render_summary
 from sengu.models.base.unlisted import unlisted
-
-if TYPE_CHECKING:
-    import pandas as pd
-    from rich.table import Table
 
 
 @unlisted("designs", "notes", "of")

@@ -1,14 +1,15 @@
 """The result of a sensitivity analysis, as text and JSON."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, cast
+from typing import Final, cast
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+lazy from rich.table import Table
 
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.argument_types import Varied
@@ -43,6 +44,7 @@ from sengu.experiments.estimate.analysis.global_sensitivity import (
 )
 from sengu.experiments.estimate.analysis.one_at_a_time import (
     MEASURES,
+    Effect,
     build_tornado_points,
     effects,
     effects_to_frame,
@@ -50,20 +52,13 @@ from sengu.experiments.estimate.analysis.one_at_a_time import (
 )
 from sengu.experiments.estimate.analysis.ranges import Range, range_of
 from sengu.experiments.estimate.annual.harm import Floats
+from sengu.experiments.figures.picture import Picture
 from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.metrics import DOWNTIME, Metric, to_word
+from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.text.estimates.assumed_rates import describe_mistakes
-
-if TYPE_CHECKING:
-    import pandas as pd
-    from matplotlib.axes import Axes
-    from rich.table import Table
-
-    from sengu.experiments.estimate.analysis.one_at_a_time import Effect
-    from sengu.experiments.figures.picture import Picture
-    from sengu.experiments.results.summary import DesignSummary
 
 ONE_AT_A_TIME: Final = "one-at-a-time"
 METHODS: Final = (ONE_AT_A_TIME, "morris", "sobol")

@@ -1,21 +1,16 @@
 """`sengu.sensitivity` and ``sengu sensitivity``: rank settings by their effect."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+from sengu.experiments.api.argument_types import Varied
 from sengu.experiments.commands.base.question import question
+lazy from sengu.experiments.api.design_types import DesignLike, ProfileLike
 lazy from sengu.experiments.commands.base.planning import StudyRequest
 lazy from sengu.experiments.commands.base.studies import build_execution
-lazy from sengu.experiments.commands.sensitivity.answer import analyse_sensitivity
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import Varied
-    from sengu.experiments.api.design_types import DesignLike, ProfileLike
-    from sengu.experiments.commands.sensitivity.answer import Sensitivity
+lazy from sengu.experiments.commands.sensitivity.answer import Sensitivity, analyse_sensitivity
 
 _YEARS: Final = 50
 """The whole years of each point, where the annual model does not apply."""

@@ -1,10 +1,9 @@
 """The result of a sweep: tables, a conclusion, and notes on parameters that had no effect."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
+
+from rich.table import Table
 
 from sengu.experiments.api.argument_types import Varied
 from sengu.experiments.api.arguments import ArgumentError, attribute_errors_to
@@ -50,6 +49,7 @@ from sengu.experiments.estimate.analysis.sweep.metrics import (
 from sengu.experiments.estimate.analysis.sweep.no_effect import describe_ineffective
 from sengu.experiments.estimate.analysis.sweep.record import SweepRecord
 from sengu.experiments.estimate.context import StudyContext
+from sengu.experiments.figures.picture import Picture
 from sengu.experiments.figures.plot_options import PlotOptions, join_metrics
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
@@ -65,11 +65,6 @@ from sengu.experiments.text.estimates.load_table import render_balances
 from sengu.experiments.text.estimates.missing_operators import describe_missing_operators
 from sengu.models.base.override import parse_override
 lazy from sengu.experiments.commands.run.figures import choose_sweep_figure
-
-if TYPE_CHECKING:
-    from rich.table import Table
-
-    from sengu.experiments.figures.picture import Picture
 
 
 def run_sweep(

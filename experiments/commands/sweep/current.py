@@ -1,10 +1,7 @@
 """The current value of each swept parameter: the one that the design or the profile already has."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import isclose
-from typing import TYPE_CHECKING
 
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.results.formatting import format_seconds
@@ -13,14 +10,12 @@ from sengu.experiments.spec.errors import SpecError
 from sengu.sim.clock import parse_duration, to_seconds
 from sengu.sim.distributions import Exponential, Weibull
 from sengu.sim.distributions.text import describe_shape
+lazy from sengu.experiments.estimate.analysis.sweep.grid import Variation
+lazy from sengu.experiments.spec.profile import ProfileSpec
+lazy from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.sim.distributions import Distribution
 
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.analysis.sweep.grid import Variation
-    from sengu.experiments.spec.profile import ProfileSpec
-    from sengu.models.assembly.design.design import DesignSpec
-    from sengu.sim.distributions import Distribution
-
-    _Inputs = tuple[DesignSpec, ProfileSpec]
+type _Inputs = tuple[DesignSpec, ProfileSpec]
 
 
 def find_current(

@@ -1,9 +1,9 @@
 """The table that a sweep prints by default. It renders a `SweepRecord`, and decides nothing."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+from rich.table import Table
 
 from sengu.experiments.commands.sweep.tables import format_missing
 from sengu.experiments.display.block_table import BlockTable
@@ -18,18 +18,13 @@ from sengu.experiments.estimate.analysis.sweep.metrics import (
     describe_slow_trials,
     name_briefly,
 )
-from sengu.experiments.estimate.analysis.sweep.record import FOUR_HARMS
+from sengu.experiments.estimate.analysis.sweep.record import FOUR_HARMS, SweepPoint, SweepRecord
 from sengu.experiments.phrases import capitalise_first, join_words
+from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WORST_YEAR, Metric
-
-if TYPE_CHECKING:
-    from rich.table import Table
-
-    from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
-    from sengu.experiments.estimate.analysis.sweep.record import SweepPoint, SweepRecord
-    from sengu.experiments.results.amounts import AmountFormat
+lazy from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 
 _MAX_HEADING: Final = 12
 """Heuristic: a parameter with a longer name stands above the table, and not in its heading."""

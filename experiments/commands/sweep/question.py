@@ -1,22 +1,15 @@
 """`sengu.sweep` and ``sengu sweep``: vary settings under common random numbers."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
 
-from sengu.experiments.api.argument_types import Output, Share
+from sengu.experiments.api.argument_types import Output, Share, Varied
 from sengu.experiments.commands.base.question import FileOption, ViewOption, question
 lazy from sengu.experiments.api.arguments import ArgumentError
+lazy from sengu.experiments.api.design_types import DesignLike, ProfileLike
 lazy from sengu.experiments.commands.base.planning import StudyRequest
 lazy from sengu.experiments.commands.base.studies import build_execution
-lazy from sengu.experiments.commands.sweep.answer import run_sweep
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.argument_types import Varied
-    from sengu.experiments.api.design_types import DesignLike, ProfileLike
-    from sengu.experiments.commands.sweep.answer import Sweep
+lazy from sengu.experiments.commands.sweep.answer import Sweep, run_sweep
 
 
 @question(

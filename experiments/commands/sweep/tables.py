@@ -1,12 +1,12 @@
 """The tables of ``sweep --all``: each point's metrics, and their paired differences."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
 from math import isclose
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+lazy from rich.table import Table
 
 from sengu.experiments.display.number_table import fit_number_table, stacked_cell
 from sengu.experiments.estimate.analysis.sweep.labels import (
@@ -29,12 +29,8 @@ from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import is_unseen, write_probability
 from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN_RISK, WORST_YEAR, Metric
 from sengu.experiments.results.scale import Scale
-
-if TYPE_CHECKING:
-    from rich.table import Table
-
-    from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
-    from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.results.summary import DesignSummary
+lazy from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 
 MAIN_METRICS: Final = (*HARM, SPLIT_BRAIN_RISK)
 """The metrics that have a column whether or not they change."""

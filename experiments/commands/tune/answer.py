@@ -1,13 +1,14 @@
 """The result of `sengu.tune`: the recommended timeouts, as text and as JSON."""
 
-from __future__ import annotations
-
 import re
 import warnings
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
+
+lazy from matplotlib.axes import Axes
+lazy from rich.table import Table
 
 from sengu.experiments.api.answer import ExitStatus, Rows
 from sengu.experiments.api.arguments import (
@@ -74,18 +75,14 @@ from sengu.experiments.text.advice.report import indent_steps
 from sengu.experiments.text.estimates.annual_table import bound_columns
 from sengu.experiments.text.estimates.assumed_rates import describe_mistakes, describe_rates
 from sengu.experiments.workers.worker_map import worker_map
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.local_shell import quote
 from sengu.models.base.spec.quantities import format_value
 lazy from sengu.experiments.commands.tune.figure import plot_choices
-lazy from sengu.experiments.figures.picture import make_target, to_picture
+lazy from sengu.experiments.figures.picture import Picture, make_target, to_picture
 
 if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-    from rich.table import Table
-
     from sengu.experiments.commands.tune.question import Bounds
-    from sengu.experiments.figures.picture import Picture
-    from sengu.models.assembly.design.design import DesignSpec
 
 _YEARLY_METRICS: Final = (DOWNTIME, SPLIT_BRAIN, FAILOVERS_NEEDLESS, WRITES_LOST)
 

@@ -1,7 +1,5 @@
 """Alternatives to the best setting, and the fault rate at which an alternative becomes better."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 

@@ -1,10 +1,11 @@
 """Plot the trade-off between detection time and false failovers, one point per setting."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from itertools import compress
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+lazy from matplotlib.axes import Axes
+lazy from matplotlib.transforms import Bbox
 
 from sengu.experiments.commands.tune.choices import BEST, CURRENT
 from sengu.experiments.commands.tune.measuring import Measured
@@ -17,10 +18,6 @@ from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style
 from sengu.experiments.results.metrics import FAILOVERS_NEEDLESS
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-    from matplotlib.transforms import Bbox
 
 _COLOURS: Final = {CURRENT: INK, BEST: GREEN}
 _MARGIN: Final = 0.12

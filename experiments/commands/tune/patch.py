@@ -4,8 +4,6 @@ Files are handled as bytes, which preserves their line endings and encoding. Pat
 a patch has no context lines, and a line that may hold a secret is left to be edited manually.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence

@@ -1,23 +1,17 @@
 """`sengu.tune` and ``sengu tune``: recommend values for timeouts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output
 from sengu.experiments.commands.base.question import FileOption, question
+lazy from sengu.experiments.api.design_types import DesignLike, ProfileLike
 lazy from sengu.experiments.commands.base.design_input import DesignInput
 lazy from sengu.experiments.commands.base.profile_choice import (
     choose_profile,
     report_guessed_profile,
 )
-lazy from sengu.experiments.commands.tune.answer import tune_timeouts
+lazy from sengu.experiments.commands.tune.answer import Tuning, tune_timeouts
 lazy from sengu.experiments.spec.catalogue import split_overrides
-
-if TYPE_CHECKING:
-    from sengu.experiments.api.design_types import DesignLike, ProfileLike
-    from sengu.experiments.commands.tune.answer import Tuning
 
 Bounds = Mapping[str, float] | Sequence[str]
 """``{"writes-lost": 0}``, or texts such as ``"needless-failovers=1/year"``."""

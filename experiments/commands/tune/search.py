@@ -6,8 +6,6 @@ the neighbours of the best value, until nothing changes. If a program rejects a 
 program's other timeouts are adjusted as little as possible.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import product

@@ -6,8 +6,6 @@ option that several blocks share is tuned as a single value, just as operators g
 sections the same ``inter``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from math import log

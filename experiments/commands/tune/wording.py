@@ -1,9 +1,9 @@
 """Sentences and a table for the recommended setting and its alternatives."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+lazy from rich.table import Table
 
 from sengu.experiments.commands.tune.choices import BEST, CURRENT, UnreachableRate
 from sengu.experiments.commands.tune.measuring import Measured
@@ -17,11 +17,7 @@ from sengu.experiments.results.formatting import format_rate, format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, FAILOVERS_NEEDLESS, SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
 from sengu.experiments.text.estimates.annual_table import format_estimate, format_rate_range
-
-if TYPE_CHECKING:
-    from rich.table import Table
-
-    from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.design.design import DesignSpec
 
 _UNTIL_REPAIR_S: Final = 0.95 * FAILURE_DURATION_S
 """The length above which an outage is taken to last until the repair."""

@@ -1,7 +1,5 @@
 """Compare the options of a group's servers, and merge them into the values of one design block."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
@@ -17,10 +15,10 @@ from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.hosts import own_aliases
 from sengu.experiments.config_files.base.options import Options
 from sengu.models.base.spec.sourced import Sourced, as_name
+lazy from sengu.experiments.config_files.assembly.config import Config
 lazy from sengu.experiments.config_files.base.option_values import format_value, parse_value
 
 if TYPE_CHECKING:
-    from sengu.experiments.config_files.assembly.config import Config
     from sengu.experiments.config_files.assembly.draft import Draft
 
 

@@ -3,8 +3,6 @@
 Source: the Compose Specification (``volumes``, ``configs``, ``env_file``, ``deploy.replicas``).
 """
 
-from __future__ import annotations
-
 import os
 import posixpath
 import re

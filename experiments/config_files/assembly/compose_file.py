@@ -5,8 +5,6 @@ Keys that sengu neither evaluates nor knows to be harmless are reported as gaps.
 Source: the Compose Specification ("Services", "Profiles", "Merge and override").
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections import Counter

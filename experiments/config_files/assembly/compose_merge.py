@@ -3,8 +3,6 @@
 Source: the Compose Specification, "Merge and override".
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """The configuration of one program, and the container or host that it is declared to run on."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from functools import cached_property

@@ -1,7 +1,5 @@
 """A deployment: configurations that belong together, with the user's sites and versions."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, fields, replace

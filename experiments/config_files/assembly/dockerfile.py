@@ -3,8 +3,6 @@
 Source: the Dockerfile reference.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import posixpath

@@ -4,17 +4,17 @@ A value that is not set in any file gets a plausible default, and is marked as a
 that is neither used nor known to be harmless is reported.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from sengu.experiments.config_files.assembly.comparison import (
     choose,
     merge_options,
     server_settings,
 )
+from sengu.experiments.config_files.assembly.config import Config
+from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.error_ledger import ErrorLedger
 from sengu.experiments.config_files.assembly.host_assignment import require_known_programs
 from sengu.experiments.config_files.assembly.inventory import Inventory
@@ -35,10 +35,6 @@ from sengu.experiments.spec.gap import Gap
 from sengu.models.assembly.design.client_paths import choose_path
 from sengu.models.assembly.design.unchecked import BlockContext
 from sengu.models.base.spec.sourced import ASSUMED, RESTART, Sourced
-
-if TYPE_CHECKING:
-    from sengu.experiments.config_files.assembly.config import Config
-    from sengu.experiments.config_files.assembly.deployment import Deployment
 
 
 class Draft(Inventory):

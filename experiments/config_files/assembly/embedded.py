@@ -7,8 +7,6 @@ Sources: the Kubernetes API reference (ConfigMap, Secret, EnvVar); the Compose S
 (``environment``).
 """
 
-from __future__ import annotations
-
 import base64
 import re
 from collections.abc import Collection, Iterable, Iterator, Sequence

@@ -1,20 +1,15 @@
 """Account for the lint errors that can block a failover: a draft simulates or declares each."""
 
-from __future__ import annotations
-
 import warnings
 from collections.abc import Iterable
 from functools import lru_cache
-from typing import TYPE_CHECKING
 
+from sengu.experiments.config_files.assembly.deployment import Deployment
+from sengu.experiments.config_files.assembly.inventory import Inventory
 from sengu.experiments.config_files.assembly.rules.registry import FILE_RULES
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.findings import Finding, find_every
 from sengu.models.base.spec.sourced import AssumedFix
-
-if TYPE_CHECKING:
-    from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.config_files.assembly.inventory import Inventory
 
 
 @lru_cache(maxsize=1)  # a command builds several drafts of one deployment

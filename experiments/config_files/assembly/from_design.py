@@ -4,8 +4,6 @@ A design uses the real programs' option names. An option is written only if the 
 rule inspects it. All other options keep the program's default.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Assign programs to hosts: by ``--place``, or by the directory that holds their files."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import PurePath
 from typing import TYPE_CHECKING, Final
@@ -10,9 +8,9 @@ from sengu.experiments.config_files.base.groups import Group, Member
 from sengu.experiments.config_files.base.hosts import HostAliases
 from sengu.experiments.spec.errors import SpecError
 from sengu.models.base.spec.sourced import PLACED
+lazy from sengu.experiments.config_files.assembly.config import Config
 
 if TYPE_CHECKING:
-    from sengu.experiments.config_files.assembly.config import Config
     from sengu.experiments.config_files.assembly.inventory import Inventory
 
 _SHARES_HOSTS: Final = ("sentinel", "app")

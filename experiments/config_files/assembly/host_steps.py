@@ -3,20 +3,16 @@
 A host that moves to another site is replaced, so nothing that the old one had is there.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from sengu.experiments.config_files.base.instructions import Step, require
 from sengu.experiments.config_files.base.targets import State, Target, identify
 from sengu.experiments.phrases import join_words
 from sengu.models.base.spec.quantities import file_key
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.base.system import PlacedProgram
+lazy from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.models.base.system import PlacedProgram
 
 _NAME_PROGRAMS: Final = {
     "dnsmasq": "is the host's name server, and forwards the domain consul to the local agent",

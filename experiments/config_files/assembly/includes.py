@@ -1,7 +1,5 @@
 """Follow the ``include`` directives of a configuration file."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator, Sequence

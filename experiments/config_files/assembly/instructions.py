@@ -4,15 +4,13 @@ The steps come from the designs, not from the proposal that changed them, so the
 that a simulated result relied on.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import groupby
 from operator import attrgetter
 from pathlib import PurePath
 from pkgutil import resolve_name
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from sengu.experiments.config_files.assembly.host_steps import (
     find_replaced_hosts,
@@ -36,15 +34,13 @@ from sengu.experiments.config_files.base.instructions import (
 from sengu.experiments.config_files.base.places import Place, format_places
 from sengu.experiments.config_files.base.targets import State, Target, identify
 from sengu.models.base.spec.quantities import file_key
+lazy from sengu.experiments.config_files.assembly.deployment import Deployment
 lazy from sengu.experiments.config_files.assembly.programs import PROGRAMS
-
-if TYPE_CHECKING:
-    from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.config_files.base.programs import ConfiguredProgram
-    from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.base.spec.base import StrictModel
-    from sengu.models.base.system import PlacedProgram
-    from sengu.sim.distributions import Distribution
+lazy from sengu.experiments.config_files.base.programs import ConfiguredProgram
+lazy from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.models.base.spec.base import StrictModel
+lazy from sengu.models.base.system import PlacedProgram
+lazy from sengu.sim.distributions import Distribution
 
 _SERVERS: Final = {
     "redis_cluster": "redis-server",

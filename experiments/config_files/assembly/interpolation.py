@@ -3,8 +3,6 @@
 Source: the Compose Specification, "Interpolation" and "Env_file format".
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Mapping

@@ -5,8 +5,6 @@ Each system's ``locate`` adds its groups: first the instances that Compose, Ansi
 declare, then the servers' own files, then member lists, and last the server lists of proxies.
 """
 
-from __future__ import annotations
-
 import re
 import warnings
 from collections import Counter
@@ -16,6 +14,7 @@ from itertools import count, islice
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, Self
 
+from sengu.experiments.config_files.assembly.config import Config
 from sengu.experiments.config_files.assembly.host_assignment import (
     find_host_for_file,
     place_group,
@@ -47,7 +46,6 @@ from sengu.experiments.spec.gap import Gap
 from sengu.models.base.spec.sourced import ASSUMED, ASSUMED_HOSTS, MAX_HOSTS, PLACED, as_name
 
 if TYPE_CHECKING:
-    from sengu.experiments.config_files.assembly.config import Config
     from sengu.experiments.config_files.assembly.deployment import Deployment
 
 _LOCATORS: Final = tuple(program.locate for program in PROGRAMS_IN_DESIGN_ORDER)

@@ -1,7 +1,5 @@
 """All lint rules: those that a draft relies on, and the one for drift, which needs the draft."""
 
-from __future__ import annotations
-
 import warnings
 from collections.abc import Iterator
 from typing import Final

@@ -5,8 +5,6 @@ A host may call itself ``db1``, while other hosts know it as ``db1.example`` and
 /etc/hosts.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
@@ -23,9 +21,9 @@ from sengu.experiments.config_files.base.hosts import (
 )
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.programs.names.hosts import HOSTS, list_machine_aliases
+lazy from sengu.experiments.config_files.assembly.config import Config
 
 if TYPE_CHECKING:
-    from sengu.experiments.config_files.assembly.config import Config
     from sengu.experiments.config_files.assembly.deployment import Deployment
     from sengu.experiments.config_files.assembly.inventory import Inventory
 

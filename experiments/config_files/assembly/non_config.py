@@ -3,8 +3,6 @@
 A log is recognised by a timestamp at the start of most lines.
 """
 
-from __future__ import annotations
-
 import csv
 import re
 from collections.abc import Mapping

@@ -4,8 +4,6 @@ Without this check, a script that the readers cannot evaluate would silently lea
 effect.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Rank files by their paths, preferring the production environment and nearby files."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from pathlib import PurePath
 

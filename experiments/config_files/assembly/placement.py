@@ -3,8 +3,6 @@
 A file is *unassigned* if no container, pod or Ansible host is known to read it.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections import Counter

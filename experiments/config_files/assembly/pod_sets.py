@@ -1,7 +1,5 @@
 """The sets of pods in some configurations, and the choice of one cluster of each kind."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from sengu.experiments.config_files.assembly.config import Config

@@ -3,8 +3,6 @@
 Settings are applied in this order: files, environment variables, the command line.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterable, Iterator, Sequence

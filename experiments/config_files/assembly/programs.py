@@ -1,7 +1,5 @@
 """The registry of programs, and file type detection by content rather than by file name."""
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from typing import Final

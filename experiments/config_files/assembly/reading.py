@@ -1,7 +1,5 @@
 """Read a configuration file: detect its program, parse it, and follow its includes."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Relate configurations to the other given files: the scripts that they run, or that start them."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator, Sequence

@@ -5,8 +5,6 @@ file found in a directory must therefore also pass the tests here; a file that t
 explicitly is exempt.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Sequence

@@ -4,8 +4,6 @@ Sources: the Compose specification, ``restart`` and ``deploy.restart_policy``; D
 "Start containers automatically". Without a policy, a container stays stopped.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.experiments.config_files.assembly.config import RestartPolicy

@@ -3,8 +3,6 @@
 Source: the ``docker run`` reference.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

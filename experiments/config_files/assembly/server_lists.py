@@ -4,11 +4,9 @@ A design states only that a proxy or a client belongs to a store, so the simulat
 new server. A real one has the addresses in its own configuration.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from sengu.experiments.config_files.assembly.host_steps import find_replaced_hosts
 from sengu.experiments.config_files.base.instructions import Step, require
@@ -16,9 +14,7 @@ from sengu.experiments.config_files.base.targets import State, Target
 from sengu.experiments.phrases import join_words
 from sengu.models.base.fencing.names import list_actions
 from sengu.models.mysqlfailover.restart import INSTRUCTION
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.models.assembly.design.design import DesignSpec
 
 # Source: ``enable_local_script_checks`` in Consul's agent options, and its changelog.
 _SCRIPT_CHECK: Final = (

@@ -4,22 +4,18 @@ A design must serve requests while nothing fails. It therefore keeps a program t
 as the primary, and the draft assumes that the error is fixed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.config_files.base.findings import Finding
 from sengu.experiments.config_files.base.groups import Group
 from sengu.experiments.config_files.base.hosts import own_aliases
 from sengu.experiments.config_files.base.values import is_enabled, read_int
 from sengu.models.base.spec.sourced import as_name
-
-if TYPE_CHECKING:
-    from sengu.experiments.config_files.assembly.config import Config
-    from sengu.experiments.config_files.assembly.error_ledger import ErrorLedger
-    from sengu.experiments.config_files.assembly.inventory import Inventory
+lazy from sengu.experiments.config_files.assembly.config import Config
+lazy from sengu.experiments.config_files.assembly.error_ledger import ErrorLedger
+lazy from sengu.experiments.config_files.assembly.inventory import Inventory
 
 _REPLICATED_STORES: Final = ("redis", "mysql", "postgresql")
 _MONITORS: Final = ("sentinel", "mysqlfailover")

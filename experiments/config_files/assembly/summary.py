@@ -1,20 +1,16 @@
 """Summarise a draft for the "Read as" line: its programs, their hosts, and the guesses."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import combinations
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from sengu.experiments.config_files.assembly.programs import MANAGERS, PROGRAMS
 from sengu.experiments.config_files.base.groups import Group
 from sengu.experiments.spec.gap import Gap
 from sengu.models.base.spec.host_ranges import MIN_RANGE_HOSTS, compress_names, natural_key
 from sengu.models.base.spec.sourced import ASSUMED, DECISIVE, describe_reading
-
-if TYPE_CHECKING:
-    from sengu.experiments.config_files.assembly.draft import Draft
+lazy from sengu.experiments.config_files.assembly.draft import Draft
 
 _MYSQL: Final = {"mariadb": "MariaDB", "mysql": "MySQL"}
 _REDIS: Final = {"valkey": "Valkey", "redis": "Redis"}

@@ -3,8 +3,6 @@
 Names and numbers are ASCII, so a comment in another encoding than UTF-8 does no harm.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterable, Iterator

@@ -3,8 +3,6 @@
 Source: systemd.exec(5) and systemd.service(5) of systemd 252.
 """
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Read ``ExecStart=`` of a systemd unit: the program that it starts, and its options."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import replace

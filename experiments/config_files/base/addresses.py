@@ -1,7 +1,5 @@
 """Listen addresses, by which a proxy's backends are matched to data stores."""
 
-from __future__ import annotations
-
 import re
 from typing import TYPE_CHECKING, Final, NamedTuple
 

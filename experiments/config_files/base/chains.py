@@ -1,12 +1,11 @@
 """Chained replication, which a design cannot express: all its replicas follow the master."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
+
+lazy from sengu.experiments.config_files.base.directives import Directive
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.inventory import Inventory
-    from sengu.experiments.config_files.base.directives import Directive
 
 
 def describe_chain(inventory: Inventory, line: Directive) -> str:

@@ -1,7 +1,5 @@
 """Connected components: group the items that are linked, directly or through others."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 

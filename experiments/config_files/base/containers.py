@@ -1,7 +1,5 @@
 """A container's image, commands and environment, from which a program derives its settings."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 import shlex

@@ -4,8 +4,6 @@ A design has one value for all servers. It gets the master's, or else the common
 difference is reported.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Sequence
 from typing import Final, NamedTuple

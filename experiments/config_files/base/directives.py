@@ -5,8 +5,6 @@ of two. A section, a block in braces or a YAML mapping is a directive with child
 list becomes one directive per item. Rules can therefore handle all formats alike.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 

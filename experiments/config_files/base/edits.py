@@ -4,8 +4,6 @@ Each function returns an edit: it takes a line and returns its replacement, or N
 not as expected and must be edited manually.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 from typing import Final, NamedTuple

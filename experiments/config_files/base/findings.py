@@ -1,7 +1,5 @@
 """Lint rules and their findings: settings that lead to an outage or to lost writes."""
 
-from __future__ import annotations
-
 import warnings
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -10,8 +10,6 @@ a list of supported constructs, and reports everything else as a `Gap`, in one o
 Both kinds appear on the "Guessed" line, and the values that depend on them are marked as assumed.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Entries of the inventory: the instances of one program, each with its file and line."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import NamedTuple

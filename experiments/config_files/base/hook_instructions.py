@@ -1,7 +1,5 @@
 """What the script of each hook action must do, for the text of a fix."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

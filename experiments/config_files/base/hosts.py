@@ -1,16 +1,14 @@
 """Parse host names and IP addresses as they appear in configuration files."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.spec.credentials import strip_credentials
+lazy from sengu.experiments.config_files.base.directives import Directive
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
-    from sengu.experiments.config_files.base.directives import Directive
 
 _PLACEHOLDER_ADDRESS: Final = re.compile(r"(?=.*x)[x\d]+(?:\.[x\d]+)+", re.IGNORECASE)
 """A placeholder address such as ``10.0.x.x``."""

@@ -9,8 +9,6 @@ them, and finds what differs between two designs. Words in capitals, such as ``P
 values that a design does not have.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import textwrap
@@ -23,13 +21,13 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final, NamedTuple
 from sengu.experiments.config_files.base.places import Place, find_places, format_places
 from sengu.experiments.config_files.base.targets import State, Target
 from sengu.sim.clock import NS_PER_S, parse_duration
+lazy from sengu.experiments.config_files.base.differences import Difference
+lazy from sengu.experiments.config_files.base.directives import Directive
+lazy from sengu.models.base.spec.releases import Releases
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.config_files.base.differences import Difference
-    from sengu.experiments.config_files.base.directives import Directive
     from sengu.experiments.config_files.base.programs import ConfiguredProgram
-    from sengu.models.base.spec.releases import Releases
 
 Path = tuple[str, ...]
 """The keys that lead from a block of a design to a value."""

@@ -15,8 +15,6 @@ Each system lists its options in ``options.toml``, and cites the source of that 
     The nesting depth from which a name without a value is a switch, not an empty section.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Sequence
 from fnmatch import fnmatchcase, translate

@@ -1,7 +1,5 @@
 """Find the script that a directive runs, if it was copied along with the configuration file."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Convert an option's value to the first type that the corresponding spec field accepts."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Iterator

@@ -4,12 +4,10 @@ The spec defines each option's name, type and unit. An `Options` table adds the 
 file uses, and converts in both directions.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Mapping
 from functools import cached_property
 from pkgutil import resolve_name
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.models.base.spec.quantities import file_key
@@ -21,10 +19,8 @@ lazy from sengu.experiments.config_files.base.option_values import (
     make_converter,
     parse_value,
 )
+lazy from sengu.models.base.spec.base import StrictModel
 lazy from sengu.models.base.spec.shapes import unit_of
-
-if TYPE_CHECKING:
-    from sengu.models.base.spec.base import StrictModel
 
 Read = Callable[[Directive], Any]
 """Converts a directive to its value in a design; None if it has no usable value."""

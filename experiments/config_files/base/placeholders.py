@@ -8,8 +8,6 @@ Sources: the manuals of Jinja (Ansible, Salt), of Go's text/template (Helm, cons
 (Puppet, Chef), of Terraform's string templates, and of Mustache.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final, NamedTuple
 

@@ -1,12 +1,9 @@
 """Find the places in configuration files that decide the value of an option."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
-if TYPE_CHECKING:
-    from sengu.experiments.config_files.base.directives import Directive
+lazy from sengu.experiments.config_files.base.directives import Directive
 
 
 class Place(NamedTuple):

@@ -4,8 +4,6 @@ Each server's own file counts as one server. Server lists come from HAProxy, Sen
 of applications.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field

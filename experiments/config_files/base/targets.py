@@ -4,14 +4,11 @@ A step has the targets that its text states. So a test can compare them with the
 two designs, and find a process or a registration that the operator would never hear of.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from enum import Enum
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
-if TYPE_CHECKING:
-    from sengu.models.base.system import PlacedProgram
+lazy from sengu.models.base.system import PlacedProgram
 
 
 class State(Enum):

@@ -1,7 +1,5 @@
 """Parse and format the values of settings: durations, integers and switches."""
 
-from __future__ import annotations
-
 import re
 import warnings
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Decide which of the listed Compose files form one project."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterable, Mapping, Sequence, Set

@@ -4,8 +4,6 @@ A repository holds all kinds of files. If a file in a directory is neither a kno
 a design, it is skipped and reported, and the other files are still read.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Format findings as text, as JSON rows, and as GitHub Actions annotations."""
 
-from __future__ import annotations
-
 import textwrap
 from collections import Counter
 from collections.abc import Sequence

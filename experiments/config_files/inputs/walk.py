@@ -1,7 +1,5 @@
 """List the files below a directory, and report what cannot be listed."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from pathlib import Path

@@ -7,25 +7,24 @@ Tables, plots, pages, recommendations and exit codes read only this interface.
 A *point* is one design under one profile, given as the pair of their names.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
+lazy import pandas as pd
+
 from sengu.experiments.results.metrics import WORST_YEAR, Metric
 from sengu.experiments.results.statistics.differences import difference_of_means
+from sengu.experiments.results.statistics.interval import Interval
+lazy from sengu.experiments.estimate.analysis.fault_costs import FaultCost
+lazy from sengu.experiments.estimate.analysis.paired_comparison import Ranking
+lazy from sengu.experiments.estimate.analysis.promise import Promise
+lazy from sengu.experiments.estimate.annual.harm import Floats
+lazy from sengu.experiments.results.summary import DesignSummary
 
 if TYPE_CHECKING:
-    import pandas as pd
-
-    from sengu.experiments.estimate.analysis.fault_costs import FaultCost
-    from sengu.experiments.estimate.analysis.paired_comparison import Ranking
-    from sengu.experiments.estimate.analysis.promise import Promise
     from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.estimate.annual.harm import Floats
-    from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import DesignSummary, Point
+    from sengu.experiments.results.summary import Point
 
 
 class AnnualEstimates(ABC):

@@ -4,8 +4,6 @@ A period misses the SLO if its downtime exceeds the error budget. The verdict sa
 of such periods is within a limit.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from itertools import chain
 

@@ -1,17 +1,13 @@
 """Each point's downtime, split brain, risk or lost writes, split into causes or stages."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.results.downtime_breakdown import leads_all_others
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
-    from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import DesignSummary, Point
+from sengu.experiments.results.statistics.interval import Interval
+lazy from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
+lazy from sengu.experiments.results.summary import DesignSummary, Point
 
 UNATTRIBUTED: Final = "unattributed"
 """The cause of the harm that a study counts in its runs, but in none of its incidents."""

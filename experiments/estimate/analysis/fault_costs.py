@@ -1,20 +1,16 @@
 """The annual cost of each fault and target, from the annual model or from whole years."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 lazy import pandas as pd
 
 from sengu.experiments.results.aftermath import IS_LATE, iter_attributed_points
 from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, HARM, Metric
 from sengu.experiments.results.statistics.interval import Interval
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.results.summary import DesignSummary, Point
+lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
+lazy from sengu.experiments.results.summary import DesignSummary, Point
 
 
 class FaultCost(NamedTuple):

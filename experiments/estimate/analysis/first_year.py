@@ -4,22 +4,18 @@ Annual means cover a *service life*: consecutive years, each starting from the s
 one left. Only the first year starts with the masters where the design file puts them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from math import sqrt
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+lazy import pandas as pd
 
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE, FIRST_YEAR_S
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_percent, format_seconds
 from sengu.experiments.results.metrics import DATA_LOST, DOWNTIME, ESCALATED, WRITES_LOST
-
-if TYPE_CHECKING:
-    import pandas as pd
-
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.study.stored_years import StoredYears
+lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
+lazy from sengu.experiments.study.stored_years import StoredYears
 
 _NORMAL_995: Final = 2.576
 """The 99.5 % quantile of the normal distribution, for a two-sided test at the 1 % level."""

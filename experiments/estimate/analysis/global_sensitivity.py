@@ -10,8 +10,6 @@ Sources: Morris, Technometrics 33 (1991); Campolongo et al., Environmental Model
 of S1 and ST. The intervals are SALib's 95 % bootstrap confidence intervals.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from importlib import import_module

@@ -4,8 +4,6 @@ The shares can depend on the order of the lines in a hosts file, which some desi
 runs of one service life have the same shuffle, so they are not independent samples.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterator, Mapping, Sequence
@@ -13,6 +11,7 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
+from numpy.typing import NDArray
 
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.parquet import read_row_ranges, read_rows
@@ -21,15 +20,13 @@ from sengu.experiments.results.statistics.interval import MIN_RELIABLE_EVENTS, I
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.simulation.world.building import build_world
 from sengu.sim.engine import Kernel
+lazy from sengu.experiments.estimate.analysis.whole_years import WholeYears
+lazy from sengu.experiments.results.summary import DesignSummary
+lazy from sengu.experiments.study.plan import StudyPoint
+lazy from sengu.experiments.study.stored_years import StoredYears
 
 if TYPE_CHECKING:
-    from numpy.typing import NDArray
-
-    from sengu.experiments.estimate.analysis.whole_years import WholeYears
     from sengu.experiments.estimate.result import StudyResult
-    from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.plan import StudyPoint
-    from sengu.experiments.study.stored_years import StoredYears
 
 _COLUMNS: Final = ("application", "backend", "share", "takeover_per_s", "overloaded_s")
 _WORLDS: Final = 8

@@ -1,7 +1,5 @@
 """The annual estimates of the model, which come from simulated incidents and drawn years."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property, partial

@@ -1,16 +1,10 @@
 """The note on a split-brain risk whose upper bound is too wide to use."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from sengu.experiments.estimate.annual.bounds import NEVER_SEEN, WIDE_RISK_BOUND
 from sengu.experiments.estimate.annual.distribution import DrawnYears
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
+lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
 
 
 def describe_wide_risk(year: YearlyTotal, longer_than_s: float = LONG_SPLIT_BRAIN_S) -> str:

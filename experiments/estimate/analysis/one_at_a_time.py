@@ -4,8 +4,6 @@ All points use common random numbers: first the baseline, then each parameter at
 method does not reveal interactions.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, NamedTuple

@@ -8,14 +8,13 @@ rates, the interval includes that uncertainty; both designs are compared under t
 rates.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import combinations
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
+lazy import pandas as pd
 
 from sengu.experiments.estimate.annual.harm import Floats
 from sengu.experiments.results.metrics import (
@@ -34,12 +33,10 @@ from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.statistics.rates import proportion
 from sengu.experiments.results.statistics.unknown_rates import add_rate_uncertainty_to_difference
 from sengu.sim.clock import YEAR_S
+lazy from sengu.experiments.results.summary import DesignSummary
 
 if TYPE_CHECKING:
-    import pandas as pd
-
     from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
-    from sengu.experiments.results.summary import DesignSummary
 
 PAIRED_BY: Final = ("design", "profile", "replication", "status", "horizon_s")
 """The columns of ``runs`` that pair the years of two points."""

@@ -1,7 +1,5 @@
 """Find the Pareto front of the designs."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from sengu.experiments.estimate.analysis.paired_comparison import Ranking

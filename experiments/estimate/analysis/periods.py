@@ -4,10 +4,8 @@ A run has only totals, so periods are built from its incidents. An incident that
 is divided in proportion to its time in each.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
@@ -16,10 +14,8 @@ lazy import pandas as pd
 from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.results.statistics.shares import share_of_periods
 from sengu.sim.clock import YEAR_S
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.harm import Floats
-    from sengu.experiments.results.summary import Point
+lazy from sengu.experiments.estimate.annual.harm import Floats
+lazy from sengu.experiments.results.summary import Point
 
 DAY_S: Final = 86_400.0
 

@@ -8,10 +8,8 @@ This module has the verdict and its wording. ``whole_years_slo.py`` derives it f
 and ``annual_slo.py`` from the annual model.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.estimate.analysis.periods import PERIODS, BadPeriodCounts
 from sengu.experiments.phrases import capitalise_first, pluralise
@@ -19,9 +17,7 @@ from sengu.experiments.results.formatting import format_elapsed, format_range, s
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.shares import share_of_periods
 from sengu.experiments.results.wording import CAUSES
-
-if TYPE_CHECKING:
-    from sengu.experiments.spec.profile import PlannedSpec
+lazy from sengu.experiments.spec.profile import PlannedSpec
 
 AT_MOST: Final = 0.01
 """The default share of months that may miss an SLO. Heuristic: one month in eight years, which

@@ -1,7 +1,5 @@
 """Parameter ranges, with bounds and interpolated values as strings in design-file syntax."""
 
-from __future__ import annotations
-
 import math
 import re
 from dataclasses import dataclass

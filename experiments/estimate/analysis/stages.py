@@ -1,7 +1,5 @@
 """Metrics from the stages of outages: detection time, and clients stuck on the old master."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from contextlib import suppress
@@ -14,15 +12,15 @@ lazy from pyarrow import compute
 
 from sengu.experiments.results.parquet import iter_batches
 from sengu.experiments.results.schema import ResultsError
+from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.summary import Point
 from sengu.experiments.results.wording import STAGES
 from sengu.sim.clock import format_duration
+lazy from sengu.models.assembly.design.design import DesignSpec
 
 if TYPE_CHECKING:
     from sengu.experiments.estimate.result import StudyResult
-    from sengu.experiments.results.statistics.interval import Interval
-    from sengu.models.assembly.design.design import DesignSpec
 
 _INCIDENT: Final = ("design", "profile", "replication", "incident")
 """The columns that identify an incident."""

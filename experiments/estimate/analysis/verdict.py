@@ -5,17 +5,13 @@ remain insignificant for centuries, because one rare outage could reverse it, wh
 show which design is better in a typical year. A verdict reports both.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 lazy from scipy.special import bdtr
 
 from sengu.experiments.results.metrics import DOWNTIME, Metric
 from sengu.experiments.results.statistics.interval import Interval
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.analysis.paired_comparison import Ranking
+lazy from sengu.experiments.estimate.analysis.paired_comparison import Ranking
 
 SIGNIFICANCE_LEVEL: Final = 0.05
 """Heuristic: the significance level of the sign test."""

@@ -1,14 +1,12 @@
 """The annual estimates of whole years, which come from the tables of a study."""
 
-from __future__ import annotations
-
 import warnings
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from functools import cached_property
-from typing import TYPE_CHECKING
 
 import numpy as np
+lazy import pandas as pd
 
 from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
 from sengu.experiments.estimate.analysis.fault_costs import FaultCost, measure_fault_costs
@@ -50,11 +48,7 @@ from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary, Point
 from sengu.models.base.spec.remarks import user_stacklevel
-
-if TYPE_CHECKING:
-    import pandas as pd
-
-    from sengu.experiments.study.stored_years import StoredYears
+lazy from sengu.experiments.study.stored_years import StoredYears
 
 
 class WholeYears(AnnualEstimates):

@@ -10,13 +10,13 @@ of 5,000 studies reversed its verdict; with outages that span three months, 11 d
 If the profile states how uncertain its rates are, the verdict must allow for that uncertainty.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+lazy import pandas as pd
 
 from sengu.experiments.estimate.analysis.paired_comparison import PAIRED_BY
 from sengu.experiments.estimate.analysis.periods import (
@@ -39,6 +39,7 @@ from sengu.experiments.estimate.analysis.promise import (
 )
 from sengu.experiments.results.aftermath import read_attributed_incidents
 from sengu.experiments.results.metrics import DOWNTIME
+from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.rates import proportion
 from sengu.experiments.results.statistics.shares import estimate_runs_needed, share_of_periods
 from sengu.experiments.results.statistics.unknown_rates import (
@@ -46,15 +47,10 @@ from sengu.experiments.results.statistics.unknown_rates import (
     add_rate_uncertainty,
     most_uncertain_cause,
 )
+from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.spec_json import study_from_document
-
-if TYPE_CHECKING:
-    import pandas as pd
-
-    from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import DesignSummary, Point
-    from sengu.experiments.spec.profile import ProfileSpec
-    from sengu.experiments.study.stored_years import StoredYears
+lazy from sengu.experiments.results.summary import DesignSummary, Point
+lazy from sengu.experiments.study.stored_years import StoredYears
 
 VERDICT_CONFIDENCE: Final = 0.99
 """The confidence level of a verdict. The printed intervals are at 95 %."""

@@ -1,12 +1,10 @@
 """The annual harm of each fault in whole years, for the commands that take a `YearlyTotal`."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import numpy as np
 
@@ -46,6 +44,7 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.statistics.clustering import design_effect, widen_for_clustering
+from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.quantiles import quantile
 from sengu.experiments.results.statistics.shares import share_of_periods
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
@@ -54,12 +53,9 @@ from sengu.experiments.simulation.recording.rows import Row
 from sengu.experiments.simulation.world.building import build_world
 from sengu.sim.clock import YEAR_S
 from sengu.sim.engine import Kernel
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.analysis.whole_years import WholeYears
-    from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.stored_years import StoredYears
+lazy from sengu.experiments.estimate.analysis.whole_years import WholeYears
+lazy from sengu.experiments.results.summary import DesignSummary
+lazy from sengu.experiments.study.stored_years import StoredYears
 
 _COLUMNS: Final = {
     metric.harm: metric.column for metric in (*HARM, ESCALATED, FAILOVERS_TRUE, FAILOVERS_FALSE)

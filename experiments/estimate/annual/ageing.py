@@ -5,8 +5,6 @@ offsets between timers. If they disagree on the harm of a cause, or faults move 
 way, each incident gets a new world, which first replays the latest faults of a drawn service life.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cache

@@ -1,7 +1,5 @@
 """The means of an annual estimate, each in its unit."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.experiments.estimate.annual.estimate import YearlyTotal

@@ -5,8 +5,6 @@ can therefore change a result: they only save time. A changed design reuses the 
 part that the change leaves as it was.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterable
 from itertools import count, groupby, islice
 from math import isqrt

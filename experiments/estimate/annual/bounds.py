@@ -1,7 +1,5 @@
 """Confidence intervals from the deviations of a multiplier bootstrap."""
 
-from __future__ import annotations
-
 from math import hypot
 from typing import Final, NamedTuple
 

@@ -4,8 +4,6 @@ That of an incident omits failure rates, so that a corrected rate still hits. Th
 them, because they decide which incidents are simulated.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import lru_cache
 from typing import TYPE_CHECKING
@@ -14,10 +12,10 @@ from sengu.experiments.cache.keys import PROSE_FIELDS, hash_design, hash_spec, h
 from sengu.experiments.estimate.annual.sources import BOOTING_KINDS, IncidentSource
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.base.spec.cache import cache_per_design
+lazy from sengu.experiments.estimate.annual.setup import Setup
 
 if TYPE_CHECKING:
     from sengu.experiments.estimate.annual.incidents import Incident
-    from sengu.experiments.estimate.annual.setup import Setup
 
 _hash_history = lru_cache(maxsize=1024)(hash_value)
 

@@ -1,7 +1,5 @@
 """A cell: the incidents of one fault in one state, stratified by the fault's duration."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterator
 from typing import Final, NamedTuple
 

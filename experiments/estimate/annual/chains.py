@@ -4,8 +4,6 @@ A part's incidents are simulated in its smaller design, with all other parts as 
 them. The work therefore grows with the sum of the parts' states, and not with their product.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cache

@@ -1,7 +1,5 @@
 """The distribution of the harm in a year or a month: risks, percentiles and missed SLOs."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from bisect import bisect_left
 from collections import Counter, defaultdict

@@ -1,7 +1,5 @@
 """The result of the annual estimate: means, risks and percentiles, with confidence intervals."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace

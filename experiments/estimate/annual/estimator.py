@@ -1,7 +1,5 @@
 """Simulate the table of incidents of a design, and read the annual harm from it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 

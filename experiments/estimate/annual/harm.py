@@ -1,7 +1,5 @@
 """The harms that the annual estimate measures, by name and as vectors."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Sequence
 from functools import cache
 from typing import Final, NamedTuple

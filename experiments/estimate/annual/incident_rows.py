@@ -1,17 +1,13 @@
 """The simulated incidents as rows that say how to reproduce them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
+from sengu.experiments.estimate.annual.harm import Floats
 from sengu.experiments.estimate.annual.sampling import PointSequence
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.distribution import DrawnYears
-    from sengu.experiments.estimate.annual.harm import Floats
-    from sengu.experiments.estimate.annual.sources import IncidentSource
-    from sengu.experiments.estimate.annual.table import IncidentTable
+from sengu.experiments.estimate.annual.sources import IncidentSource
+lazy from sengu.experiments.estimate.annual.distribution import DrawnYears
+lazy from sengu.experiments.estimate.annual.table import IncidentTable
 
 
 class IncidentRow(NamedTuple):

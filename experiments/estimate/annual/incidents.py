@@ -1,7 +1,5 @@
 """Simulate single incidents, each from a checkpoint of a world at rest."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from operator import itemgetter

@@ -1,7 +1,5 @@
 """Start a sampled fault in a world, and decide on the at-boot faults that follow it."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from itertools import accumulate
 

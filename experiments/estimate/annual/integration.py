@@ -5,8 +5,6 @@ is likely to reach, or doubles the samples with the best ratio of variance to co
 allocation). Work is counted in kernel events, so the result does not depend on the machine.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Set
 from dataclasses import replace

@@ -5,8 +5,6 @@ Each likely joint state has its own cells. All other joint states share cells, w
 spread over a sample of them.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cache

@@ -1,7 +1,5 @@
 """Draw the harmful incidents of many service lives from the annual model."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 import numpy as np

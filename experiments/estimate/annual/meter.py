@@ -1,7 +1,5 @@
 """Measure one incident in a world that has had others before."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import numpy as np

@@ -10,8 +10,6 @@ error follows from them. Designs that met the same incidents share their multipl
 part of their errors cancels in a difference.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from functools import cached_property

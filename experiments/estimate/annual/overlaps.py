@@ -7,8 +7,6 @@ others. A long fault that is harmless alone is thus sure to meet a failover. A s
 could do much of their harm is split off as a further sample, so that it cannot crowd out the rest.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Container, Iterator, Mapping, Sequence
 from typing import Final

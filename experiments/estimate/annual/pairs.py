@@ -7,8 +7,6 @@ An at-boot fault is simulated with the fault that boots its host. That one has p
 with clean boots, so their excess is subtracted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Lead a world to a state with faults that are known to cause it, and verify the result."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Sequence
 from typing import Final, NamedTuple

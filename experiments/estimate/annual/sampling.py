@@ -5,8 +5,6 @@ therefore meet the same incidents (common random numbers), while the errors of o
 placements are independent and average out.
 """
 
-from __future__ import annotations
-
 from functools import lru_cache
 from math import sqrt
 from typing import Final, Literal, NamedTuple

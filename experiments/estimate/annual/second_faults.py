@@ -3,8 +3,6 @@
 These figures only guide the sampling of pairs, and bound what a sample may have missed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from functools import cache
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """The inputs that the incidents of an estimate have in common."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 
 from sengu.experiments.spec.profile import ProfileSpec

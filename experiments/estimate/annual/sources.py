@@ -1,7 +1,5 @@
 """The recurring faults and the planned work of a design under a profile."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """A stratum: a state of a design, and the worlds in which its incidents are simulated."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """The annual estimate as a `DesignSummary`, which the tables and figures of studies take."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 

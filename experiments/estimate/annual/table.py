@@ -1,7 +1,5 @@
 """The table of incidents, from which all annual estimates follow at any fault rates."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import cached_property
 from itertools import pairwise

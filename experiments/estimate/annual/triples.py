@@ -5,8 +5,6 @@ design survives every pair. Each point of the sample is a random moment at which
 active. Their excess is the joint downtime, minus that of each pair, plus that of each fault alone.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 

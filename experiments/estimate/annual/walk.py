@@ -6,10 +6,8 @@ that touches several parts selects its outcome in each of them with the same ran
 long partition moves all the masters that it can move.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import numpy as np
 
@@ -18,10 +16,7 @@ from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.estimate.annual.table import CellSample, IncidentTable
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.sim.clock import YEAR_NS, YEAR_S
-from sengu.sim.streams import Streams
-
-if TYPE_CHECKING:
-    from sengu.sim.streams import ArrayGenerator
+from sengu.sim.streams import ArrayGenerator, Streams
 
 NO_ROW: Final = -1
 

@@ -1,7 +1,5 @@
 """Move the faults of an incident to the weighted hosts of a `Fleet`, where that is sound."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import lru_cache
 from typing import NamedTuple

@@ -1,27 +1,22 @@
 """The reasons not to rely on a choice."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.estimate.analysis.sweep.grid import parse_numeric_values
-from sengu.experiments.estimate.conclusion.record import Caution
+from sengu.experiments.estimate.conclusion.record import Caution, Choice, Option
 from sengu.experiments.estimate.decisions.lead import weigh_design
 from sengu.experiments.estimate.decisions.materiality import is_material, weigh
 from sengu.experiments.results.metrics import DETECTION_TIME, DOWNTIME, HARM
+from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.simulation.recording.failovers import TRANSIENT_KINDS
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.provenance import find_provenance
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.blocks import iter_blocks
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
-    from sengu.experiments.estimate.conclusion.record import Choice, Option
-    from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.plan import StudyPoint
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
+lazy from sengu.experiments.study.plan import StudyPoint
 
 SMALL_GAIN_S: Final = 60.0
 """Heuristic: less weighted harm a year is hardly worth a change."""

@@ -1,19 +1,15 @@
 """Explain the difference between two designs by the faults that it comes from."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.phrases import QUOTED
 from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.wording import cause_label
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.estimate.annual.sources import IncidentSource
-    from sengu.experiments.estimate.conclusion.record import Choice
+lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
+lazy from sengu.experiments.estimate.annual.sources import IncidentSource
+lazy from sengu.experiments.estimate.conclusion.record import Choice
 
 
 class DifferenceSource(NamedTuple):

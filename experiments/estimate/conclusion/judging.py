@@ -1,13 +1,11 @@
 """Decide a comparison or a sweep, by the rule in `decisions/recommendation.py`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.estimate.analysis.sweep.judging import judge_sweep
-from sengu.experiments.estimate.analysis.sweep.record import bound_share
+from sengu.experiments.estimate.analysis.sweep.record import SweepRecord, bound_share
 from sengu.experiments.estimate.conclusion.cautions import list_cautions
 from sengu.experiments.estimate.conclusion.record import (
     Choice,
@@ -26,12 +24,8 @@ from sengu.experiments.estimate.conclusion.steps import (
 from sengu.experiments.estimate.decisions.lead import sort_by_harm
 from sengu.experiments.estimate.decisions.recommendation import Recommendation, recommend
 from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR, Metric
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
-    from sengu.experiments.estimate.analysis.sweep.record import SweepRecord
-    from sengu.experiments.results.summary import DesignSummary
-
+from sengu.experiments.results.summary import DesignSummary
+lazy from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 
 MAX_BOUND_SHARE: Final = 0.25
 """Heuristic: a wider bound of a change does not show that a parameter hardly matters."""

@@ -5,21 +5,18 @@ design, or the row with the current values, or else the first row. A *condition*
 value of each swept rate. Nobody chooses a condition, so options are compared only within one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
-from sengu.experiments.estimate.analysis.sweep.record import is_harm
+from sengu.experiments.estimate.analysis.sweep.record import SweepRecord, is_harm
+from sengu.experiments.estimate.analysis.verdict import SignTestCounts
+from sengu.experiments.results.amounts import AmountFormat
+from sengu.experiments.results.metrics import Metric
+from sengu.experiments.results.statistics.interval import Interval
 
 if TYPE_CHECKING:
-    from sengu.experiments.estimate.analysis.sweep.record import SweepRecord
-    from sengu.experiments.estimate.analysis.verdict import SignTestCounts
     from sengu.experiments.estimate.decisions.recommendation import Recommendation
-    from sengu.experiments.results.amounts import AmountFormat
-    from sengu.experiments.results.metrics import Metric
-    from sengu.experiments.results.statistics.interval import Interval
 
 Outcome = Literal["best", "ahead", "trade-off", "tie", "too few years", "effect", "no effect"]
 """The result of comparing the leader with the other options.

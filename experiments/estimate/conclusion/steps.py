@@ -1,23 +1,18 @@
 """The options of a study, and the differences of each from the reference."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from sengu.experiments.estimate.analysis.sweep.judging import judge_metric
 from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_OUTAGE
+from sengu.experiments.estimate.analysis.sweep.record import PointPair, SweepRecord
 from sengu.experiments.estimate.conclusion.record import Change, Loss, Option, Step
 from sengu.experiments.estimate.decisions.lead import Gap, list_doubts, list_gaps, loses_failover
+from sengu.experiments.estimate.decisions.recommendation import Recommendation
 from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.metrics import BOTH_WRITTEN, Metric
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
-    from sengu.experiments.estimate.analysis.sweep.record import PointPair, SweepRecord
-    from sengu.experiments.estimate.decisions.recommendation import Recommendation
-    from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.results.summary import DesignSummary
+lazy from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 
 
 def read_option(points: SweptPoints, summary: DesignSummary, sweep: SweepRecord | None) -> Option:

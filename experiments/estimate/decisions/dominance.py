@@ -10,11 +10,9 @@ is decisive only if the same design also loses more writes or has more long spli
 difference exceeds both a minute a year and the downtime that this design saves.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from itertools import permutations
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.estimate.decisions.materiality import is_material
 from sengu.experiments.results.metrics import (
@@ -26,11 +24,9 @@ from sengu.experiments.results.metrics import (
     Metric,
 )
 from sengu.experiments.results.statistics.decision import CONFIDENCE
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.decisions.estimates import Estimates
-    from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import Point
+from sengu.experiments.results.statistics.interval import Interval
+lazy from sengu.experiments.estimate.decisions.estimates import Estimates
+lazy from sengu.experiments.results.summary import Point
 
 Pair = tuple[str, str]
 """The names of two designs: ``(design, other)``."""

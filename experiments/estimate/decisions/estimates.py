@@ -1,13 +1,10 @@
 """The annual estimates that a decision reads, whichever method has estimated them."""
 
-from __future__ import annotations
+from typing import Protocol
 
-from typing import TYPE_CHECKING, Protocol
-
-if TYPE_CHECKING:
-    from sengu.experiments.results.metrics import Metric
-    from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import Point
+lazy from sengu.experiments.results.metrics import Metric
+lazy from sengu.experiments.results.statistics.interval import Interval
+lazy from sengu.experiments.results.summary import Point
 
 
 class Estimates(Protocol):

@@ -4,10 +4,8 @@ The *reference* is the first design. A design is *safe* if it loses no failover 
 has. Annual means hardly show such a loss, so a safe design leads unless another is recommended.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.estimate.decisions.materiality import is_material, weigh
 from sengu.experiments.results.metrics import (
@@ -19,10 +17,8 @@ from sengu.experiments.results.metrics import (
     WORST_YEAR,
     Metric,
 )
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.decisions.dominance import Evidence
-    from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.results.statistics.interval import Interval
+lazy from sengu.experiments.estimate.decisions.dominance import Evidence
 
 _MAIN_METRIC: Final = {SPLIT_BRAIN: SPLIT_BRAIN_RISK, WORST_YEAR: DOWNTIME}
 """The metrics that usually repeat what another one says."""

@@ -5,9 +5,7 @@ A difference is *significant* if its confidence interval excludes 0, and *materi
 Commands only word the `Judgement`.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.estimate.annual.harm import WEIGHTS_S
 from sengu.experiments.results.margins import NEGLIGIBLE, Judgement, Margin
@@ -20,10 +18,7 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-
+lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
 
 ANNUAL_SHARE: Final = 0.05
 """Heuristic: the share of an annual figure that a material difference exceeds."""

@@ -5,11 +5,9 @@ With ``--decide``, only the chosen metric counts. If no design qualifies, the re
 or no significant difference. Nothing is recommended if the sample is too small to compare a metric.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.estimate.decisions.dominance import (
     Advantages,
@@ -27,10 +25,8 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.decisions.estimates import Estimates
-    from sengu.experiments.results.summary import Point
+lazy from sengu.experiments.estimate.decisions.estimates import Estimates
+lazy from sengu.experiments.results.summary import Point
 
 HEADLINE: Final = (DOWNTIME, WORST_YEAR, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
 """The metrics of the default table."""

@@ -4,10 +4,8 @@ Colour shows state only, with the meanings of ``figures/style.py``. Programs are
 their letter icons.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.figures.drawings.layout import (
     FULL,
@@ -29,10 +27,8 @@ from sengu.experiments.figures.drawings.scene import (
 )
 from sengu.experiments.figures.drawings.topology import Topology, build_topology, process_address
 from sengu.experiments.phrases import join_words
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import HEALTHY_STYLES, Look, PlacedProgram, System
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
 
 ArrowKind = Literal["replication", "stopped", "monitoring", "requests", "partition"]
 

@@ -1,22 +1,18 @@
 """Render drawings as SVG and HTML. The templates escape all text that comes from a design."""
 
-from __future__ import annotations
-
 from base64 import b64encode
 from functools import cache
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from jinja2 import ChoiceLoader, Environment, PackageLoader, StrictUndefined
 from markupsafe import Markup
 
 from sengu.experiments.figures.drawings import drawing as shapes
 from sengu.experiments.figures.drawings import layout
+from sengu.experiments.figures.drawings.scene import Scene
 from sengu.experiments.figures.drawings.topology import describe_omitted_parts
 from sengu.experiments.figures.style import PALETTE
-
-if TYPE_CHECKING:
-    from sengu.experiments.figures.drawings.scene import Scene
-    from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.design.design import DesignSpec
 
 _PACKAGE: Final = "sengu.experiments.figures.drawings"
 

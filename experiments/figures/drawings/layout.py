@@ -5,8 +5,6 @@ its replicas). Further sites go into a middle column, below the hosts of the oth
 they cover no arrow between those.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import combinations
 from typing import Final, NamedTuple

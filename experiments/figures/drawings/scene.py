@@ -3,25 +3,21 @@
 A :class:`Scene` is one frame. Processes are named by address (``redis@a``).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import combinations, pairwise
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.simulation.timeline.lanes import lower_lanes
 from sengu.experiments.simulation.timeline.states import STATES
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
+from sengu.experiments.simulation.world.service_state import AvailabilityClass
+from sengu.experiments.simulation.world.world import World
+from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.network.server import Server
+from sengu.models.base.stores.store import Store
 from sengu.models.base.system import HEALTHY_STYLES, Lane, Look
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.watch import Watch
-
-if TYPE_CHECKING:
-    from sengu.experiments.simulation.world.service_state import AvailabilityClass
-    from sengu.experiments.simulation.world.world import World
-    from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.base.network.server import Server
-    from sengu.models.base.stores.store import Store
 
 HostState = Literal["down", "hung", "partitioned", "slow"]
 AddressPair = tuple[str, str]

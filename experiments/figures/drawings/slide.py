@@ -1,7 +1,5 @@
 """Draw the shapes of a design with matplotlib, so that they can be saved for a slide."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
 
 lazy from matplotlib.lines import Line2D

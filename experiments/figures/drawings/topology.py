@@ -1,19 +1,15 @@
 """Topology of a design: placement of programs, replication and monitoring."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import combinations
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.phrases import join_words
 from sengu.models.application.system import APPLICATION
 from sengu.models.base.spec.host_ranges import format_host_range
 from sengu.models.base.system import PlacedProgram
 from sengu.sim.clock import format_duration
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.models.assembly.design.design import DesignSpec
 
 MIN_MERGED_HOSTS: Final = 3
 """The minimum number of identical application hosts that are merged into one box."""

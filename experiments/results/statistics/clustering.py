@@ -6,8 +6,6 @@ this correlation raises the variance of their mean (L. Kish, "Survey Sampling", 
 It is estimated from the total of each service life.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from math import sqrt
 

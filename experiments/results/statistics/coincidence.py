@@ -1,7 +1,5 @@
 """The probability that several independent faults are active at once."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import numpy as np

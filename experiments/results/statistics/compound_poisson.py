@@ -31,8 +31,6 @@ times as long as the others, a sample without one gives no sign of it (coverage 
 .55 with 88, .95 with 877). Pass `longest` to supply such outside knowledge.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from typing import Final, NamedTuple

@@ -11,8 +11,6 @@ the error rate is at most 2.2 % for lognormal outages with log-sd up to 1.4, and
 as many years.
 """
 
-from __future__ import annotations
-
 import math
 from typing import Final
 

@@ -32,8 +32,6 @@ wide as the "years" interval. With 100 years, the two are 1.2 to 2.2 times as wi
 1,000 years, they are up to 1.6 times as wide.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import replace

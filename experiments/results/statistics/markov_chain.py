@@ -4,8 +4,6 @@
 and horizons have reciprocal units.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 import numpy as np

@@ -22,8 +22,6 @@ tails (.89 to .92 with s = 1.94), and far more so for rare events: use `rare_eve
 downtime and other sums of outages.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

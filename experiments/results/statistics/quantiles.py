@@ -5,8 +5,6 @@ sample cover it with known probability: for the p95 of 1,000 observations, ranks
 David and H. N. Nagaraja, "Order Statistics", 3rd edition, section 7.1).
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

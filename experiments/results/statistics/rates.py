@@ -5,8 +5,6 @@ All methods are exact, because the counts of interest are as small as 0, 1 or 3.
 S. Pearson, "The use of confidence or fiducial limits", Biometrika 26 (1934) 404-413.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -6,8 +6,6 @@ The parts add up to the probability. Removing a cause lowers it by less than the
 another may occur in the same period.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Final

@@ -12,8 +12,6 @@ five has all the bad months. If one outage in five affects six months, it is 94 
 such an outage is unlikely to appear in the sample.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

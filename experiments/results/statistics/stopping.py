@@ -34,8 +34,6 @@ Halving the error rate at each check that could stop (Bonferroni) gives a covera
 but needs 2 to 4 times the years. Doubling the sizes gives the same coverage with more overshoot.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from typing import Final

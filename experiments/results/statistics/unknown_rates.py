@@ -24,8 +24,6 @@ The harm of overlapping faults is multiplied by the ratio of each of their cause
 do not record the cause of a second fault, which therefore gets the average ratio.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import lru_cache

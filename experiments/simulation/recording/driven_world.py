@@ -4,8 +4,6 @@ Every simulation uses a `DrivenWorld`, whether it is a year of a study, a replay
 trial.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final, NamedTuple

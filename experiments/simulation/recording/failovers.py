@@ -6,8 +6,6 @@
 - *Needless*: the master would soon have recovered without a failover.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

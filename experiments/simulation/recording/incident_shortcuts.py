@@ -1,7 +1,5 @@
 """Shortcuts for a world of which only the harm is read: no trace, timeline or row of a year."""
 
-from __future__ import annotations
-
 from sengu.experiments.simulation.recording.driven_world import DrivenWorld
 from sengu.experiments.simulation.world.world import World
 

@@ -1,7 +1,5 @@
 """Record a run's incidents, and its time in each availability class and outage stage."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial

@@ -1,7 +1,5 @@
 """The redundancy that each data store has left during a fault, which a second fault would meet."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from sengu.experiments.simulation.world.world import World

@@ -3,8 +3,6 @@
 A checkpoint depends on how the interpreter lays out objects, so each process checks its first one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Final

@@ -1,7 +1,5 @@
 """The quiescent state of a world between incidents, such as which servers are masters."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Container
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The rows of a run's tables (columns: ``experiments/results/schema.py``)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any, NamedTuple, cast
 

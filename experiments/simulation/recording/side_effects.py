@@ -1,7 +1,5 @@
 """Observe which hosts, processes and data stores an incident has changed."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Simulate runs of a design under a profile, and return their table rows."""
 
-from __future__ import annotations
-
 import traceback
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Episodes of split brain: the splits of one data store that follow each other closely."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

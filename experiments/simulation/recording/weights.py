@@ -6,8 +6,6 @@ service would be down if every block were like its worst stand-in, and up if lik
 are undecided in a split brain if the stand-ins use different masters, or chance has chosen theirs.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from itertools import chain

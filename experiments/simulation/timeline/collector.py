@@ -1,7 +1,5 @@
 """Record the state of each timeline lane while a world runs, with one meter for each lane."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from sengu.experiments.simulation.timeline.lanes import lower_lanes, upper_lanes

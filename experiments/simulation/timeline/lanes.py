@@ -3,8 +3,6 @@
 The lanes of servers and monitors are defined by their systems (``models/*/system.py``).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Final

@@ -1,7 +1,5 @@
 """Trace events that a timeline marks, with their lanes and labels."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final, NamedTuple

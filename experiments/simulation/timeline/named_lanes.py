@@ -1,10 +1,8 @@
 """The lanes that a timeline must show: the programs that users waited for, and user scripts."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.simulation.timeline.lanes import (
     NAMES_PREFIX,
@@ -13,15 +11,13 @@ from sengu.experiments.simulation.timeline.lanes import (
     name_lane,
 )
 from sengu.experiments.simulation.trials.stale_names import describe_lost_naming
+from sengu.experiments.simulation.world.world import World
 from sengu.models.application.pool import Pool
+from sengu.models.base.hosts.process import Process
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.metering import StateMeter
-
-if TYPE_CHECKING:
-    from sengu.experiments.simulation.timeline.marks import MarkedEvent
-    from sengu.experiments.simulation.world.outage_stage import Blocker, OutageStage
-    from sengu.experiments.simulation.world.world import World
-    from sengu.models.base.hosts.process import Process
+lazy from sengu.experiments.simulation.timeline.marks import MarkedEvent
+lazy from sengu.experiments.simulation.world.outage_stage import Blocker, OutageStage
 
 _LONG_NS: Final = 60 * NS_PER_S
 _MAJOR_SHARE: Final = 0.25

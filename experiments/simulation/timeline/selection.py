@@ -1,20 +1,16 @@
 """Select and merge lanes when a timeline has too many."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.simulation.timeline.lanes import SPLIT_BRAIN_LANE
 from sengu.experiments.simulation.timeline.states import STATES
+from sengu.models.application.application import Application
 from sengu.models.base.spec.host_ranges import format_host_range
 from sengu.models.base.system import HEALTHY_STYLES
 from sengu.sim.clock import NS_PER_S
-
-if TYPE_CHECKING:
-    from sengu.experiments.simulation.timeline.marks import MarkedEvent
-    from sengu.models.application.application import Application
+lazy from sengu.experiments.simulation.timeline.marks import MarkedEvent
 
 MAX_LANES: Final = 12
 """With more lanes than this, uneventful ones are omitted."""

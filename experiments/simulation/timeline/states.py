@@ -3,8 +3,6 @@
 The states of servers and monitors are defined by their systems (``models/*/system.py``).
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -3,8 +3,6 @@
 Their columns are those of :func:`sengu.experiments.figures.timeline.plot_timeline`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

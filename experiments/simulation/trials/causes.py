@@ -4,8 +4,6 @@ A `Cause` states what the trial showed. It may name an option that the model sus
 print that only after they have simulated another value (``assessment/causes/attribution.py``).
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial

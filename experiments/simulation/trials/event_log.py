@@ -1,7 +1,5 @@
 """An index of a trial's trace by event name, from its first fault on."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

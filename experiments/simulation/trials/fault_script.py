@@ -4,8 +4,6 @@
 ValueError that names the offending word and suggests a correction.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Some acknowledged writes still exist at that time, but only on a server that has
 count as lost, because that server can rejoin the new master only without them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 

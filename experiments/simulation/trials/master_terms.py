@@ -3,8 +3,6 @@
 Each Galera node accepts writes: none is the master, and none is replaced.
 """
 
-from __future__ import annotations
-
 from functools import lru_cache
 from string import Template
 from typing import Final

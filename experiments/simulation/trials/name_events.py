@@ -4,8 +4,6 @@ The models compute both on demand, so no event exists unless a trial attaches th
 Simulated years never do.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from sengu.experiments.simulation.trials.trial import Trial

@@ -1,7 +1,5 @@
 """Simulate a short time without faults, to check that a design works at all."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 

@@ -1,15 +1,10 @@
 """Servers and instances that run again after a fault, but never rejoin their service."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from sengu.models.base.stores.cause import Cause
-
-if TYPE_CHECKING:
-    from sengu.experiments.simulation.world.world import World
-    from sengu.models.consul.checks import Check
+lazy from sengu.experiments.simulation.world.world import World
+lazy from sengu.models.consul.checks import Check
 
 
 def list_reaped_checks(world: World) -> list[Check]:

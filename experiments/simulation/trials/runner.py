@@ -1,7 +1,5 @@
 """Run many trials of one design, each from the same checkpoint."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import cached_property, partial
 

@@ -4,8 +4,6 @@ The *outage of a failover* is the downtime between the death of a master's host 
 Verdicts and sweeps report the median of `FAILOVER_TRIALS` such outages, and the slow case.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Continue a trial whose harm has outlasted it, to see whether the service is only slow."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.experiments.simulation.trials.trial import Trial

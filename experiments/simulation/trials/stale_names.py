@@ -1,7 +1,5 @@
 """Explain why a name keeps sending callers to a failed instance, or clients to an old master."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import get_args
 

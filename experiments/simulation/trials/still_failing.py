@@ -1,7 +1,5 @@
 """Diagnose what is still failing at the end of a trial."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.experiments.simulation.world.service_state import AvailabilityClass

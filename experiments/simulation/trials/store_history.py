@@ -1,7 +1,5 @@
 """The history of one data store in a trial, which explains its split brains and lost writes."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import groupby
 from typing import Final, NamedTuple

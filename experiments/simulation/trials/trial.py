@@ -5,8 +5,6 @@ periodic activity (PINGs, INFO, timers, checks) is therefore at a random phase w
 even if the design states when its Sentinels were started.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from functools import cache

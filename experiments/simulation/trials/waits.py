@@ -1,7 +1,5 @@
 """Measure the outage after a master's host fails."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Build a world from a design and a profile."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from functools import partial
 from itertools import combinations

@@ -1,10 +1,8 @@
 """The programs and hosts that scripts can call, with their commands."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from sengu.experiments.simulation.world.host_commands import HOSTS, HostContext
 from sengu.experiments.simulation.world.kinds import STORES
@@ -18,9 +16,7 @@ from sengu.models.base.stores.fronts import Addresses, Front
 from sengu.models.base.stores.runbook import Runbook
 from sengu.models.script.address import MovedAddress
 from sengu.models.script.request import Request, outcome_of
-
-if TYPE_CHECKING:
-    from sengu.experiments.simulation.world.world import World
+lazy from sengu.experiments.simulation.world.world import World
 
 LOCALHOST: Final = "localhost"
 CONNECT: Final = Command("connect", lambda subject: True, "`True` if it accepts TCP connections")

@@ -1,7 +1,5 @@
 """Attach the faults of a profile to their targets in a design."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import combinations
 from typing import NamedTuple

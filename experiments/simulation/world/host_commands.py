@@ -1,7 +1,5 @@
 """Commands that a script can run on a host, locally or by ``ssh``."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Final, NamedTuple
 

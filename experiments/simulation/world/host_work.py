@@ -4,8 +4,6 @@ The commands assume Debian's packages and units. Their simulated effects are in
 ``planned_rounds.py``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -3,8 +3,6 @@
 Systems are built in the order of these tables, whatever their order in the design file.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Final, NamedTuple
 

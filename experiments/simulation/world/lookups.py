@@ -3,12 +3,10 @@
 The design chooses the resolver: Consul DNS, the system resolver, Sentinel, a proxy or an address.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import partial
 from itertools import takewhile
-from typing import TYPE_CHECKING, Final, Literal, get_args
+from typing import Final, Literal, get_args
 
 from sengu.models.application.application import Application
 from sengu.models.application.dialing import BackendShare
@@ -23,6 +21,7 @@ from sengu.models.base.network.server import Relay, Server
 from sengu.models.base.stores.fronts import Addresses, BuildContext, StaticAddress, VirtualAddress
 from sengu.models.base.stores.routing_proxies import RoutingProxies, RoutingProxy
 from sengu.models.base.stores.store import Store
+from sengu.models.consul.cluster import ConsulCluster
 from sengu.models.endpoint.endpoints import Endpoints
 from sengu.models.haproxy.proxies import Proxies, backend_resolver, store_resolver
 from sengu.models.names.agent_resolver import AgentResolver
@@ -31,10 +30,6 @@ from sengu.models.names.names import Names
 from sengu.models.resolver.system_resolver import NameAnswer
 from sengu.sim.engine import Kernel
 from sengu.sim.state import Entity, computed
-
-if TYPE_CHECKING:
-    from sengu.models.consul.cluster import ConsulCluster
-
 
 NameState = Literal["right", "empty", "wrong", "double"]
 """The state of a master's published name, as applications see it."""

@@ -1,9 +1,7 @@
 """Operators of a world: paging, escalation, restoring redundancy, planned switchovers."""
 
-from __future__ import annotations
-
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.simulation.world.planned_swaps import PlannedSwaps, Switchovers
 from sengu.experiments.simulation.world.restoration import restore_service
@@ -29,9 +27,7 @@ from sengu.models.names.corrections import NameCorrections
 from sengu.sim.distributions import Fixed
 from sengu.sim.repair import Crew
 from sengu.sim.watch import Watch
-
-if TYPE_CHECKING:
-    from sengu.experiments.simulation.world.world import World
+lazy from sengu.experiments.simulation.world.world import World
 
 _SCRIPTED_SWITCHOVER: Final = Fixed(1.0)
 """How long a script stops writes before it promotes an in-sync replica (an assumption).

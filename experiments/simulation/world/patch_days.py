@@ -1,10 +1,8 @@
 """The planned work of a profile: maintenance rounds on a fixed schedule."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Final, get_args
+from typing import Final, get_args
 
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.simulation.world.planned_rounds import (
@@ -15,12 +13,10 @@ from sengu.experiments.simulation.world.planned_rounds import (
     WorkKind,
 )
 from sengu.experiments.spec.profile import PlannedSpec, ProfileSpec
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.distributions import Distribution, Fixed
 from sengu.sim.recorded_faults import RecordedFault
-
-if TYPE_CHECKING:
-    from sengu.experiments.simulation.world.world import World
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.simulation.world.world import World
 
 UNPACK_TIME: Final[Distribution] = Fixed(5.0)
 """The time between stopping a program and starting its new version.

@@ -3,19 +3,15 @@
 Each function changes the simulated world, and reports the equivalent shell commands.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.models.assembly.faults.kinds import build_effect
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.fronts import Addresses
 from sengu.models.keepalived.vrrp import VrrpInstance
-
-if TYPE_CHECKING:
-    from sengu.experiments.simulation.world.world import World
+lazy from sengu.experiments.simulation.world.world import World
 
 _AWAIT_ADDRESS: Final = "ssh {} ip -br -4 address   # until it has the moving address"
 

@@ -4,10 +4,8 @@ Operators wait between the steps. The order of the steps and the condition that 
 for determine whether writes stop for seconds or for minutes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Sequence
-from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
+from typing import Any, Final, Literal, NamedTuple
 
 from sengu.experiments.simulation.world.host_work import (
     downgrade_command,
@@ -31,9 +29,7 @@ from sengu.sim.clock import to_seconds
 from sengu.sim.distributions import Distribution
 from sengu.sim.environment import Environment
 from sengu.sim.faults import SCRIPT, Effect
-
-if TYPE_CHECKING:
-    from sengu.experiments.simulation.world.world import World
+lazy from sengu.experiments.simulation.world.world import World
 
 WaitCondition = Literal["answers", "in-step", "served"]
 """The condition that must hold before the next step starts.

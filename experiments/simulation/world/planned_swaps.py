@@ -5,8 +5,6 @@ idea comes from the author of the case study (kenjiskywalker's weblog, 11 August
 interrupts writes, may reveal a broken replica, and may itself go wrong.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

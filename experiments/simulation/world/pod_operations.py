@@ -5,10 +5,8 @@ eviction. A ``preStop`` hook runs at every graceful deletion of its pod, includi
 pod`` ("Container Lifecycle Hooks" in the Kubernetes documentation).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from sengu.models.assembly.faults.kinds import build_effect
 from sengu.models.base.network.server import Server
@@ -16,9 +14,7 @@ from sengu.models.base.stores.runbook import Runbook
 from sengu.models.cloudnative_pg.instance import Instance
 from sengu.sim.clock import from_seconds, to_seconds
 from sengu.sim.environment import Environment
-
-if TYPE_CHECKING:
-    from sengu.experiments.simulation.world.world import World
+lazy from sengu.experiments.simulation.world.world import World
 
 _HOOK_NS: Final = from_seconds(30)
 """``terminationGracePeriodSeconds``: the longest that a hook can delay its pod's termination."""

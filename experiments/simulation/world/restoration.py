@@ -4,10 +4,7 @@ The steps are the same for every design. Each can be repeated, and changes only 
 later attempt completes what an earlier one had to skip, such as a server in crash recovery.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from sengu.models.application.spec import CallSpec, StoreUseSpec
 from sengu.models.base.hosts.process import Process
@@ -15,9 +12,7 @@ from sengu.models.base.people.escalation import Escalation
 from sengu.models.base.people.on_call import start_dead_programs
 from sengu.models.base.stores.fronts import VirtualAddress
 from sengu.models.script.address import MovedAddress
-
-if TYPE_CHECKING:
-    from sengu.experiments.simulation.world.world import World
+lazy from sengu.experiments.simulation.world.world import World
 
 
 def restore_service(world: World, team: Escalation) -> None:

@@ -1,7 +1,5 @@
 """The faults of a profile or a script that reach a program whose model ignores them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import product
 from typing import Final

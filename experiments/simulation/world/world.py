@@ -1,7 +1,5 @@
 """The container for everything in one simulated world."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from sengu.experiments.simulation.world.lookups import Directory

@@ -1,7 +1,5 @@
 """Match the items of a list or mapping in a text with the entries that replace them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 from difflib import SequenceMatcher

@@ -1,7 +1,5 @@
 """Apply settings and other changes to the text of a design."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from copy import deepcopy
 from pathlib import PurePath

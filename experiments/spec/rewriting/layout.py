@@ -1,7 +1,5 @@
 """Write new YAML values, and move comments to the lines that replace theirs."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Sequence

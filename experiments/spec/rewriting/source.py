@@ -1,7 +1,5 @@
 """A YAML text with the exact position of each value and comment."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

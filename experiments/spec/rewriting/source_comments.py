@@ -1,7 +1,5 @@
 """Mark the edited values of a draft, whose comments cite the user's configuration files."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Edit a YAML text so that it has a given value, and leave all other characters as they are."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple

@@ -4,8 +4,6 @@ Each rule proposes how a value could be written, and the first proposal that exp
 value is taken. So the meaning of a form is defined only by ``short_forms.py`` and ``ranges.py``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import groupby

@@ -1,16 +1,19 @@
 """The outcome table of a design without and with its recommended steps, and what they leave."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario
+from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.verdict.loss_frequency import estimate_loss_rate
+from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.trial_summary import FATAL, Harm, TrialSummary
+from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.text.outcomes.outcome_rows import (
     DesignTrials,
+    Row,
     complete_rows,
     list_example_cases,
     list_rows,
@@ -23,16 +26,9 @@ from sengu.experiments.text.outcomes.outcome_table import (
     OutcomeTable,
     tabulate_outcomes,
 )
-
-if TYPE_CHECKING:
-    from sengu.experiments.advice.plan import Plan
-    from sengu.experiments.assessment.differences.evaluator import FixEvaluator
-    from sengu.experiments.assessment.findings.finding import Finding
-    from sengu.experiments.assessment.verdict.verdict import DesignVerdict
-    from sengu.experiments.outcomes.fault import Fault
-    from sengu.experiments.simulation.trials.causes import HarmKind
-    from sengu.experiments.text.outcomes.outcome_rows import Row
-    from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.advice.plan import Plan
+lazy from sengu.experiments.assessment.verdict.verdict import DesignVerdict
 
 MAX_WORSE: Final = 3
 """Heuristic: further faults that get worse are only counted."""

@@ -1,11 +1,10 @@
 """The advice of ``sengu FILE``: each step with its reason, its purchase and its precautions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.assessment.differences.regressions import list_costs
+from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.verdict.survival import select_lasting_trials
 from sengu.experiments.config_files.assembly.lint import RULES
 from sengu.experiments.config_files.base.instructions import list_precautions
@@ -20,12 +19,9 @@ from sengu.experiments.text.advice.proposals import (
     describe_steps,
     find_open_findings,
 )
-
-if TYPE_CHECKING:
-    from sengu.experiments.advice.plan import Plan
-    from sengu.experiments.assessment.findings.finding import Finding
-    from sengu.experiments.assessment.verdict.verdict import DesignVerdict
-    from sengu.models.base.system import ProposedChange
+from sengu.models.base.system import ProposedChange
+lazy from sengu.experiments.advice.plan import Plan
+lazy from sengu.experiments.assessment.verdict.verdict import DesignVerdict
 
 MAIN_MARK: Final = "*"
 """Follows the number of each of the `Plan.main_steps`."""

@@ -1,28 +1,27 @@
 """The findings of ``sengu FILE`` in short form: the harm, its share, an example and causes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from string import ascii_uppercase
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.assessment.findings.finding_wording import (
     IDLE_SPLIT,
     list_store_causes,
     name_harm,
 )
-from sengu.experiments.assessment.incidents.annual_share import combine_shares, describe_main_share
+from sengu.experiments.assessment.incidents.annual_share import (
+    AnnualShare,
+    combine_shares,
+    describe_main_share,
+)
 from sengu.experiments.assessment.verdict.outcome_wording import name_event
 from sengu.experiments.display.fields import Field, format_fields
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.outcomes.clauses import describe_fault
 from sengu.experiments.outcomes.placements import INITIAL
 from sengu.experiments.spec.fault_names import is_named_by_user
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.findings.finding import Finding
-    from sengu.experiments.assessment.incidents.annual_share import AnnualShare
-    from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.assessment.findings.finding import Finding
 
 _MAX_CAUSES: Final = 3
 """Heuristic: the causes of further data stores are only counted."""

@@ -1,9 +1,6 @@
 """The statements below the table of ``sengu FILE``: what gets worse, and what remains."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING
 
 from sengu.experiments.assessment.incidents.annual_share import format_share
 from sengu.experiments.assessment.verdict.outcome_wording import (
@@ -16,22 +13,19 @@ from sengu.experiments.assessment.verdict.outcome_wording import (
 )
 from sengu.experiments.display.fields import Field, format_fields
 from sengu.experiments.outcomes.clauses import build_label, label_faults
+from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.trial_summary import Harm
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import format_rate, format_seconds, short_number
 from sengu.experiments.results.margins import SERIOUS_WRITES, judge_trials
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
-from sengu.experiments.text.advice.before_after import MAX_LOSSES
+from sengu.experiments.text.advice.before_after import MAX_LOSSES, FaultEffect, Outlook
 from sengu.experiments.text.advice.error_line import count_error_needs
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.host_ranges import compress_names
-
-if TYPE_CHECKING:
-    from sengu.experiments.advice.plan import Plan
-    from sengu.experiments.assessment.findings.harm_coverage import HarmCoverage
-    from sengu.experiments.outcomes.fault import Fault
-    from sengu.experiments.text.advice.before_after import FaultEffect, Outlook
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.advice.plan import Plan
+lazy from sengu.experiments.assessment.findings.harm_coverage import HarmCoverage
 
 
 def format_outlook(outlook: Outlook, plan: Plan, coverage: Sequence[HarmCoverage]) -> Iterator[str]:

@@ -1,7 +1,5 @@
 """Describe the errors that the recommended steps leave, and what each needs."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Final

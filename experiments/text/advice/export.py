@@ -1,7 +1,5 @@
 """The recommended changes as JSON data, by fault, each with its own annual estimate."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 

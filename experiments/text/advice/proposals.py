@@ -1,22 +1,18 @@
 """The recommended changes in words, for the terminal, the review page and the board."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.differences.annual_effect import OBJECTIONS
 from sengu.experiments.assessment.differences.regressions import list_costs
+from sengu.experiments.assessment.differences.remedy import Remedy
 from sengu.experiments.assessment.differences.variants import Settings
 from sengu.experiments.estimate.annual.amounts import write_downtime
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.text.advice.error_line import describe_errors
-
-if TYPE_CHECKING:
-    from sengu.experiments.advice.plan import Plan
-    from sengu.experiments.advice.steps.alternative import Alternative
-    from sengu.experiments.advice.steps.step import PlanStep
-    from sengu.experiments.assessment.differences.remedy import Remedy
+lazy from sengu.experiments.advice.plan import Plan
+lazy from sengu.experiments.advice.steps.alternative import Alternative
+lazy from sengu.experiments.advice.steps.step import PlanStep
 
 POWER_CONTROL: Final = "power control that survives a partition"
 

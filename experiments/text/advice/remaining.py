@@ -1,7 +1,5 @@
 """What can still go wrong after all steps, as the sentences of the full reports."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from sengu.experiments.advice.effects.residual import Residual, ShownCosts

@@ -1,11 +1,11 @@
 """Render the recommended changes in full, for ``faults`` and ``--all``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
-from typing import TYPE_CHECKING
+
+lazy from rich.table import Table
 
 from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.steps.alternative import Alternative
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.config_files.base.instructions import Step, format_steps
 from sengu.experiments.display.number_table import compact_table
@@ -23,11 +23,6 @@ from sengu.experiments.text.advice.remaining import describe_residual
 from sengu.experiments.text.outcomes.annual_rows import ANNUAL_HEADING, list_annual_rows
 from sengu.experiments.text.outcomes.findings_text import count_columns, wrap_item
 from sengu.experiments.text.outcomes.outcome_table import CHANGED, NOW
-
-if TYPE_CHECKING:
-    from rich.table import Table
-
-    from sengu.experiments.advice.steps.alternative import Alternative
 
 
 def format_changes(

@@ -1,11 +1,8 @@
 """The parts of a conclusion as phrases: a change, hardware, a fatal fault and a caution."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from math import ceil
-from typing import TYPE_CHECKING
 
 from sengu.experiments.estimate.analysis.sweep.metrics import (
     FAILOVER_LIMIT,
@@ -18,19 +15,16 @@ from sengu.experiments.results.estimate_text import write_amount, write_probabil
 from sengu.experiments.results.formatting import join_range, short_number
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.wording import is_informative
-from sengu.experiments.text.conclusion.names import CAN_LEAVE_DOWN
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.analysis.sweep.record import SweepRecord
-    from sengu.experiments.estimate.conclusion.record import (
-        Caution,
-        Change,
-        Conclusion,
-        Loss,
-        Option,
-        Step,
-    )
-    from sengu.experiments.text.conclusion.names import Names
+from sengu.experiments.text.conclusion.names import CAN_LEAVE_DOWN, Names
+lazy from sengu.experiments.estimate.analysis.sweep.record import SweepRecord
+lazy from sengu.experiments.estimate.conclusion.record import (
+    Caution,
+    Change,
+    Conclusion,
+    Loss,
+    Option,
+    Step,
+)
 
 
 def describe_change(change: Change, names: Names, *, with_period: bool = False) -> str:

@@ -4,27 +4,24 @@ The verb says how firm the choice is: *choose* the best option, *prefer* one tha
 *keep* the current value in either case. Of a hypothetical value, it says what that *would* do.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.estimate.analysis.sweep.labels import HYPOTHETICAL
 from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_OUTAGE, name_briefly
+from sengu.experiments.results.metrics import Metric
 from sengu.experiments.text.conclusion.facts import describe_change, has_levels
-from sengu.experiments.text.conclusion.names import CAN_LEAVE_DOWN
+from sengu.experiments.text.conclusion.names import CAN_LEAVE_DOWN, Names
+lazy from sengu.experiments.estimate.conclusion.record import (
+    Choice,
+    Conclusion,
+    Option,
+    Outcome,
+    Step,
+)
 
 if TYPE_CHECKING:
-    from sengu.experiments.estimate.conclusion.record import (
-        Change,
-        Choice,
-        Conclusion,
-        Option,
-        Outcome,
-        Step,
-    )
-    from sengu.experiments.results.metrics import Metric
-    from sengu.experiments.text.conclusion.names import Names
+    from sengu.experiments.estimate.conclusion.record import Change
 
 _ONLY_REAL: Final = "the only real value"
 

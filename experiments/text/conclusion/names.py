@@ -1,9 +1,7 @@
 """The names of options and conditions, as a table writes them: ``quorum=2``, ``“third site”``."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.estimate.analysis.sweep.labels import (
     HYPOTHETICAL,
@@ -12,9 +10,7 @@ from sengu.experiments.estimate.analysis.sweep.labels import (
     quote_label,
 )
 from sengu.experiments.phrases import QUOTED, join_first, join_words
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.conclusion.record import Choice, Conclusion, Option, Step
+lazy from sengu.experiments.estimate.conclusion.record import Choice, Conclusion, Option, Step
 
 CAN_LEAVE_DOWN: Final = "can leave users down"
 """The warning on an option that stays down after the death of a host which another survives."""

@@ -1,15 +1,11 @@
 """A conclusion as JSON."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from sengu.experiments.text.conclusion.facts import describe_caution
 from sengu.experiments.text.conclusion.names import Names
 from sengu.experiments.text.conclusion.text import write_conclusion
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.conclusion.record import Change, Conclusion, Step
+lazy from sengu.experiments.estimate.conclusion.record import Change, Conclusion, Step
 
 
 def conclusion_to_json(conclusion: Conclusion) -> dict[str, Any]:

@@ -1,9 +1,7 @@
 """A conclusion in words: its headline, the gains and costs of one step, and remarks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.estimate.analysis.sweep.best_value import MAX_CANDIDATES
 from sengu.experiments.estimate.decisions.lead import list_gaps
@@ -13,9 +11,7 @@ from sengu.experiments.text.conclusion import facts
 from sengu.experiments.text.conclusion.headline import state_choice, state_conclusion
 from sengu.experiments.text.conclusion.names import CAN_LEAVE_DOWN, Names
 from sengu.models.base.spec.host_ranges import natural_key
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.conclusion.record import Change, Choice, Conclusion, Step
+lazy from sengu.experiments.estimate.conclusion.record import Change, Choice, Conclusion, Step
 
 WEIGHTS: Final = f"Weights: 1 min of downtime = 1 min of split brain = {MANY_WRITES:,} lost writes."
 

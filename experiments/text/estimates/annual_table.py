@@ -1,9 +1,9 @@
 """The annual estimate as text: its figures, the table of faults, and rows for JSON."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+lazy from rich.table import Table
 
 from sengu.experiments.display.number_table import number_table
 from sengu.experiments.estimate.analysis.fault_costs import FaultCost, list_fault_costs
@@ -30,14 +30,9 @@ from sengu.experiments.results.metrics import (
     Metric,
 )
 from sengu.experiments.results.schema import AFTERMATH
+from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.wording import formatter_for, is_informative
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
-
-if TYPE_CHECKING:
-    from rich.table import Table
-
-    from sengu.experiments.results.statistics.interval import Interval
-
 
 _MAX_ROWS: Final = 8
 """Heuristic: the table lists this many faults, and the others in one row."""

@@ -7,16 +7,15 @@ A *profile* lists faults with their rates, and a fault's name in it is its *caus
 profile for each kind of site.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import combinations
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.results.formatting import format_percent, format_seconds
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.simulation.world.faults import resolve_targets
+from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.experiments.spec.provenance import (
     find_provenance,
     has_shipped_title,
@@ -25,16 +24,12 @@ from sengu.experiments.spec.provenance import (
 )
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.spec.site_kinds import _NEAR_NS, KINDS, SiteKindGuess, Sites, infer_site_kind
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.distributions import Fixed
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.result import StudyResult
-    from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
-    from sengu.experiments.study.plan import StudyPoint
-    from sengu.models.assembly.design.design import DesignSpec
-
+lazy from sengu.experiments.estimate.result import StudyResult
+lazy from sengu.experiments.study.plan import StudyPoint
 
 _SHORT_KINDS: Final = {
     "zones": "cloud zones",

@@ -4,10 +4,10 @@ A `Ranking` orders the designs by one metric under one profile. A `Verdict` comp
 with the best; its field ``more`` is the confidence interval of that design's excess.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+lazy from rich.table import Table
 
 from sengu.experiments.display.number_table import ROUGH_NOTE, number_table, stacked_cell
 from sengu.experiments.estimate.analysis.paired_comparison import (
@@ -32,15 +32,11 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.statistics.decision import CONFIDENCE, RISK
 from sengu.experiments.results.statistics.interval import INCIDENT, NONE_SEEN
+from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.wording import choose_formatter, format_probability, strip_time_unit
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.text.estimates.summary_table import small_sample_note
-
-if TYPE_CHECKING:
-    from rich.table import Table
-
-    from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.stopping import Stopping
+lazy from sengu.experiments.study.stopping import Stopping
 
 _MIN_PAIRING_FACTOR: Final = 2.0
 """Heuristic: the smallest variance reduction from pairing that is mentioned."""

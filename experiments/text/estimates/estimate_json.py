@@ -1,23 +1,18 @@
 """The JSON of annual estimates, which `run`, `compare`, `sweep` and `resume` share."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from sengu.experiments.estimate.analysis.fault_costs import FaultCost, list_fault_costs
 from sengu.experiments.estimate.analysis.year_totals import SimulatedYears
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual.summary import minutes_by_stage, summarise_year
 from sengu.experiments.results.metrics import DOWNTIME, HARM, LONG_SPLIT_BRAIN_S, SPLIT_BRAIN_RISK
-from sengu.experiments.results.statistics.interval import INCIDENT
+from sengu.experiments.results.statistics.interval import INCIDENT, Interval
+from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.text.estimates.annual_table import remark_on_year
 from sengu.experiments.version import program_version
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import DesignSummary
 
 _RATE_RANGE: Final = "_with_unknown_rates"
 """The ending of the key of an interval that allows for uncertain failure rates."""

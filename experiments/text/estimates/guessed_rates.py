@@ -1,19 +1,14 @@
 """The share of each annual harm that rests on guessed failure rates."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.margins import NOTEWORTHY
 from sengu.experiments.results.metrics import DOWNTIME, HARM, Metric
+from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.provenance import ProfileEntry, find_provenance
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.spec.profile import ProfileSpec
+lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
 
 
 def describe_guessed_rates(year: YearlyTotal, profile: ProfileSpec) -> Iterator[str]:

@@ -1,19 +1,14 @@
 """The means of a study's finished points, which a terminal shows below the progress bar."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from rich.text import Text
 
 from sengu.experiments.estimate.annual.amounts import write_mean
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.results.metrics import HARM
-
-if TYPE_CHECKING:
-    from sengu.experiments.display.progress import Progress
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.study.plan import StudyPoint
+lazy from sengu.experiments.display.progress import Progress
+lazy from sengu.experiments.study.plan import StudyPoint
 
 
 class InterimMeans:

@@ -3,20 +3,15 @@
 Their harm counts towards the fault that causes the failover, so no table of causes shows them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING
 
 from sengu.experiments.display.rendering import Verbatim
 from sengu.experiments.simulation.world.faults import resolve_targets
+from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.experiments.spec.provenance import find_provenance
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base import local_shell
-
-if TYPE_CHECKING:
-    from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
-    from sengu.experiments.study.plan import StudyPoint
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.study.plan import StudyPoint
 
 
 def describe_latent_faults(

@@ -1,21 +1,16 @@
 """The table of each instance's share of the requests, and its load after another one dies."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+lazy from rich.table import Table
 
 from sengu.experiments.display.number_table import number_cell, number_table
 from sengu.experiments.estimate.analysis.loads import Balance
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.formatting import format_minutes, short_number
 from sengu.experiments.results.statistics.interval import NONE_SEEN, Interval
-
-if TYPE_CHECKING:
-    from rich.table import Table
-
-    from sengu.experiments.study.plan import StudyPoint
-
+lazy from sengu.experiments.study.plan import StudyPoint
 
 _HEADINGS: Final = (
     "mean share of\neach instance",

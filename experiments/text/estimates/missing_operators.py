@@ -1,15 +1,11 @@
 """Warn about a profile that has no operators to restore redundancy after a failover."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.simulation.trials.quiet_minute import is_protected_without_faults
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.result import StudyResult
-    from sengu.experiments.study.plan import Study
+lazy from sengu.experiments.estimate.result import StudyResult
+lazy from sengu.experiments.study.plan import Study
 
 _UNATTENDED_SHARE: Final = 0.1
 """The fraction of unhealthy time above which a design is presumed to be waiting for an operator."""

@@ -1,7 +1,5 @@
 """Format summaries as a terminal table."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

@@ -1,15 +1,16 @@
 """The table of an average year, with each data store, for every command and the review page."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
+
+lazy from rich.table import Table
 
 from sengu.experiments.display.number_table import (
     ROUGH_NOTE,
     compact_table,
     number_cell,
 )
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.results.estimate_text import write_amount, write_estimate
 from sengu.experiments.results.formatting import (
     Formatter,
@@ -32,13 +33,7 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.wording import MAX_STORES, format_probability, formatter_for
 from sengu.experiments.text.estimates.annual_table import format_wide_range
 from sengu.sim.clock import YEAR_S
-
-if TYPE_CHECKING:
-    from rich.table import Table
-
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.results.summary import DesignSummary
-
+lazy from sengu.experiments.results.summary import DesignSummary
 
 _TYPICAL_YEAR: Final = WORST_YEAR._replace(
     number="downtime_min_p50",

@@ -1,13 +1,12 @@
 """The annual rows of the outcome table. Each interval has the unit of its estimate."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.assessment.incidents.harm_groups import count_total_losses
 from sengu.experiments.estimate.analysis.first_year import list_erased_stores
 from sengu.experiments.estimate.annual.amounts import choose_unit, write_downtime, write_mean
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.phrases import join_first
 from sengu.experiments.results.estimate_text import write_probability
 from sengu.experiments.results.formatting import format_rate, short_number
@@ -19,11 +18,8 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
 )
+from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.text.estimates.annual_table import format_wide_range
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.results.statistics.interval import Interval
 
 ANNUAL_HEADING: Final = "An average year (95 % CI)"
 

@@ -1,16 +1,12 @@
 """What the outcome table of several designs shows, as sentences."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.phrases import QUOTED, join_words
-
-if TYPE_CHECKING:
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.experiments.text.outcomes.outcome_table import OutcomeTable
+lazy from sengu.experiments.text.outcomes.outcome_table import OutcomeTable
 
 SMALL_SHARE: Final = 0.2
 """Heuristic: a share of users that is too small to distinguish designs."""

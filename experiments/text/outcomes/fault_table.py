@@ -4,12 +4,13 @@ The outcome table selects a dozen rows, and has their usual outcome. A gate judg
 so these lists add that.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
+lazy from rich.table import Table
+
+from sengu.experiments.assessment.differences.changes import Change
 from sengu.experiments.assessment.findings.harm_rules import harms_of
 from sengu.experiments.assessment.verdict.outcome_wording import (
     NOT_APPLICABLE,
@@ -22,19 +23,14 @@ from sengu.experiments.outcomes.clauses import affects_only, build_label, label_
 from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.outcomes import FaultCase, Outcomes
 from sengu.experiments.outcomes.placements import INITIAL, Placement
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.margins import NOTABLE_S, NOTABLE_WRITES, judge_trials
 from sengu.experiments.text.outcomes.outcome_cell import Cell
+from sengu.models.assembly.design.design import DesignSpec
 lazy from sengu.experiments.display.compact_table import Section
-
-if TYPE_CHECKING:
-    from rich.table import Table
-
-    from sengu.experiments.assessment.differences.changes import Change
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.models.assembly.design.design import DesignSpec
 
 UNPROTECTED: Final = (
     "Unprotected: there is no failover for the next failure until an operator acts."

@@ -1,7 +1,5 @@
 """The findings of a design as a numbered list for a terminal."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from sengu.experiments.assessment.findings.finding import SHOWN, Finding

@@ -1,7 +1,5 @@
 """The headline of a figure or of pairs. It counts the rows, so it cannot contradict them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from sengu.experiments.outcomes.fault_row import NO_TIME, FaultRow, fault_row

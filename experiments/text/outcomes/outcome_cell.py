@@ -1,16 +1,12 @@
 """A cell of the outcome table: one fault in one design, in each placement of the masters."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.outcomes.placements import INITIAL, Placement
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import FATAL, Harm, TrialSummary
 from sengu.experiments.results.margins import NOTABLE_S, judge_trials
-
-if TYPE_CHECKING:
-    from sengu.experiments.outcomes.survey import FaultOutcome
 
 
 class Cell(NamedTuple):

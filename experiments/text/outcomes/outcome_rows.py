@@ -1,11 +1,9 @@
 """The rows of the outcome table: the single faults of some designs, the most important first."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import permutations
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.differences.counterparts import match_faults
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
@@ -16,13 +14,11 @@ from sengu.experiments.outcomes.clauses import list_stores_by_master
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.rates import FaultRates
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import FATAL, Harm, TrialSummary
 from sengu.experiments.results.wording import MAX_STORES
 from sengu.experiments.text.outcomes.outcome_cell import Cell
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.verdict.survival import Survival
-    from sengu.experiments.outcomes.survey import FaultOutcome
+lazy from sengu.experiments.assessment.verdict.survival import Survival
 
 _MAX_WORSE: Final = 3
 """Heuristic: so many faults that get worse precede the losses; the others follow them."""

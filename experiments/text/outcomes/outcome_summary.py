@@ -3,10 +3,8 @@
 A row shows the worst placement of its fault: the usual outcome, and at most one addition.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Container, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.verdict.outcome_wording import (
     IN_ORDER_OF_TIME,
@@ -26,12 +24,10 @@ from sengu.experiments.outcomes.trial_summary import FATAL, Harm, TrialSummary
 from sengu.experiments.phrases import join_first, join_words
 from sengu.experiments.results.wording import MAX_STORES
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
+from sengu.experiments.text.outcomes.outcome_rows import Case, DesignTrials, Row
 from sengu.experiments.text.outcomes.outcome_table import Line, OutcomeTable, describe_duration
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import format_possessive
-
-if TYPE_CHECKING:
-    from sengu.experiments.text.outcomes.outcome_rows import Case, DesignTrials, Row
-    from sengu.models.assembly.design.design import DesignSpec
 
 MAX_LINES: Final = 4
 """Heuristic: a reader compares no more rows at a glance."""

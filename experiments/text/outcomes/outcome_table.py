@@ -4,11 +4,11 @@
 ``outcome_rows.py`` ranks its rows, and ``outcome_wording.py`` words them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
+
+lazy from rich.table import Table
 
 from sengu.experiments.assessment.verdict.outcome_wording import (
     NO_OUTAGE,
@@ -21,7 +21,7 @@ from sengu.experiments.assessment.verdict.outcome_wording import (
 from sengu.experiments.display.number_table import compact_table
 from sengu.experiments.outcomes.clauses import build_label, label_faults, list_stores_by_master
 from sengu.experiments.outcomes.consequences import LONG_S
-from sengu.experiments.outcomes.fault import lose_host
+from sengu.experiments.outcomes.fault import Fault, lose_host
 from sengu.experiments.outcomes.placements import Placement, host_signature
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.results.formatting import format_seconds
@@ -35,14 +35,9 @@ from sengu.experiments.text.outcomes.outcome_rows import (
     list_rows,
     rank_rows,
 )
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import to_seconds
 lazy from sengu.experiments.display.compact_table import Section
-
-if TYPE_CHECKING:
-    from rich.table import Table
-
-    from sengu.experiments.outcomes.fault import Fault
-    from sengu.models.assembly.design.design import DesignSpec
 
 NOW: Final = "now"
 CHANGED: Final = "with the changes"

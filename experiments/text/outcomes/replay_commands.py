@@ -1,18 +1,13 @@
 """The ``sengu inject`` commands that replay a row of the table, or a finding."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
-from typing import TYPE_CHECKING
 
 from sengu.models.base import local_shell
 from sengu.models.script.code import available_files, format_script_args
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.findings.finding import Finding
-    from sengu.experiments.outcomes.outcomes import FaultCase
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.assessment.findings.finding import Finding
+lazy from sengu.experiments.outcomes.outcomes import FaultCase
+lazy from sengu.experiments.outcomes.survey import FaultOutcome
+lazy from sengu.models.assembly.design.design import DesignSpec
 
 
 def design_arguments(design: str, settings: Iterable[str] = ()) -> list[str]:

@@ -1,24 +1,20 @@
 """The table of sources: the part of each annual harm that comes from each fault of a profile."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+lazy from rich.table import Table
 
 from sengu.experiments.display.number_table import compact_table
 from sengu.experiments.results.margins import NOTEWORTHY
 from sengu.experiments.results.metrics import DOWNTIME, HARM, Metric
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.wording import cause_label, formatter_for
+from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.text.estimates.assumed_rates import describe_frequency
-
-if TYPE_CHECKING:
-    from rich.table import Table
-
-    from sengu.experiments.assessment.findings.finding import Finding
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.spec.profile import ProfileSpec
+lazy from sengu.experiments.assessment.findings.finding import Finding
+lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
 
 MAIN_SOURCES: Final = 4
 """Heuristic: the number of faults that have a row for their share alone."""

@@ -1,7 +1,5 @@
 """The blocks of a design that describe its infrastructure: hosts and the network."""
 
-from __future__ import annotations
-
 from ipaddress import IPv4Interface
 from typing import Annotated, ClassVar, Literal
 

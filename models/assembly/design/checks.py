@@ -1,17 +1,15 @@
 """Consistency checks across the blocks of a design. Each error points to its place in the file."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.assembly.faults.options import MAX_DELAY_NS
 from sengu.models.base.spec.base import FieldError
 from sengu.models.base.spec.blocks import Place, listed
 from sengu.sim.clock import NS_PER_S, YEAR_NS, format_duration
+lazy from sengu.models.base.system import PlacedProgram
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.base.system import PlacedProgram
 
 MAX_FSYNC_NS: Final = 60 * NS_PER_S
 MIN_SWAP_INTERVAL_NS: Final = 60 * NS_PER_S

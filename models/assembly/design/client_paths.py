@@ -3,8 +3,6 @@
 Designs and configuration files both state a path only in part. `choose_path` completes it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """The schema of a design file, with queries about its contents."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, ClassVar

@@ -4,8 +4,6 @@ Network faults skip the links between hosts that never communicate. Some program
 only after a failure, so the traffic of the steady state does not show every link that is needed.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """The provenance of a drafted design: what was read, what was guessed, what is not simulated."""
 
-from __future__ import annotations
-
 from typing import Any, ClassVar, Literal
 
 from sengu.models.base.spec.base import Name, StrictModel

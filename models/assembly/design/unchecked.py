@@ -3,8 +3,6 @@
 Invalid values are ignored here; validation reports them later.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any, Final, NamedTuple
 

@@ -4,8 +4,6 @@ Each kind of fault has symptoms, and each system's record (``System.faults``) gi
 those that depend on the program. ``docs/reference/faults.md`` shows the table.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 

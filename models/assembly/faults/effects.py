@@ -3,8 +3,6 @@
 Durations and options are in ``kinds.py``, planned operations in ``operations.py``.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable
 from functools import partial

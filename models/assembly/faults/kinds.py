@@ -16,8 +16,6 @@ Three distinctions matter throughout:
 Faults on one target may overlap. The target recovers when the last of them ends.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Final, Literal, get_args

@@ -1,7 +1,5 @@
 """Planned operations that are injected like faults: shutdowns, evictions, updates, switchovers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Final

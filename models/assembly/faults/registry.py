@@ -1,7 +1,5 @@
 """The registry of fault effects, and the context from which an effect is built."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 

@@ -6,8 +6,6 @@ is matched against the known names instead of being split at the first dash. ``a
 group: one side of a network partition.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Final, Literal, NamedTuple

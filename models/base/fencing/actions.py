@@ -4,10 +4,8 @@ A manager creates one :class:`Fencing`, and calls :meth:`Fencing.run` from its f
 Model card: ``docs/models/fencing.md``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Final, NamedTuple, Protocol
+from typing import Final, NamedTuple, Protocol
 
 from sengu.models.base.fencing.names import FENCING_ACTIONS, MAKE_WRITABLE, POWER_OFF, SET_READ_ONLY
 from sengu.models.base.fencing.spec import FencingSpec
@@ -17,14 +15,11 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.base.hosts.thread import Wait, Work
 from sengu.models.base.network.connection import End
 from sengu.models.base.network.server import Server
-from sengu.models.base.people.on_call import REJOIN
+from sengu.models.base.people.on_call import REJOIN, OnCall
+from sengu.models.base.people.operator import Operator
 from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.models.base.stores.store import Store
 from sengu.sim.state import Entity, state
-
-if TYPE_CHECKING:
-    from sengu.models.base.people.on_call import OnCall
-    from sengu.models.base.people.operator import Operator
 
 
 class Fenceable(Protocol):

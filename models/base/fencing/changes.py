@@ -1,7 +1,5 @@
 """Proposed changes that add an action to a failover hook."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -12,10 +10,10 @@ from sengu.models.base.fencing.names import (
     list_actions,
 )
 from sengu.models.base.system import ChangeKind, ProposedChange, format_possessive
+lazy from sengu.models.base.fencing.spec import FencingSpec
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.base.fencing.spec import FencingSpec
 
 
 class HookSetting(NamedTuple):

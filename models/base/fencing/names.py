@@ -1,7 +1,5 @@
 """The names of the hook actions, and their targets in a design. This module imports no spec."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, Literal, get_args
 

@@ -3,8 +3,6 @@
 A manager's spec declares each hook with :func:`actions_validator`, and has a ``fencing`` field.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import TYPE_CHECKING, ClassVar, Literal
 

@@ -4,8 +4,6 @@ CPU load and memory are not modelled: a slow host multiplies the durations of it
 Model card: ``docs/models/host-and-process.md``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

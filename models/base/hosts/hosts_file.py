@@ -4,8 +4,6 @@ consul-template replaces it atomically with a rename. glibc opens it at each loo
 effect immediately. Model card: ``docs/models/names.md``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import lru_cache
 from typing import Final

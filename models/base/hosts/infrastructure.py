@@ -1,7 +1,5 @@
 """The infrastructure of a world: its hosts, network and processes."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 

@@ -9,8 +9,6 @@ What its peers see follows POSIX signals and TCP on Linux:
 Model card: ``docs/models/host-and-process.md``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, Protocol, runtime_checkable
 

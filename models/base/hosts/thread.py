@@ -6,8 +6,6 @@ nothing is wrong, a program's endless loop is therefore replaced by a ticker; se
 ``mysqlfailover/tool.py``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from typing import Final, NamedTuple
 

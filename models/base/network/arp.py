@@ -8,8 +8,6 @@ address, the first reply wins (``arp_process`` in ``net/ipv4/arp.c``); the model
 random.
 """
 
-from __future__ import annotations
-
 from typing import Final, Protocol
 
 from sengu.models.base.hosts.host import Host

@@ -4,8 +4,6 @@ A proxied connection consists of two TCP connections. The client sees only the f
 of the second appears to it as silence or as a closed connection.
 """
 
-from __future__ import annotations
-
 from typing import Literal, NamedTuple, Protocol
 
 from sengu.models.base.hosts.host import Host

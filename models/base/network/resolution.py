@@ -6,8 +6,6 @@ MySQL (HAProxy 2.6, ``back_handle_st_con`` in ``src/backend.c``). Other clients 
 proxy's retries are exhausted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

@@ -6,8 +6,6 @@ the retry cycle. As a precaution, an attempt is also simulated whenever the outa
 tenth.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable
 from typing import Final
 

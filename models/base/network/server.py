@@ -1,7 +1,5 @@
 """Endpoints that clients connect to: data store servers, and proxies in front of them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import ClassVar, Final, NamedTuple
 

@@ -11,8 +11,6 @@ loss probe timer before it fires (``tcp_write_xmit`` and ``tcp_schedule_loss_pro
 ``net/ipv4/tcp_output.c``), and retransmission begins only when the sender can send no more.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, NamedTuple
 

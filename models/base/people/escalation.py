@@ -3,8 +3,6 @@
 Without it, any gap in the modelled procedures would become months of downtime.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, Literal
 

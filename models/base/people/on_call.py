@@ -1,7 +1,5 @@
 """On-call response: the alerts for a data store, and the operator's remedy for each."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Final, NamedTuple

@@ -3,8 +3,6 @@
 Faults are repaired by a :class:`~sengu.sim.repair.Crew`. Model card: ``docs/models/operator.md``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Annotated, ClassVar, Final
 

@@ -5,8 +5,6 @@ disk works. Fencing is simulated as a kill. A real process cannot exit while it 
 so a real operator may have to block its port or power off its host instead.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.models.base.hosts.process import Process

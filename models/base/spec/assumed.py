@@ -1,7 +1,5 @@
 """Assumed defaults, shared by design files and imported configuration files."""
 
-from __future__ import annotations
-
 from typing import Final
 
 BOOT: Final = "2min"

@@ -5,8 +5,6 @@ such as a number without a unit. Python code passes the parsed values instead: n
 per second or a `Distribution`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Annotated, ClassVar, Final
 

@@ -1,7 +1,5 @@
 """Traversal of a design's blocks, and helpers for checks across blocks (``check_references``)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from sengu.models.base.spec.base import FieldError, StrictModel

@@ -1,7 +1,5 @@
 """Cache functions per design, since thousands of worlds are built from one design."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import wraps
 from weakref import ref

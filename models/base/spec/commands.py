@@ -1,7 +1,5 @@
 """Parse the commands that scripts send to programs, such as ``REPLICAOF <host> <port>``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """The kinds of health check that a proxy can send to a server, under HAProxy's names."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 CheckOption = Literal[

@@ -4,8 +4,6 @@ Leading zeros are preserved. Several ranges expand to their product, with the la
 fastest. `[1-3,7]` is a list and `[a-c]` a range of letters. Ansible's `[01:20]` is accepted too.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import product

@@ -5,22 +5,17 @@ message for the user. Numbers from Python code are already in the field's unit. 
 (pydantic's JSON mode), a number without a unit is rejected.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, TypeGuard, cast
+from typing import Final, TypeGuard, cast
+
+lazy from pydantic import ValidationInfo
 
 from sengu.models.base.overwrite_guard import protect_input
 from sengu.sim.clock import NS_PER_S, parse_duration
-lazy from sengu.sim.distributions import distribution_from_mapping
-
-if TYPE_CHECKING:
-    from pydantic import ValidationInfo
-
-    from sengu.sim.distributions import Distribution
+lazy from sengu.sim.distributions import Distribution, distribution_from_mapping
 
 # Times are stored as 64-bit nanoseconds, which cover 292 years.
 _LONGEST_NS: Final = 2**63 - 1

@@ -3,8 +3,6 @@
 A change is often backported to several release series, such as Patroni 3.3.7 and 4.0.6.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from functools import cache

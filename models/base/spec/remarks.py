@@ -1,7 +1,5 @@
 """Warnings about input that is valid but probably unintended."""
 
-from __future__ import annotations
-
 import sys
 import warnings
 from typing import Final

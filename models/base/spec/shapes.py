@@ -5,8 +5,6 @@ expected there, such as the known keys for "did you mean". A *shape* is the tupl
 location accepts, with unions and `Annotated` unwrapped.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from functools import cache, lru_cache

@@ -1,7 +1,5 @@
 """Values of a drafted design with their provenance: a file and line, or assumed."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass

@@ -6,8 +6,6 @@ else. A position counts acknowledged writes since the start of the run, so lost 
 difference of two positions and no individual write is simulated.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 Code compares, groups and renames causes by their keys and fields. `Cause.text` words them last.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from functools import reduce
 from typing import Final, Literal, NamedTuple

@@ -1,7 +1,5 @@
 """The operator's check before a promotion: whether clients could use the server."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final, Protocol
 

@@ -1,7 +1,5 @@
 """Synchronously replicated data: a write is acknowledged only once the other servers have it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import ClassVar, Final, Literal
 

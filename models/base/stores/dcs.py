@@ -4,8 +4,6 @@ A DCS and its clients do not import each other. Clients use these protocols, sto
 and ``experiments/simulation/world`` connects the two.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Literal, NamedTuple, Protocol
 

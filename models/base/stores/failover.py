@@ -4,8 +4,6 @@ Each store has one manager. The manager knows its store, but not the reverse. A 
 several stores, such as the shards of a cluster, has a manager object for each.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import (
     TYPE_CHECKING,
@@ -30,12 +28,12 @@ from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters, Store
 from sengu.models.base.system import Lane
 from sengu.sim.state import Entity, computed, state
+lazy from sengu.models.base.spec.health_checks import CheckOption
 
 if TYPE_CHECKING:
     from sengu.models.base.fencing.actions import Fencing
     from sengu.models.base.people.on_call import OnCall
     from sengu.models.base.people.operator import Operator
-    from sengu.models.base.spec.health_checks import CheckOption
     from sengu.models.base.stores.runbook import Runbook
 
 D_co = TypeVar("D_co", bound=Store, covariant=True)

@@ -4,8 +4,6 @@ A new kind needs a class that implements `Front`, and an entry in ``FRONTS`` in
 ``experiments/simulation/world/kinds.py``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, NamedTuple, Protocol, cast
 

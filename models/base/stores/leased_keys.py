@@ -6,8 +6,6 @@ not know when the old leader last saw a renewal. This holds for etcd (``Promote`
 ``consul/session_ttl.go`` of 1.19.2).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Final, NamedTuple

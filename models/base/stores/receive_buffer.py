@@ -5,8 +5,6 @@ it resumes, even if its master has failed by then. This was measured with Redis 
 PostgreSQL 15.18 (``tests/fidelity/data/chains``). A paused or partitioned host receives nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

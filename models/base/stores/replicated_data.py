@@ -4,8 +4,6 @@ Writes are modelled as a flow. A master's position is the integral of its accept
 replica trails it by the writes in flight.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from sengu.models.base.network.server import Server

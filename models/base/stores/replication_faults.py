@@ -1,7 +1,5 @@
 """Broken replication: errors that recur on a replica however often it is restarted or repointed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Proxies that poll the servers for the writer and route clients to it: ProxySQL, MySQL Router."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 

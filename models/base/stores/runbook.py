@@ -1,7 +1,5 @@
 """Base class of runbooks: an operator's actions on a data store, with or without a manager."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Final, Generic, TypeVar
 

@@ -4,8 +4,6 @@
 ``docs/reference/metrics.md`` describes it.
 """
 
-from __future__ import annotations
-
 from typing import Final, Literal
 
 Stage = Literal[

@@ -4,8 +4,6 @@ A store knows its servers and their data. Replacing a failed master is the job o
 (``failover.py``).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Mapping
 from functools import partial
 from typing import Any, ClassVar, Final, Generic, Literal, TypeVar

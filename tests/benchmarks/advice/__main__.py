@@ -6,8 +6,6 @@ All are estimated with the present models, on a seed that no search has used.
 Each timed search starts with an empty cache.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from argparse import ArgumentParser, Namespace

@@ -3,8 +3,6 @@
 It runs as a script, with the sengu on ``PYTHONPATH``: 0.14.0 or later.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The benchmark of ``question.py`` in AvailSim4, which reads and writes spreadsheets."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 from collections.abc import Sequence

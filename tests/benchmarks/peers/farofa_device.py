@@ -1,7 +1,5 @@
 """The benchmark of ``question.py`` in farofa, as three separate devices (it has no k-out-of-n)."""
 
-from __future__ import annotations
-
 import numpy as np
 lazy import farofa
 

@@ -4,8 +4,6 @@ Nodes have an exponential MTBF of 1000 h and MTTR of 10 h, and each has its own 
 has 8760 h and starts with all nodes up.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, NamedTuple
 

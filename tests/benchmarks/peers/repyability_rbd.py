@@ -4,8 +4,6 @@ RePyability computes the mean exactly for independent components, as here. The b
 simulation that its other results rely on.
 """
 
-from __future__ import annotations
-
 import numpy as np
 lazy import surpyval
 lazy from repyability.rbd.repairable_rbd import RepairableRBD

@@ -4,8 +4,6 @@ The nodes are three backends, of which two are needed to carry the load. sengu a
 health checks of their proxy, so each fault costs some seconds that the exact answer lacks.
 """
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 import sengu

@@ -1,7 +1,5 @@
 """The benchmark of ``question.py`` in sengu, by `sengu.run` with whole years."""
 
-from __future__ import annotations
-
 from tests.benchmarks.peers.question import Estimate
 from tests.benchmarks.peers.sengu_model import run
 

@@ -1,7 +1,5 @@
 """The benchmark of ``question.py`` in twenty lines of plain SimPy, with one process per node."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The benchmark of ``question.py`` in SimulSI, with one process per node."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

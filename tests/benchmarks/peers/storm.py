@@ -1,7 +1,5 @@
 """Solve the benchmark of ``question.py`` exactly, as a Markov chain in the Storm model checker."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from tempfile import TemporaryDirectory
 

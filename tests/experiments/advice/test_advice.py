@@ -1,7 +1,5 @@
 """Advice: the standard fix is found, its setting is named, and no fix does annual harm."""
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

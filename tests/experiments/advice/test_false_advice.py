@@ -1,7 +1,5 @@
 """Causes, verdicts and objections that once misled, each on the smallest design that shows it."""
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

@@ -1,7 +1,5 @@
 """A fix must earn its place, a sound design is called sound, and a sentence names its own fault."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.advice.plan import Plan

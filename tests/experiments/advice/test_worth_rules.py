@@ -1,7 +1,5 @@
 """The rule for "worth making", on made-up annual estimates: a case on each side of each part."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.advice.search.confirmation import is_worth_making

@@ -1,7 +1,5 @@
 """Behaviour common to all answers: safe CSV export, and announcements."""
 
-from __future__ import annotations
-
 import csv
 from io import StringIO
 from typing import Any

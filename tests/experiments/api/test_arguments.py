@@ -1,7 +1,5 @@
 """Errors, warnings and notes in the Python API."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

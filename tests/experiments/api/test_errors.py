@@ -1,7 +1,5 @@
 """The public exceptions, and the declarations from which commands are generated."""
 
-from __future__ import annotations
-
 import inspect
 import pickle
 import re

@@ -1,7 +1,5 @@
 """The public API: complete, documented, quick to import, and with clear errors."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

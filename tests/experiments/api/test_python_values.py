@@ -1,7 +1,5 @@
 """What a pandas user passes and gets: NumPy values, timedeltas, intervals and tab completion."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable
 from datetime import timedelta

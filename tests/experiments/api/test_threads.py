@@ -1,7 +1,5 @@
 """Thread safety: concurrent calls give the same results as serial ones."""
 
-from __future__ import annotations
-
 import inspect
 import sys
 import threading

@@ -1,7 +1,5 @@
 """Every cause, fix and cost that sengu prints for a random design is true."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Fixtures for the command-line tests: a review page, and a simulated Ctrl-C."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path

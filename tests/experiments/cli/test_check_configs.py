@@ -1,7 +1,5 @@
 """``sengu check`` on real-world files, as servers and editors save them."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

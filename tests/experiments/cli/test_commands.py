@@ -1,7 +1,5 @@
 """The ``sengu`` command does what its help says."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

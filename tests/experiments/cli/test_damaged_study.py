@@ -1,7 +1,5 @@
 """A damaged study directory is reported in one line, without a traceback."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Commands on a Dask cluster give the same results as locally, even if a worker dies."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

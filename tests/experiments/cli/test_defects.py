@@ -1,7 +1,5 @@
 """Reports of internal errors."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Each reader, with the same content saved as editors save it: the same answer, or the cause."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """One small real run of each command, which `make test` always includes."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import signal

@@ -1,7 +1,5 @@
 """Exports that combine options of several modes."""
 
-from __future__ import annotations
-
 import csv
 import json
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The output and exit code of ``sengu faults`` as a CI check."""
 
-from __future__ import annotations
-
 import csv
 import json
 from pathlib import Path

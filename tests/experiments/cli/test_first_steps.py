@@ -1,7 +1,5 @@
 """What a newcomer types first works, and its messages say what they are about."""
 
-from __future__ import annotations
-
 import errno
 import os
 from itertools import permutations

@@ -1,7 +1,5 @@
 """The incident commands: their output, their files and their errors."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

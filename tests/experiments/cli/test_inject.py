@@ -1,7 +1,5 @@
 """The command ``sengu inject``."""
 
-from __future__ import annotations
-
 import csv
 import json
 from pathlib import Path

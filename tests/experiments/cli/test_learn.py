@@ -1,7 +1,5 @@
 """``sengu learn``: the profile on stdout, and its summary on stderr."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

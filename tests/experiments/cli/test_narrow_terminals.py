@@ -1,7 +1,5 @@
 """Tables in narrow terminals: no line overflows, and no number is split."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.cli import main

@@ -1,7 +1,5 @@
 """An output that names an open stream is added to it, and never replaces the stream's file."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

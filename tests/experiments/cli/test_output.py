@@ -1,7 +1,5 @@
 """Failing output streams: the command prints at most one line, and never a traceback."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

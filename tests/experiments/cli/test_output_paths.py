@@ -1,7 +1,5 @@
 """Unwritable output paths are reported before the work starts, and leave nothing behind."""
 
-from __future__ import annotations
-
 import os
 import shlex
 from pathlib import Path

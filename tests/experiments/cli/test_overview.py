@@ -1,7 +1,5 @@
 """``sengu FILE...``, and other things that new users type."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """An unsimulated error that prevents failover comes before every result."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

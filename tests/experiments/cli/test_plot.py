@@ -1,7 +1,5 @@
 """``sengu plot`` draws every kind of figure from a stored study, or gives a one-line error."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A single-valued option that is given twice is rejected."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.cli import main

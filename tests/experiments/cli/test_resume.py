@@ -1,7 +1,5 @@
 """A study that is killed at any moment can be resumed, and ends with identical tables."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -1,7 +1,5 @@
 """A study with a custom script can be resumed only with the same code."""
 
-from __future__ import annotations
-
 import html
 import re
 import shlex

@@ -1,7 +1,5 @@
 """No output contains a password: a marker stands in every option that can hold one."""
 
-from __future__ import annotations
-
 import json
 import re
 import tempfile

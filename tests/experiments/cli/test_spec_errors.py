@@ -1,7 +1,5 @@
 """Errors in YAML files: one line, with the position and a suggested correction."""
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Iterator

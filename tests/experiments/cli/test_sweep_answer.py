@@ -1,7 +1,5 @@
 """One command gives the tables and the figure of a sweep or a comparison."""
 
-from __future__ import annotations
-
 import json
 import re
 from contextlib import nullcontext

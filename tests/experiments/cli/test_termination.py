@@ -1,7 +1,5 @@
 """SIGTERM ends long commands promptly with one line, whether sent to the process or its group."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

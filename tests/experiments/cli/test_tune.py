@@ -1,7 +1,5 @@
 """``sengu tune``: what it prints, and what it writes."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

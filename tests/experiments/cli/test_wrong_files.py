@@ -1,7 +1,5 @@
 """An invalid design or profile gives one line with the position, and exit code 2."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -3,8 +3,6 @@
 A case is (description, document, error without the file name).
 """
 
-from __future__ import annotations
-
 from tests.support.example_design import HEAD
 
 WRONG_DOCUMENTS = [

@@ -1,7 +1,5 @@
 """Progress of long work: time estimates in a pipe, and progress bars in a terminal."""
 
-from __future__ import annotations
-
 import pickle
 import sys
 import time

@@ -1,7 +1,5 @@
 """Use in a notebook: progress, interruption, and hints for guessed names."""
 
-from __future__ import annotations
-
 import signal
 import sys
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """A precision or a decision with the annual model: larger samples, and what is stored."""
 
-from __future__ import annotations
-
 import math
 import re
 from pathlib import Path

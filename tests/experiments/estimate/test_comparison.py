@@ -1,7 +1,5 @@
 """Paired rankings: pairing of years, the best design, and rankings that change with the profile."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

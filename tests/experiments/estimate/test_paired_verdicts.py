@@ -1,7 +1,5 @@
 """Verdicts on two designs, computed from the years that both designs finished."""
 
-from __future__ import annotations
-
 import re
 
 import pandas as pd

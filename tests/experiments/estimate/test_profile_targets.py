@@ -1,7 +1,5 @@
 """Minimal profiles, and profiles that name a site which only some of the designs have."""
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

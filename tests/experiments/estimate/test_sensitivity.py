@@ -1,7 +1,5 @@
 """Sensitivity analysis: ranges, the tornado table, and indices of a known function."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

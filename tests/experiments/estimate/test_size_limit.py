@@ -1,7 +1,5 @@
 """Commands refuse an oversized design before they simulate."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from unittest.mock import PropertyMock
 

@@ -1,7 +1,5 @@
 """SLO verdicts, computed from the months of the tables."""
 
-from __future__ import annotations
-
 import numpy as np
 import pandas as pd
 import pytest

@@ -1,7 +1,5 @@
 """Sweeps: parsing, the set of points, and that points differ only in their parameters."""
 
-from __future__ import annotations
-
 import json
 import re
 

@@ -1,7 +1,5 @@
 """The conclusion of a sweep, its explanation of parameters without effect, and its curve."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import replace

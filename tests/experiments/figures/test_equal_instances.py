@@ -1,7 +1,5 @@
 """Identical application servers share one row and one box, so that the databases stay visible."""
 
-from __future__ import annotations
-
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.figures.drawings.topology import build_topology
 from sengu.experiments.simulation.timeline.timeline import record_timeline

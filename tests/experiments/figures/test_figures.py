@@ -1,7 +1,5 @@
 """The data, positions and texts of each figure, drawn from small tables."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 

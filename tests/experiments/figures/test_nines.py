@@ -1,7 +1,5 @@
 """The figure ``nines``, and the title of a comparison of designs."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

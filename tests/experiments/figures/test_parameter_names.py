@@ -1,7 +1,5 @@
 """Figures name settings in words."""
 
-from __future__ import annotations
-
 from sengu.experiments.figures.parameter_names import name_distinctly, name_swept
 
 

@@ -1,7 +1,5 @@
 """Colours, fonts, sizes and files of all figures."""
 
-from __future__ import annotations
-
 import warnings
 from io import BytesIO
 from pathlib import Path

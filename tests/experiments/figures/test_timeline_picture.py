@@ -1,7 +1,5 @@
 """The timeline figure: its lanes, bars and mark labels."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

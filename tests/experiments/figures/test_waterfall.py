@@ -1,7 +1,5 @@
 """The parts, labels and title of the figure ``waterfall``."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import SimpleNamespace
 from typing import Any, get_args

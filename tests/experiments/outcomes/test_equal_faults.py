@@ -1,7 +1,5 @@
 """Symmetry reduction: only one of several interchangeable hosts is simulated."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import sengu

@@ -1,7 +1,5 @@
 """A fault is simulated only in the part of a design that it can affect."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.outcomes.failure_modes import (

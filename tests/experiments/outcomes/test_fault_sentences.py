@@ -1,7 +1,5 @@
 """The sentences of `sengu faults` agree with its table, for any outcomes."""
 
-from __future__ import annotations
-
 import random
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A trial "after a failover" starts from the state that the design reaches."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

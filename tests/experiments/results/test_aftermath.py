@@ -1,7 +1,5 @@
 """The late effects of a fault count towards that fault, while the stored rows stay as they are."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The tables as data frames: plain types, swept parameters, months and probabilities."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Coverage and invariances of the interval of a paired difference."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Annual downtime by cause and by stage, read from stored tables."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pandas as pd

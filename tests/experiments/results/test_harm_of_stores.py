@@ -1,7 +1,5 @@
 """Split brain and lost writes are reported for each data store."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Confidence intervals, checked against published values and for coverage."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

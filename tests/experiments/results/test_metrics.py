@@ -1,7 +1,5 @@
 """The records of the metrics, and the tables that are derived from them."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.estimate.annual.harm import (

@@ -1,7 +1,5 @@
 """The interval of annual downtime: its coverage, and that `make validate` measures the same."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The tables of a study and the summaries computed from them."""
 
-from __future__ import annotations
-
 import io
 import json
 import re

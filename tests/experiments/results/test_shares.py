@@ -1,7 +1,5 @@
 """The share of bad months: verdicts do not reverse, and the required years are estimated."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Table cells flag rough estimates and events that were never observed."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.display.number_table import number_cell

@@ -1,7 +1,5 @@
 """Coverage of the downtime interval when the failure rates are uncertain."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.validation.coverage.unknown_rates import RECORDS, measure

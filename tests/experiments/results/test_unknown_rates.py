@@ -1,7 +1,5 @@
 """Downtime intervals that include the uncertainty of the failure rates."""
 
-from __future__ import annotations
-
 import io
 import json
 from dataclasses import replace

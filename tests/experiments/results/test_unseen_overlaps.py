@@ -1,7 +1,5 @@
 """The upper bounds of whole years allow for overlaps that the years were too few to meet."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pyarrow as pa

@@ -1,7 +1,5 @@
 """The headline downtime and the split-brain risk, in new studies and in older ones."""
 
-from __future__ import annotations
-
 import json
 import math
 import shutil

@@ -1,7 +1,5 @@
 """The availability class of a second, with several stores, names and calling applications."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.simulation.recording.rows import Point, run_row

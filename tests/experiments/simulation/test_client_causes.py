@@ -1,7 +1,5 @@
 """The cause of an outage starts from what the client met."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.api.designs import parse_design

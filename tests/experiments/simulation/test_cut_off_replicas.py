@@ -1,7 +1,5 @@
 """Operators do not promote a server that clients cannot use."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A program that retries for days is cheap to simulate, and recovers as soon as it can."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial

@@ -1,7 +1,5 @@
 """Escalation, and the routine work that keeps dead or stale servers from causing long outages."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Split brain and lost writes of a trial, reported for each data store."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The shortcuts of single incidents save events, and change neither the harm nor the budget."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 

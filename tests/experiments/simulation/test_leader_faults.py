@@ -1,7 +1,5 @@
 """Faults that target whichever host leads Consul or etcd when they occur."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.commands.inject.remarks import list_remarks

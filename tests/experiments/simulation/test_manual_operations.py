@@ -1,7 +1,5 @@
 """Manual operations: promoting, restoring, rejoining, moving Sentinels and correcting names."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.simulation.recording.recorder import RecoveryDebt

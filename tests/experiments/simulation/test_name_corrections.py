@@ -1,7 +1,5 @@
 """On-call operators correct a master's name while a fault keeps the name service wrong."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """The events ``dns-answer`` and ``hosts-entry`` of a trial."""
 
-from __future__ import annotations
-
 import sengu
 from sengu.experiments.simulation.trials.name_events import trace_names
 from sengu.experiments.simulation.trials.trial import run_trial

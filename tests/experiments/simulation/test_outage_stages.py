@@ -1,7 +1,5 @@
 """Attribution of downtime to stages: each stage of an outage, triggered by its cause."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.simulation.recording.driven_world import RunConfig

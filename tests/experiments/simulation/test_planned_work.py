@@ -1,7 +1,5 @@
 """Clean stops and switchovers: their cost, and how they differ from a crash."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

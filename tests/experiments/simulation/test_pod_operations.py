@@ -1,7 +1,5 @@
 """Routine operations: rolling updates, preStop hooks, and a clean stop of all servers."""
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

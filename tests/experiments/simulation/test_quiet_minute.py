@@ -1,7 +1,5 @@
 """A design that is down without any fault is rejected, with the cause and its line."""
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

@@ -1,7 +1,5 @@
 """With operators on call, no harm outlasts its faults by a week, whichever switch is changed."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from random import Random
 from zlib import crc32

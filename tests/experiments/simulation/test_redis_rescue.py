@@ -1,7 +1,5 @@
 """Operators replace a Redis master that is down, but not one that only refuses writes."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

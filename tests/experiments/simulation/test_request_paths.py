@@ -1,7 +1,5 @@
 """Requests follow the design: over its links, to the backends that their callers choose."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.commands.inject.remarks import list_remarks

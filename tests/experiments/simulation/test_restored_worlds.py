@@ -1,7 +1,5 @@
 """After any other trial, a restored world gives exactly the outcome of a new one."""
 
-from __future__ import annotations
-
 import gc
 import re
 from collections.abc import Callable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """A machine that pauses for a few milliseconds, as in a live migration."""
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

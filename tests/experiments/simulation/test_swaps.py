@@ -1,7 +1,5 @@
 """Planned swaps: their cost, the faults that they reveal, and how they go wrong."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.spec.errors import SpecError

@@ -1,7 +1,5 @@
 """Timeline lanes and marks, of a trial or of a window of a year."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import pandas as pd

@@ -1,7 +1,5 @@
 """`extends`: a profile that inherits from another."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

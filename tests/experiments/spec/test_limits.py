@@ -1,7 +1,5 @@
 """Oversized input is rejected quickly, and the documented limits match the source."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Designs that earlier releases wrote keep their meaning."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """`mtbf`, `mttr` and `distribution` as aliases of `every`, `lasts` and `law`."""
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

@@ -1,7 +1,5 @@
 """An override inside written blocks skips the design's assumptions, with the same result."""
 
-from __future__ import annotations
-
 from unittest.mock import patch
 
 import pytest

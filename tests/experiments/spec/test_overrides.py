@@ -1,7 +1,5 @@
 """`--set path=value`: its effect on a document, and its errors."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.spec.catalogue import load_design, load_profile

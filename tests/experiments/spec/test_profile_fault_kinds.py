@@ -1,7 +1,5 @@
 """``partition`` and ``stop-replication`` in profiles, and the verbs that only inject has."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.estimate.annual.sources import list_sources

@@ -1,7 +1,5 @@
 """`resolver: consul-template` derives all that publishes a name, and equals its long form."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Random designs: no traceback, no outage without a fault, and deterministic results."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.api.designs import parse_design

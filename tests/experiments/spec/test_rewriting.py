@@ -1,7 +1,5 @@
 """An edit changes the lines of its own value, and their comments stay."""
 
-from __future__ import annotations
-
 from pathlib import PurePosixPath
 
 import pytest

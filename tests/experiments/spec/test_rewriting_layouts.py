@@ -4,8 +4,6 @@ The generator writes each collection in a random style, and records what each li
 lines that an edit may touch are known without the code under test.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from random import Random
 from typing import Any, NamedTuple

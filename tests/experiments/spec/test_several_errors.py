@@ -1,7 +1,5 @@
 """A design with several errors lists up to ten of them."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.spec.errors import SpecError

@@ -1,7 +1,5 @@
 """Short designs: short forms, assumed defaults, and complete designs that stay unchanged."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import re

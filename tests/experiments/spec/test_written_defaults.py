@@ -1,7 +1,5 @@
 """Writing a default explicitly changes nothing, and no default adds a program that is not used."""
 
-from __future__ import annotations
-
 import pathlib
 import shutil
 from collections.abc import Iterator

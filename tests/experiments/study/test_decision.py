@@ -1,7 +1,5 @@
 """The sequential comparison: its stopping rule, its outcome and its output."""
 
-from __future__ import annotations
-
 import json
 import math
 from pathlib import Path

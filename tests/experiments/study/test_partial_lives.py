@@ -1,7 +1,5 @@
 """Ctrl-C in the middle of a service life saves the years that have finished."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal

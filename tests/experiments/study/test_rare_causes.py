@@ -1,7 +1,5 @@
 """Detecting too few years for a rare cause, and the coverage with enough of them."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Users' files are never removed, and damage to stored studies is detected."""
 
-from __future__ import annotations
-
 import json
 import os
 import random

@@ -1,7 +1,5 @@
 """A stored study gets more years after a shipped profile has gained a value."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Studies on a Dask cluster: identical tables, and one-line errors."""
 
-from __future__ import annotations
-
 import pickle
 from concurrent.futures import BrokenExecutor
 from pathlib import Path

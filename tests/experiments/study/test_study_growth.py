@@ -1,7 +1,5 @@
 """Extending a complete study with more years."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

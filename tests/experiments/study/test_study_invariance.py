@@ -1,7 +1,5 @@
 """Results do not depend on key order, unused hosts, workers, chunks or hash seeds."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """Studies with a precision target: when they check, when they stop, and reproducibility."""
 
-from __future__ import annotations
-
 import json
 import math
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """The files of a running study, resuming from them, and when that is refused."""
 
-from __future__ import annotations
-
 import errno
 import json
 import os

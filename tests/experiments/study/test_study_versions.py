@@ -1,7 +1,5 @@
 """Studies from earlier versions open, and their years are never mixed with different results."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import shutil

@@ -1,7 +1,5 @@
 """Inferring the kind of a design's sites, and describing the assumed rates."""
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

@@ -1,7 +1,5 @@
 """Ctrl-C and SIGTERM end a study at any moment, and leave no worker waiting forever."""
 
-from __future__ import annotations
-
 import concurrent.futures.thread
 import faulthandler
 import itertools

@@ -1,7 +1,5 @@
 """Worker processes: garbage collection, shutdown and resource limits."""
 
-from __future__ import annotations
-
 import gc
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """Measure how long an observed variable has each of its values during a trial."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Callable
 

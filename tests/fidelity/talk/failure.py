@@ -1,7 +1,5 @@
 """Describe a failure from the talk by the ``sengu inject`` command that reproduces it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import cache

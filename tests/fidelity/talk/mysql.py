@@ -1,7 +1,5 @@
 """Scenarios from the talk for MySQL, mysqlfailover and its hook scripts."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from tests.fidelity.talk.failure import Command, Failure, run_trials

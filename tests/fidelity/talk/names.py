@@ -1,7 +1,5 @@
 """Scenarios from the talk for Consul, the generated hosts files, and the backends in them."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

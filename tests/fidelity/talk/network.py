@@ -1,7 +1,5 @@
 """Scenarios from the talk in which a bad network breaks an otherwise healthy system."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Predicates that recognise a failure in a trial."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from sengu.experiments.simulation.trials.event_log import EventLog

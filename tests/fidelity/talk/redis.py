@@ -1,7 +1,5 @@
 """Scenarios from the talk for Redis, Sentinel, and the master's DNS name in Consul."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The readiness check of the users' load balancer."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.simulation.trials.causes import CauseRecorder

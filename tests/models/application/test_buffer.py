@@ -1,7 +1,5 @@
 """Buffered requests: the closed-form totals, compared with a simulation of each request."""
 
-from __future__ import annotations
-
 from collections import deque
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Calls between applications: load distribution, overload and success rates."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.models.application.application import Application

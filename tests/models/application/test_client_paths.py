@@ -1,7 +1,5 @@
 """Clients take the path that the user wrote, in designs and in configuration files."""
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

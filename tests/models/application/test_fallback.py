@@ -1,7 +1,5 @@
 """Calls with several addresses: timeouts, connection reuse, address order, and their advice."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

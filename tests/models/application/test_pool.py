@@ -1,7 +1,5 @@
 """Connection pools: when names are looked up, and what does or does not break a connection."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """Reads from replicas, and clients that find their server among several hosts."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial

@@ -1,7 +1,5 @@
 """Calls over a link that loses packets, or that is cut for a short time."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

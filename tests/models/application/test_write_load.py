@@ -1,7 +1,5 @@
 """Which instances send writes: only those that have requests."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial

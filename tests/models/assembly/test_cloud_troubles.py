@@ -1,7 +1,5 @@
 """Cloud faults: starved hosts, network detours, drifted replicas, and files that a boot resets."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

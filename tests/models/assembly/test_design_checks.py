@@ -3,8 +3,6 @@
 The valid design is the example from the reference, which has every block.
 """
 
-from __future__ import annotations
-
 import ast
 import traceback
 from functools import cache

@@ -1,7 +1,5 @@
 """The table of fault kinds against programs has no gaps, and its limits reach the user."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

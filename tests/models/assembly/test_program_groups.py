@@ -1,7 +1,5 @@
 """The programs that a name in a design file refers to."""
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

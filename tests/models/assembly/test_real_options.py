@@ -1,7 +1,5 @@
 """Options of the real programs that change a failure's cost, each compared with its default."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.spec.errors import SpecError

@@ -1,7 +1,5 @@
 """Data stores that share a witness, a monitor or a proxy host."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.spec.errors import SpecError

@@ -1,7 +1,5 @@
 """The tables that map the decision logic of the real programs to the models."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.validation.real_programs.source_rules import VERSIONS, read_rules

@@ -1,7 +1,5 @@
 """A stalled disk under each data store: what blocks, what the checks see, and who ends it."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import pytest

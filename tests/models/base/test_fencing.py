@@ -1,7 +1,5 @@
 """Fencing and the other hook actions, with mysqlfailover and with Orchestrator."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

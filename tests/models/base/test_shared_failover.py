@@ -1,7 +1,5 @@
 """Managers that span several stores, as the shards of a cluster need."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The value types of specs: parsing, validation and serialisation."""
 
-from __future__ import annotations
-
 import json
 from typing import Literal
 

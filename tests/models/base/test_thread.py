@@ -1,7 +1,5 @@
 """The waits of a simulated thread."""
 
-from __future__ import annotations
-
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.hosts.thread import Thread, Wait, Work

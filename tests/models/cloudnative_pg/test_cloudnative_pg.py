@@ -3,8 +3,6 @@
 The times come from its source, its manual, and its users' measurements.
 """
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

@@ -1,7 +1,5 @@
 """The settings that go with a check's interval: thresholds, deregistration, exit codes and TTLs."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Consul as Patroni's DCS: expiry of the leader key, and the latency of calls."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.models.base.hosts.process import Process

@@ -1,7 +1,5 @@
 """The naive, fast and audit engines give the same Consul trace under many random faults."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Consul's external nodes, keys, HTTP calls, hook scripts and HTTP checks."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

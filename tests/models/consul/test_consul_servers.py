@@ -1,7 +1,5 @@
 """Consul servers: election times, and the behaviour of a minority."""
 
-from __future__ import annotations
-
 import statistics
 
 import pytest

@@ -1,7 +1,5 @@
 """Stale reads on a server that has restarted, and has not heard from a leader since."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.simulation.trials.trial import Trial

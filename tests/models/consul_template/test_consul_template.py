@@ -1,7 +1,5 @@
 """consul-template against a fake catalogue."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Literal
 

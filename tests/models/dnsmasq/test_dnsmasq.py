@@ -1,7 +1,5 @@
 """dnsmasq: its answers, and its restarts by consul-template."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.sim.clock import to_seconds

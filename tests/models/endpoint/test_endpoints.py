@@ -1,7 +1,5 @@
 """Endpoints: a DNS name, a Kubernetes Service, or the address of a managed database."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

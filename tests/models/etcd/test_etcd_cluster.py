@@ -1,7 +1,5 @@
 """An etcd cluster as its clients see it: leadership, lease expiry and request times."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.models.base.stores.dcs import find

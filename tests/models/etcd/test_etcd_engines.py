@@ -1,7 +1,5 @@
 """All three engines give the same trace of an etcd cluster and its clients under faults."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """Galera: which component accepts writes, how nodes rejoin, and when an operator is needed."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

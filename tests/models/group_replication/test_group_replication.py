@@ -1,7 +1,5 @@
 """MySQL Group Replication: expulsion, election, rejoining, and when an operator is needed."""
 
-from __future__ import annotations
-
 from functools import cache
 from typing import Any
 

@@ -1,7 +1,5 @@
 """HAProxy's handling of its servers. Measured times are in ``fidelity/test_haproxy.py``."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial

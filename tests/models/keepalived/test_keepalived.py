@@ -1,7 +1,5 @@
 """keepalived: takeover and release of the virtual IP, and where clients send their packets."""
 
-from __future__ import annotations
-
 from functools import cache
 
 import pytest

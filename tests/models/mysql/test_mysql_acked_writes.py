@@ -1,7 +1,5 @@
 """Under any sequence of faults, each acknowledged write either survives or is lost once."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 from hypothesis import example, given, settings

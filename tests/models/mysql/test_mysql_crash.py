@@ -1,7 +1,5 @@
 """Crash recovery, and the log tails that a crash loses."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.simulation.recording.rest_state import read_rest_state

@@ -1,7 +1,5 @@
 """The three engines give the same trace of MySQL under frequent random faults."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.models.mysql.spec import MySqlSpec

@@ -1,7 +1,5 @@
 """Building blocks of the MySQL model: GTID sets, counts, connection attempts and options."""
 
-from __future__ import annotations
-
 import pytest
 from pydantic import ValidationError
 

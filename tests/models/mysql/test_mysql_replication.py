@@ -1,7 +1,5 @@
 """Asynchronous replication: lost writes, and a replica's view of its master."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.models.mysql.spec import MySqlSpec

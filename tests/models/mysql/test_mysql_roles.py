@@ -1,7 +1,5 @@
 """Roles, promotion, errant writes, the old master's return, and rebuilding."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.models.mysql.acked_writes import AckedWrites

@@ -1,7 +1,5 @@
 """Semi-synchronous replication: the writes that it saves, blocks and leaves unacknowledged."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.sim.distributions import Fixed

@@ -1,7 +1,5 @@
 """A replica with ``rpl_semi_sync_master_enabled`` stalls once after a start, for the timeout."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

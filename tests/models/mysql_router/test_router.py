@@ -1,7 +1,5 @@
 """MySQL Router: how soon it routes to a new primary. The expectations follow its source."""
 
-from __future__ import annotations
-
 import sengu
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.experiments.simulation.world.world import World

@@ -1,7 +1,5 @@
 """Failure detection by mysqlfailover: which faults it notices, and when."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.models.mysqlfailover.hooks import Hook

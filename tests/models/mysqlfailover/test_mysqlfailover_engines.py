@@ -1,7 +1,5 @@
 """The three engines give the same trace of mysqlfailover under frequent random faults."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import product
 

@@ -1,7 +1,5 @@
 """The steps of a failover: their order, and the effect of a failure in each."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 
 import pytest

@@ -4,8 +4,6 @@ Each test reproduces its log: which server died when, and where the tool was in 
 must then have the same timestamps.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.models.mysqlfailover.hooks import Hook

@@ -1,7 +1,5 @@
 """Registration, multiple monitors and restarts: how a database silently loses its monitor."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.models.mysqlfailover.spec import MysqlFailoverSpec

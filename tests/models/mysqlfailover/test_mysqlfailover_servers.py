@@ -1,7 +1,5 @@
 """mysqlfailover with the MySQL model: server options that help or block a failover."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.assessment.candidates.changes import candidate_fixes

@@ -1,7 +1,5 @@
 """Publishing a new master in Consul from a third site that is cut off from Consul's leader."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.assessment.candidates.changes import proposed_changes

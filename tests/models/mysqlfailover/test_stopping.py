@@ -1,7 +1,5 @@
 """Stopping mysqlfailover: what SIGTERM does, and how operators avoid it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

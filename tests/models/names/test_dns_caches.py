@@ -1,7 +1,5 @@
 """How long nscd and dnsmasq remember Consul's answers, and failures to get one."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.short_trials import downtime_s, run_faults

@@ -1,7 +1,5 @@
 """A hand-written hosts file: its first line wins, and no health check removes it."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

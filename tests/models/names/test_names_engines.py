@@ -1,7 +1,5 @@
 """The naive, fast and audit engines give the same trace of names under many random faults."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import pytest

@@ -1,7 +1,5 @@
 """The state of the published master names over time."""
 
-from __future__ import annotations
-
 from collections import Counter
 from types import SimpleNamespace
 from typing import cast

@@ -1,7 +1,5 @@
 """Orchestrator: when it promotes and which replica."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

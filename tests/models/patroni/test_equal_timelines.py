@@ -1,7 +1,5 @@
 """Two servers that are promoted independently can have the same timeline ID."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial

@@ -1,7 +1,5 @@
 """A full WAL disk on the primary, as measured with Patroni and PostgreSQL 15.18."""
 
-from __future__ import annotations
-
 from tests.support.patroni_trials import PatroniTrial
 
 FULL = "disk-full postgresql@a at 0s for 2min"

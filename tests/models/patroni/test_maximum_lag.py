@@ -1,7 +1,5 @@
 """Patroni promotes no replica beyond ``maximum_lag_on_failover``."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.sim.engine import Engine

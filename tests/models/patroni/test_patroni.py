@@ -1,7 +1,5 @@
 """Patroni end to end: which server is primary after a fault, when, and with what data loss."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.simulation.trials.trial import Trial

@@ -1,7 +1,5 @@
 """Patroni and PostgreSQL give the same trace whether or not idle ticks are skipped."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial

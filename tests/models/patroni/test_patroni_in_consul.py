@@ -1,7 +1,5 @@
 """Patroni with Consul as its DCS, in all engines."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial

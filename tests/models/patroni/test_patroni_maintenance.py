@@ -5,8 +5,6 @@ loop_wait 10 and retry_timeout 10. The clean stops are those of ``fidelity/data/
 under systemd. They take a second longer if the postmaster is not reaped immediately.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.simulation.trials.trial import Trial

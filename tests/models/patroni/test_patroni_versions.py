@@ -1,7 +1,5 @@
 """Patroni versions between the measured ones: each change applies from its own release."""
 
-from __future__ import annotations
-
 import warnings
 
 import pytest

@@ -1,7 +1,5 @@
 """Patroni's synchronous mode with several standbys, and quorum commit (``quorum.py`` of 4.1)."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.spec.errors import SpecError

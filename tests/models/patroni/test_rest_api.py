@@ -1,7 +1,5 @@
 """The health-check endpoints of Patroni's REST API, as in ``api.py`` of 4.1.5."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.patroni_trials import PatroniTrial

@@ -1,7 +1,5 @@
 """The return of an old PostgreSQL primary: whether it can follow, and its repair if not."""
 
-from __future__ import annotations
-
 import sengu
 from sengu.experiments.commands.inject.remarks import list_remarks
 from sengu.experiments.outcomes.consequences import simulate_consequences

@@ -1,7 +1,5 @@
 """A manually controlled PostgreSQL cluster: roles, durations and data loss."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.sim.distributions import Fixed

@@ -1,7 +1,5 @@
 """ProxySQL routes writes to the writable MySQL servers."""
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

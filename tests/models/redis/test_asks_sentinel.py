@@ -1,7 +1,5 @@
 """Redis servers whose start script asks the Sentinels for their role."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.short_trials import run_faults

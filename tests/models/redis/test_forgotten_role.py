@@ -1,7 +1,5 @@
 """Redis servers that return to their initial role at each start: the rule, the draft, the model."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Under any sequence of faults, each acknowledged write either survives or is lost once."""
 
-from __future__ import annotations
-
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 

@@ -1,7 +1,5 @@
 """Master and replica fail together, and only the replica recovers."""
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

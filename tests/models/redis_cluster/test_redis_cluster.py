@@ -1,7 +1,5 @@
 """Redis Cluster: which replicas are promoted, and how the other shards are affected."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

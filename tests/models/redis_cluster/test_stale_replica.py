@@ -1,7 +1,5 @@
 """A replica whose data is too old for ``cluster-replica-validity-factor`` is not promoted."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.short_trials import run_faults

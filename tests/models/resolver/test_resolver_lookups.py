@@ -1,7 +1,5 @@
 """Failed lookups, and how long nscd and language runtimes cache an answer."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.models.resolver.runtimes import Runtime

@@ -1,7 +1,5 @@
 """Rule 9 of getaddrinfo, and how often each address of a name comes first."""
 
-from __future__ import annotations
-
 from collections import Counter
 from ipaddress import IPv4Interface
 from itertools import permutations

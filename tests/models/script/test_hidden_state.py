@@ -1,7 +1,5 @@
 """A script is taken for idle only if its whole state repeats, also what no variable shows."""
 
-from __future__ import annotations
-
 from textwrap import indent
 
 import pytest

@@ -1,7 +1,5 @@
 """The commands that scripts can send to each kind of program."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """User scripts: their requests, their lifecycle and their errors."""
 
-from __future__ import annotations
-
 import math
 import random
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Skipping idle rounds of a script does not change the trace, for any style of script."""
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

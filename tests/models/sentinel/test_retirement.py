@@ -1,7 +1,5 @@
 """Retired objects are freed by reference counting, without garbage collection."""
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Clients that subscribe to +switch-master leave the old master when it is announced."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """vip-manager: the address follows Patroni's leader, or is left behind on the old one."""
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

@@ -4,8 +4,6 @@ The order is the one that ``sengu tune`` prints. Each of the two hosts is a netw
 in that of the trials.
 """
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import time

@@ -1,7 +1,5 @@
 """Run all trials inside the network namespace, and print each result as a line of JSON."""
 
-from __future__ import annotations
-
 import json
 import tempfile
 from collections.abc import Callable, Iterator, Mapping

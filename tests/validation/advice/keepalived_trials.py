@@ -1,7 +1,5 @@
 """Trials of the advice for keepalived with one address on two hosts."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Trials of the advice for MySQL, Galera and their failover managers."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Final

@@ -1,7 +1,5 @@
 """Trials of the advice on name servers and hosts templates."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from tests.validation.advice.trial import NO_PROGRAM, A, B, C, Change, Trial

@@ -1,7 +1,5 @@
 """Trials of the advice for Patroni, its DCS, and systemd units."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Validators that check whether each real program accepts a configuration file."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import socket

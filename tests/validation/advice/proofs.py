@@ -1,7 +1,5 @@
 """Test advice on running servers, in cases where a valid file does not prove that it works."""
 
-from __future__ import annotations
-
 import json
 import os
 import time

@@ -1,7 +1,5 @@
 """Trials of the advice for Redis, Sentinel and Consul."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

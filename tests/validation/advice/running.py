@@ -3,8 +3,6 @@
 The hosts are addresses of its loopback device. Nothing is started outside such a namespace.
 """
 
-from __future__ import annotations
-
 import socket
 import subprocess
 import time

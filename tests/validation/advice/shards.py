@@ -3,8 +3,6 @@
 ``nodes.conf`` has the same format, so each node starts from that output.
 """
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Final, NamedTuple

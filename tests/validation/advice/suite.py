@@ -4,8 +4,6 @@ The programs come from Debian, PyPI and conda-forge, and are unpacked outside th
 run in their own network namespace. The results are written to ``tests/fidelity/data/advice``.
 """
 
-from __future__ import annotations
-
 import csv
 import json
 import os

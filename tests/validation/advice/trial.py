@@ -4,8 +4,6 @@ The files are complete, so that the real programs accept them. A change normally
 ``in_words`` marks those that the advice only describes, such as "another name".
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 

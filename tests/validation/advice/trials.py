@@ -1,7 +1,5 @@
 """The registry of advice trials. Add those of a new program here."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The edits of ``sengu tune``, and invalid files that the real programs must reject."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 

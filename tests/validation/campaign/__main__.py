@@ -4,8 +4,6 @@ Prints each disagreement with its seed and a shrunken design, and then a table. 
 if there is any.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

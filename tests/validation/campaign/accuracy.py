@@ -4,8 +4,6 @@ The designs have Sentinel or mysqlfailover, behind Consul, HAProxy or neither. T
 far more partitions than a real system, so that a few hundred years have enough split brains.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from math import sqrt
 from statistics import fmean, median, stdev

@@ -4,8 +4,6 @@ Three of four designs get a generated profile with frequent, light-tailed faults
 shipped profile with each duration capped; without the cap, whole years would refute nothing.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from functools import cache

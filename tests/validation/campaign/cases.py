@@ -1,7 +1,5 @@
 """The input of a check: a generated design, with a shipped profile."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from copy import deepcopy

@@ -4,8 +4,6 @@ The words are read back by a grammar of their own, so a sentence that names anot
 simulated one is caught. ``denials.py`` checks the statements that something does not happen.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Mapping, Sequence

@@ -1,8 +1,6 @@
 """Skipped retries and omitted routes between clients must not change the harm of an incident."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 from unittest.mock import patch
 
 import numpy as np
@@ -13,6 +11,7 @@ lazy from sengu.experiments.estimate.annual.harm import harm_names
 lazy from sengu.experiments.estimate.annual.incidents import (
     History,
     Incident,
+    Outcome,
     read_outline,
     release_worlds,
     simulate,
@@ -20,9 +19,6 @@ lazy from sengu.experiments.estimate.annual.incidents import (
 lazy from sengu.experiments.estimate.annual.sampling import Injection
 lazy from sengu.experiments.estimate.annual.setup import Setup
 lazy from sengu.experiments.estimate.annual.sources import list_sources
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.annual.incidents import Outcome
 
 _INCIDENTS: Final = 8
 _FAULTS: Final = {

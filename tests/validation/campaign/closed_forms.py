@@ -5,8 +5,6 @@ time. Clients offer 50 writes a second. Nothing here calls sengu; the times of s
 from single trials.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from math import exp
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """No main command may end in an internal error, or hide one."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from contextlib import chdir, redirect_stderr, redirect_stdout

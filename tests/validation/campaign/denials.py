@@ -4,8 +4,6 @@ The statements are read from the printed text. The search uses `inject`, `check`
 estimates with another seed, and none of the rules that made them.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterator, Sequence

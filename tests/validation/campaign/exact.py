@@ -3,8 +3,6 @@
 The exit code is 1 if fewer than four in five do so for some harm.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 from collections.abc import Sequence

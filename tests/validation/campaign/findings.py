@@ -1,12 +1,10 @@
 """The findings must explain the annual figures, and all commands must choose alike."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import numpy as np
 
@@ -32,13 +30,11 @@ from tests.support.store_causes import list_false_causes
 from tests.validation.campaign.cases import Case, Disagreement, Figures
 from tests.validation.campaign.negations import check_negations, count_unidentified
 from tests.validation.campaign.paired import choose_alternative
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.analysis import Analysis
-    from sengu.experiments.assessment.findings.finding import Finding
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.experiments.outcomes.survey import FaultOutcome
-    from sengu.experiments.simulation.trials.causes import HarmKind
+lazy from sengu.experiments.assessment.analysis import Analysis
+lazy from sengu.experiments.assessment.findings.finding import Finding
+lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
+lazy from sengu.experiments.outcomes.survey import FaultOutcome
+lazy from sengu.experiments.simulation.trials.causes import HarmKind
 
 _MAJOR: Final = 0.4
 """A finding with this share of the downtime must have a counterpart in a renamed design."""

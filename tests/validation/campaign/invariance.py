@@ -1,7 +1,5 @@
 """A design's name, the order of its entries and the number of workers must change no result."""
 
-from __future__ import annotations
-
 from difflib import unified_diff
 from typing import Any, Final
 

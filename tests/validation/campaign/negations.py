@@ -3,11 +3,9 @@
 Each check reads the words that a user sees, and runs trials with meters of its own.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import sengu
 from sengu.experiments.assessment.findings.finding import SHOWN
@@ -17,12 +15,10 @@ from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.sim.clock import NS_PER_S, parse_duration
 from tests.validation.campaign.cases import Disagreement
-
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.analysis import Analysis
-    from sengu.experiments.assessment.findings.finding import Finding
-    from sengu.experiments.estimate.annual.estimate import YearlyTotal
-    from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.assessment.analysis import Analysis
+lazy from sengu.experiments.assessment.findings.finding import Finding
+lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
+lazy from sengu.models.assembly.design.design import DesignSpec
 
 _LARGE: Final = 0.05
 """A finding with this share of a harm must have a cause."""

@@ -1,7 +1,5 @@
 """A paired difference must be the difference of the two separate estimates, and no less precise."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 from copy import deepcopy

@@ -1,7 +1,5 @@
 """A fault of one data store must do the same harm without the other stores as with them."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from tests.validation.campaign.cases import Case, Disagreement, Figures

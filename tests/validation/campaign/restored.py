@@ -1,7 +1,5 @@
 """A restored world must give exactly the trace of a fresh one, after any other trial."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """The rows of the campaign, and how one design is checked and shrunk."""
 
-from __future__ import annotations
-
 import os
 import traceback
 import warnings

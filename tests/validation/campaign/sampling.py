@@ -3,8 +3,6 @@
 Entities draw their timer phases by name, so equivalent faults need not give equal trials.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from math import sqrt
 from statistics import fmean, variance

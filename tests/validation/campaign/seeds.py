@@ -4,8 +4,6 @@ The designs have choices that a world makes once: shuffled hosts lines, or a ser
 etcd at a site of its own. Links fail often, and only the hosts of one site crash.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import count
 from statistics import fmean, median

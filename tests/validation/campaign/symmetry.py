@@ -1,7 +1,5 @@
 """Faults that are skipped by symmetry must have the consequences that simulating them gives."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from copy import deepcopy

@@ -4,8 +4,6 @@ Both estimates stop after their first samples. They then consist of the same inc
 only by the weights and by the timers of the applications.
 """
 
-from __future__ import annotations
-
 from copy import deepcopy
 from typing import Final
 from unittest import mock

@@ -5,8 +5,6 @@ and finally measured.csv. Existing valid trials are reused. The exit code is 1 i
 a trial fails. tests/validation/README.md lists the required programs.
 """
 
-from __future__ import annotations
-
 import argparse
 import csv
 import json

@@ -1,7 +1,5 @@
 """The interface between a trial and the real system under test."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from contextlib import suppress

@@ -4,8 +4,6 @@ Together with glibc (``resolver.py``) they form the path from a Redis master to 
 without consul-template gets only dnsmasq, as the cache in front of each agent.
 """
 
-from __future__ import annotations
-
 import json
 import subprocess
 from pathlib import Path

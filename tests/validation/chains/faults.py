@@ -1,7 +1,5 @@
 """Injection of a script's faults into the lab's hosts."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 import signal

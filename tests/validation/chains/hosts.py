@@ -1,7 +1,5 @@
 """The lab's hosts: power, programs, and a supervisor that restarts them."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import shutil

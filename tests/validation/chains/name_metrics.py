@@ -1,7 +1,5 @@
 """Metrics of name resolution, computed in the same way from simulated and measured events."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from itertools import pairwise
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """The lab's network: a namespace for each host, and a bridge that drops the packets of a fault."""
 
-from __future__ import annotations
-
 import asyncio
 import ctypes
 import os

@@ -1,7 +1,5 @@
 """Outcomes of measured and simulated fault chains, and the rule for comparing them."""
 
-from __future__ import annotations
-
 import csv
 from collections import defaultdict
 from collections.abc import Sequence

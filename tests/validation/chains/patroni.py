@@ -1,7 +1,5 @@
 """A real PostgreSQL cluster with Patroni, etcd and HAProxy, configured from a design."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import socket

@@ -1,7 +1,5 @@
 """A real Redis group with its Sentinels, configured from a design."""
 
-from __future__ import annotations
-
 import asyncio
 import subprocess
 from collections import Counter

@@ -1,7 +1,5 @@
 """Name resolution on the lab's hosts: glibc lookups, DNS queries, and a probe of both."""
 
-from __future__ import annotations
-
 import asyncio
 import ctypes
 import os

@@ -4,8 +4,6 @@ A compressed year is a quarter of an hour under a profile with raised rates. Fau
 cluster is not reset between them. A seed that yields fewer than 20 faults is skipped.
 """
 
-from __future__ import annotations
-
 import argparse
 import csv
 import itertools

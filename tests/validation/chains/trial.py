@@ -1,7 +1,5 @@
 """Run one trial on real servers, as PID 1 of its own namespaces so that nothing outlives it."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import json

@@ -1,7 +1,5 @@
 """The ground truth of a real trial, from acknowledged writes and the observer's probes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import combinations, pairwise
 from typing import Final, NamedTuple

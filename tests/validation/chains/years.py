@@ -4,8 +4,6 @@
 the years if a file is named. ``tests/fidelity/data/compressed-years`` describes the trials.
 """
 
-from __future__ import annotations
-
 import csv
 import sys
 from collections import defaultdict

@@ -6,8 +6,6 @@ internally. Fault rates are far above those of any real profile, because engine 
 faults overlap.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import product, zip_longest

@@ -1,7 +1,5 @@
 """Validate the means of a large sample of the annual model against whole simulated years."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from sengu.experiments.estimate.annual.estimator import build_tables, summarise_table

@@ -5,8 +5,6 @@ failure would, at a time drawn uniformly over the study's duration. It then resu
 workers and another chunk size. The tables must match those of an uninterrupted study byte for byte.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

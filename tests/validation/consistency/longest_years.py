@@ -5,8 +5,6 @@ hundred with such a year would take an hour instead of a minute. Cost is measure
 do not depend on the machine.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 from itertools import product

@@ -5,8 +5,6 @@ have an outage that operators never end, or exceed a CPU limit. Its tables must 
 identical for any key order, for the output of `sengu show`, and under all engines.
 """
 
-from __future__ import annotations
-
 import json
 import traceback
 import warnings

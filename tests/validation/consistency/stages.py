@@ -5,8 +5,6 @@ A run fails if its stages do not add up
 from the stored tables, per incident and per run.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final

@@ -6,8 +6,6 @@ outage lengths. Studies are sampled from that definition, with the interim analy
 different, or calls different designs equal. Exits with 1 if a row exceeds the nominal error rate.
 """
 
-from __future__ import annotations
-
 import math
 import sys
 from collections.abc import Iterator

@@ -7,8 +7,6 @@ on the same samples. Exits with 1 if a row's coverage is below `MIN_COVERAGE` by
 Carlo error.
 """
 
-from __future__ import annotations
-
 import math
 import sys
 from collections.abc import Iterator

@@ -7,8 +7,6 @@ years. Samples are Poisson outages spread over the years. Each gets the interval
 its Monte Carlo error.
 """
 
-from __future__ import annotations
-
 import hashlib
 import math
 import sys

@@ -6,8 +6,6 @@ analyses of `experiments/study`; the interval at the stop is the one that a summ
 with 1 if a row's coverage is below `MIN_COVERAGE` by more than its Monte Carlo error.
 """
 
-from __future__ import annotations
-
 import math
 import sys
 from collections.abc import Iterator

@@ -6,8 +6,6 @@ estimates the rates from it, and simulates two designs at those rates (Poisson f
 downtime). It then computes the intervals for each rate, the downtime, and the difference.
 """
 
-from __future__ import annotations
-
 import sys
 from typing import Final, NamedTuple
 

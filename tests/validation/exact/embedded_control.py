@@ -8,8 +8,6 @@ processors have transient faults, which a reboot clears. Request passing follows
 here.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import cache, partial
 from typing import Final, NamedTuple

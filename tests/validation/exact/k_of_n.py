@@ -4,8 +4,6 @@ The number of failed units is a birth-death process. At typical rates two units 
 once; at forty times these rates the same formulas can be checked to 1 %.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from functools import partial

@@ -3,8 +3,6 @@
 The failure is a dormant fault. The test is a ticker, which sleeps while the unit works.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from functools import partial

@@ -1,7 +1,5 @@
 """The machine repair model of queueing theory: ten machines and a limited crew."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final, NamedTuple
 

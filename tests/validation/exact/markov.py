@@ -5,8 +5,6 @@ state. Transient results use uniformization: the chain is observed at the events
 process of rate q, and the powers of the jump matrix are weighted by the Poisson probabilities.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Hashable, Iterable
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Models with exact solutions: replications, estimators, and rows that compare the two."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor

@@ -1,7 +1,5 @@
 """Building blocks of the exact models: failing units, repair crews, and an outage meter."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

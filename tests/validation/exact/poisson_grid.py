@@ -4,8 +4,6 @@ Timers in Markov models have exponential periods. Time is divided into blocks, a
 positions of a block's ticks are drawn by block index, so a sleeping ticker can skip any block.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from typing import Final
 

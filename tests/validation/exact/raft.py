@@ -8,8 +8,6 @@ analysis, heartbeats have no latency, and all timers, including the candidates',
 first candidate's request arrives, so rounds do not overlap.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from math import comb
 from typing import Final, NamedTuple

@@ -5,8 +5,6 @@ up, and crude simulation can barely resolve its probability of a system failure.
 these rates, the same exact solution is checked to about 1 %.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from functools import partial

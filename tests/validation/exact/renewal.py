@@ -5,8 +5,6 @@ unit that is already in service at the start fails once on average within one me
 whatever the distribution, because its first uptime is a residual lifetime.
 """
 
-from __future__ import annotations
-
 import math
 from functools import partial
 from typing import Final, NamedTuple

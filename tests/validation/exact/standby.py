@@ -7,8 +7,6 @@ source per role, and a fault for the other role is ignored. This is exact becaus
 exponential.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """The families of models with exact solutions, and their validation."""
 
-from __future__ import annotations
-
 from concurrent.futures import Executor
 from dataclasses import dataclass, field
 from typing import Final

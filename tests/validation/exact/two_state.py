@@ -4,8 +4,6 @@ Checks point and interval availability from a working start, and Takács's distr
 downtime, which is the best single test of percentiles.
 """
 
-from __future__ import annotations
-
 import math
 from typing import Final
 

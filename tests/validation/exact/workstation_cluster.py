@@ -6,8 +6,6 @@ can fail, and there is one repairman. The published values are those of the QCom
 precisely.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from functools import cache, partial
 from typing import Final, NamedTuple

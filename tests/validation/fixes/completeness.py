@@ -5,8 +5,6 @@ compared with the `Target` records of the steps. Settings need no record: a sett
 the steps change when it is taken back. Whatever is not listed here as needless must be printed.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import partial, reduce

@@ -1,7 +1,5 @@
 """Small deployments whose files take the text of a fix, and designs for the other kinds of fix."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, Final, NamedTuple
 

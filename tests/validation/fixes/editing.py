@@ -1,7 +1,5 @@
 """Apply the steps of a fix to configuration files, as an operator who follows them would."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """The effective options of a running HAProxy. It reports few, so the others are observed."""
 
-from __future__ import annotations
-
 import csv
 import re
 import socket

@@ -4,8 +4,6 @@ A kind is an option that the generic generator changes, or a proposal of a syste
 keys that it sets.
 """
 
-from __future__ import annotations
-
 import warnings
 from collections.abc import Iterable, Iterator, Mapping
 from functools import partial

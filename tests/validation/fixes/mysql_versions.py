@@ -4,8 +4,6 @@ Run ``python -m tests.validation.fixes.mysql_versions PATH_OF_MYSQLD ...``, whic
 ``mysql_versions.csv``. Each server runs in a network namespace of its own.
 """
 
-from __future__ import annotations
-
 import csv
 import json
 import re

@@ -1,7 +1,5 @@
 """Every change that could become a step of a design's plan, found without a search."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Final, NamedTuple

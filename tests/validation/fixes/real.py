@@ -4,8 +4,6 @@ Each trial starts the program with the files before the fix, runs the printed co
 it again with the edited files. This module only runs inside an empty network namespace.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -4,8 +4,6 @@ Run ``python -m tests.validation.fixes.table [PROGRAM ...]``. The results of the
 are not named are kept from the present table, as long as the lines of the fix are the same.
 """
 
-from __future__ import annotations
-
 import csv
 import json
 import os

@@ -4,8 +4,6 @@ The exit code is 1 if a trial differs or fails. A complete run in which all agre
 plan's directory. Existing valid trials are reused. tests/validation/README.md lists the programs.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

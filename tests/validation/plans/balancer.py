@@ -5,8 +5,6 @@ an instance is alive, and retries a failed connection on another one. Its backen
 names of their own, and any remainder of the old check breaks or delays the new one.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import time

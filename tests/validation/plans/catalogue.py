@@ -1,7 +1,5 @@
 """The plans that the lab proves. Each has a directory with its design and its last proof."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Final, NamedTuple

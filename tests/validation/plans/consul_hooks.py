@@ -1,7 +1,5 @@
 """The Consul that publishes a MySQL master, and the hook scripts that update it."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Final

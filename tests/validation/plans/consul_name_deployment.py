@@ -1,7 +1,5 @@
 """Redis and Sentinel under a plan, with clients that find the master by its name in Consul."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping
 from contextlib import suppress

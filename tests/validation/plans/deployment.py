@@ -1,7 +1,5 @@
 """The interface between a trial and the data store that a plan changes."""
 
-from __future__ import annotations
-
 from typing import Protocol
 
 from tests.validation.chains.cluster import Cluster

@@ -1,7 +1,5 @@
 """The edits that an operator makes to configuration files."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path

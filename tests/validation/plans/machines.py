@@ -1,7 +1,5 @@
 """What an operator does on the lab's hosts: run commands, write scripts, and restart programs."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

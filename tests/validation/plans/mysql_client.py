@@ -3,8 +3,6 @@
 Source: "Connection Phase" and "COM_QUERY" in the client/server protocol of MySQL's source manual.
 """
 
-from __future__ import annotations
-
 import struct
 from typing import Final
 

@@ -1,7 +1,5 @@
 """A real MySQL 5.7 group with mysqlfailover and Consul, under a plan."""
 
-from __future__ import annotations
-
 import asyncio
 import configparser
 import shutil

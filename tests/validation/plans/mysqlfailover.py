@@ -1,7 +1,5 @@
 """The real mysqlfailover under a plan, as a daemon, with the scripts that the plan adds."""
 
-from __future__ import annotations
-
 import asyncio
 import shlex
 import signal

@@ -1,7 +1,5 @@
 """Patroni behind HAProxy under a plan."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import partial
 

@@ -1,7 +1,5 @@
 """The instructions in the output of ``sengu FILE --all``, and the rules that carry them out."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping
 from itertools import takewhile

@@ -1,7 +1,5 @@
 """The record of a plan's last run: its lines, what the lab scripted, and the outcomes."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Redis and Sentinel under a plan: their files, their commands, and new members."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from functools import partial

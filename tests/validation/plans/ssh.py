@@ -1,7 +1,5 @@
 """OpenSSH on the lab's hosts, with accounts and keys that exist only during a trial."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Iterable
 from pathlib import Path

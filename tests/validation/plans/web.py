@@ -4,8 +4,6 @@ That is sengu's generic client. The instances run in the lab's process, with soc
 namespaces, so one falls silent when its host loses power.
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from contextlib import closing, suppress

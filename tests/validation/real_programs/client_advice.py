@@ -4,8 +4,6 @@ Each case is a file with one connection, and a client that applies the recommend
 trials take ten minutes, so their results are saved.
 """
 
-from __future__ import annotations
-
 import csv
 import json
 import os

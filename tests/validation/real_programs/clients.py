@@ -5,8 +5,6 @@ trial applies the measured fault to one connection pool. A setting lists only th
 changes; the others come from ``client``.
 """
 
-from __future__ import annotations
-
 import csv
 from collections.abc import Callable, Mapping, Sequence
 from functools import cache

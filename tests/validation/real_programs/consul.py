@@ -3,8 +3,6 @@
 ``tests/fidelity/data/consul-real`` describes the trials.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from functools import cache, partial

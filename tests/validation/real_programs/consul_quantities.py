@@ -4,8 +4,6 @@ A timeline has series of (seconds since the first fault, value). An event that h
 when the trial ends counts as happening at its end.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any, Final
 

@@ -7,8 +7,6 @@ were made before the trials, and ``predict`` prints new ones. The data and the m
 ``tests/fidelity/data/disk-stalls``.
 """
 
-from __future__ import annotations
-
 import csv
 import json
 import sys

@@ -3,8 +3,6 @@
 The rule was fixed before the Consul trials were run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from statistics import fmean
 from typing import Final

@@ -6,8 +6,6 @@ crashes spread over the cycle. The others come from a simulation of the 1.5.3 da
 samples, so a figure within their sampling error gets the verdict ``sample``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from concurrent.futures import Executor
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ This is the same bench around the model. A trial starts in the steady state at a
 cycle, and takes only a few events.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from concurrent.futures import Executor
 from dataclasses import dataclass

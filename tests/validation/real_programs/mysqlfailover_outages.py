@@ -4,8 +4,6 @@ The first tables come from runs of the tool's own loop (console, interval 15 s).
 a simulation of the 1.5.3 daemon, with immediate errors and queries of 0.05 s.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Validate the Patroni model against measured failures of real clusters, by setting and fault."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from typing import Final

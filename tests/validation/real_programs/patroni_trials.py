@@ -5,8 +5,6 @@ Source: "Setup" and "Columns" in the README of
 leader, the length of a partition, and the restart time of a killed Patroni.
 """
 
-from __future__ import annotations
-
 import csv
 from collections.abc import Callable, Mapping, Sequence
 from functools import cache

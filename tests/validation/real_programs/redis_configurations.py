@@ -4,8 +4,6 @@ Source: "Setup" and "Results" in the README of ``tests/fidelity/data/redis-real`
 `OWN_CONFIGURATIONS`, the README of ``tests/fidelity/data/own``.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final

@@ -3,8 +3,6 @@
 Source: "Setup" and "Limits" in the README of ``tests/fidelity/data/redis-real``.
 """
 
-from __future__ import annotations
-
 import csv
 from collections.abc import Mapping, Sequence
 from pathlib import Path

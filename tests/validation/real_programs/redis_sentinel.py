@@ -1,7 +1,5 @@
 """Validate the Redis and Sentinel models against measured failovers, for each configuration."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from concurrent.futures import Executor
 from functools import partial

@@ -4,8 +4,6 @@
 is saved there, so that a test can find commands that were never run.
 """
 
-from __future__ import annotations
-
 import csv
 import json
 import os

@@ -5,8 +5,6 @@
 reason for the omission.
 """
 
-from __future__ import annotations
-
 import csv
 from functools import reduce
 from importlib import import_module

@@ -1,9 +1,9 @@
 """The result of a fault search: the shortest harmful chains or, if none, what was searched."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
+
+lazy from matplotlib.axes import Axes
 
 from sengu.experiments.api.answer import ExitStatus, Rows
 from sengu.experiments.commands.faults.search.chain import Chain, format_as_seconds
@@ -20,15 +20,9 @@ from sengu.experiments.results.formatting import short_number
 from sengu.experiments.spec.completion import leaves
 from sengu.models.base import local_shell
 from sengu.models.base.stores.cause import Cause
-lazy from sengu.experiments.api.designs import get_display_title
-lazy from sengu.experiments.figures.picture import NotDrawable, make_target
+lazy from sengu.experiments.api.designs import Design, get_display_title
+lazy from sengu.experiments.figures.picture import NotDrawable, Picture, make_target
 lazy from sengu.experiments.figures.timeline import draw_trial
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
-
-    from sengu.experiments.api.designs import Design
-    from sengu.experiments.figures.picture import Picture
 
 MAX_CRASHES: Final = 5
 """Heuristic: the number of distinct simulator errors that are listed."""

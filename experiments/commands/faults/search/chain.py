@@ -1,7 +1,5 @@
 """A chain of faults, each with its start time and duration."""
 
-from __future__ import annotations
-
 from typing import Final, Literal, NamedTuple
 
 from sengu.models.assembly.faults.kinds import FAULT_KINDS

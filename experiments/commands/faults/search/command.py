@@ -1,7 +1,5 @@
 """``sengu faults --find``: read the arguments, search, and analyse each chain found."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial

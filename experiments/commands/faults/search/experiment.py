@@ -4,8 +4,6 @@ A trial is one simulation of one chain. Each starts from a checkpoint of the ste
 simulated system (the world) is built only once for each seed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from typing import Final, NamedTuple

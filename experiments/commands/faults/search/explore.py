@@ -4,8 +4,6 @@ All chains of a round are chosen before any of them runs, and their results are 
 outcome therefore depends on the seed and the budget, never on the workers.
 """
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Callable, Iterator, Sequence
 from itertools import cycle

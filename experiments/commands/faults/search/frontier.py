@@ -8,8 +8,6 @@ One move is deterministic: if the service survived a fault by failing over, the 
 applied to the new master. This removes the servers that the service depends on, one by one.
 """
 
-from __future__ import annotations
-
 from bisect import bisect
 from collections import deque
 from collections.abc import Callable, Collection, Hashable, Sequence

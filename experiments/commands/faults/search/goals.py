@@ -1,7 +1,5 @@
 """The harms that a search can look for, with their measures and thresholds."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, NamedTuple
 

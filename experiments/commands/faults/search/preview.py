@@ -1,9 +1,7 @@
 """A quick search (a few seconds) for the worst chain of any harm, for a first look at a design."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.findings.finding_builder import build_finding
@@ -20,11 +18,9 @@ from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.trials.trial import list_targets
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base import local_shell
 from sengu.sim.clock import format_duration, to_seconds
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
 
 BUDGET = 120
 """Heuristic: the chain budget for up to `HOSTS` hosts. Larger designs get fewer chains."""

@@ -7,8 +7,6 @@ Durations come from the profile. Each sample is simulated, and counts only if it
 its faults.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from math import inf, log
 from typing import Final, NamedTuple

@@ -4,8 +4,6 @@ A mechanism describes a chain without host names or times, such as "a network fa
 and a stop of a replica". The search uses it to report only one of many similar chains.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Final, NamedTuple
 

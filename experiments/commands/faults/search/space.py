@@ -1,7 +1,5 @@
 """The search space of a design: its possible faults and their durations."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from itertools import chain, combinations, islice

@@ -1,7 +1,5 @@
 """Abstract states: the search's view of a world, without clocks and counters."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from sengu.experiments.simulation.trials.trial import Trial

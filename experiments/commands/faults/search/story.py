@@ -1,7 +1,5 @@
 """A short timeline of a chain: its faults, and the reactions of the servers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import groupby, pairwise
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """The time window in which the last fault of a chain does harm."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, NamedTuple
 

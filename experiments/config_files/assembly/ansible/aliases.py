@@ -3,8 +3,6 @@
 Source: Ansible's "How to build your inventory", "Inventory aliases".
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from sengu.experiments.config_files.assembly.ansible.hosts import AnsibleInventory

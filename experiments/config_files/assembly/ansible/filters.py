@@ -3,8 +3,6 @@
 Source: "Using filters to manipulate data" and "Tests" in Ansible's documentation.
 """
 
-from __future__ import annotations
-
 import json
 import operator
 import posixpath

@@ -3,8 +3,6 @@
 Sources: Ansible's "How to build your inventory" and "Patterns"; Vagrant's "Ansible and Vagrant".
 """
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

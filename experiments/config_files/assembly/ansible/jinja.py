@@ -5,8 +5,6 @@ An undefined value becomes a placeholder, and a condition on it is evaluated bot
 Source: Ansible's "Templating (Jinja2)" (``trim_blocks``) and "Conditionals".
 """
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import re

@@ -4,8 +4,6 @@ Sources: the documentation of each module in ansible.builtin, community.general,
 community.mysql and community.proxysql.
 """
 
-from __future__ import annotations
-
 import contextlib
 import posixpath
 import re

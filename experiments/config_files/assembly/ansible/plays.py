@@ -7,8 +7,6 @@ evaluated).
 Sources: Ansible's "Ansible playbooks", "Roles", "Loops" and "Controlling where tasks run".
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

@@ -4,8 +4,6 @@ If there is no inventory, the hosts and groups are inferred from the plays. If t
 each template is installed on the groups that are named after its program.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Derive each host's configurations from the files and commands that the plays produced."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace
@@ -34,9 +32,9 @@ from sengu.experiments.config_files.programs.names.resolver_files import RESOLVE
 from sengu.experiments.config_files.programs.patroni.reader import PATRONI_FILES
 from sengu.experiments.config_files.programs.proxysql.reader import ADMIN_SQL, PROXYSQL_FILES
 from sengu.experiments.spec.errors import SpecError
+lazy from sengu.experiments.config_files.assembly.ansible.modules import Host
 
 if TYPE_CHECKING:
-    from sengu.experiments.config_files.assembly.ansible.modules import Host
     from sengu.experiments.config_files.assembly.ansible.plays import PlaybookRun
 
 COMPONENT_NAME: Final = re.compile(

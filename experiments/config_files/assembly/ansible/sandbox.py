@@ -4,8 +4,6 @@ The sandbox prevents access to Python's internals, but not ``'x' * 10**10`` or n
 every iteration and call costs a step, and every value that an expression builds is measured.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator
 from functools import wraps

@@ -1,7 +1,5 @@
 """Find and lazily load the files of an Ansible repository, by the names that tasks use."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Sequence

@@ -3,8 +3,6 @@
 Sources: Ansible's "Playbook Keywords", "Configuration Settings", and the pages of the modules.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

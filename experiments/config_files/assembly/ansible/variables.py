@@ -3,8 +3,6 @@
 Sources: Ansible's "Understanding variable precedence", "Special Variables" and "Lookup plugins".
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Sequence

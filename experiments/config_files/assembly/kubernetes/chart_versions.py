@@ -1,7 +1,5 @@
 """Report a Helm chart that is much older than the release from which its behaviour was read."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace

@@ -5,8 +5,6 @@ and ``mariadb-galera`` in bitnami/charts, of ``redis-ha`` 4.39 in DandyDeveloper
 ``cluster`` 0.8 in cloudnative-pg/charts.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import replace

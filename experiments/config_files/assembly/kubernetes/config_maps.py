@@ -1,7 +1,5 @@
 """Include the ConfigMap that an OpsTree resource names in the Redis files of its pods."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial

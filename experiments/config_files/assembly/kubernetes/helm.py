@@ -6,8 +6,6 @@ becomes a placeholder (or false, if it is a condition).
 Sources: Go's ``text/template``; Helm's "Chart Template Guide".
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections import ChainMap

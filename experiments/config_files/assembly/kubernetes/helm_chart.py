@@ -3,8 +3,6 @@
 Source: Helm's "Charts" (``Chart.yaml``, dependencies) and "Values Files".
 """
 
-from __future__ import annotations
-
 import os
 import re
 from dataclasses import replace

@@ -5,8 +5,6 @@ A function raises ValueError if its result might differ from Helm's for the give
 Source: Helm's "Template Function List".
 """
 
-from __future__ import annotations
-
 import base64
 import io
 import json

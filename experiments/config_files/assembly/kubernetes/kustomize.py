@@ -7,8 +7,6 @@ Sources: "The Kustomization File" in the Kustomize reference (``resources``, ``p
 ``replicas``); RFC 7386 (merge patch); RFC 6902 (JSON Patch: ``add``, ``replace``, ``remove``).
 """
 
-from __future__ import annotations
-
 import os
 import re
 import textwrap

@@ -3,8 +3,6 @@
 Source: "The Kustomization File" in the Kustomize reference.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

@@ -4,8 +4,6 @@ Rendered output can hold megabytes of schemas and permissions, so a document is 
 kind may describe a data store. An invalid document does not prevent the others from being read.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -5,8 +5,6 @@ percona/percona-xtradb-cluster-operator; ``crd.yaml`` and ``cluster_controller.p
 mysql/mysql-operator; ``docs/HA.md`` and the API reference of mariadb-operator.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final

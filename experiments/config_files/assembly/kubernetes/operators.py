@@ -6,8 +6,6 @@ Sources: ``pkg/util/config/config.go`` of zalando/postgres-operator 2.0;
 spotahome/redis-operator 1.3; ``pkg/specs/pods.go`` of CloudNativePG 1.30.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace

@@ -5,8 +5,6 @@ Sources: ``api/common`` and ``internal/k8sutils`` of OT-CONTAINER-KIT/redis-oper
 ``GenerateConfigInInitContainer`` is taken to be off, which is its default.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

@@ -4,8 +4,6 @@ The start scripts of Redis and Patroni query the running cluster for their pod's
 cannot be evaluated, so the first pod is assumed to be the initial primary.
 """
 
-from __future__ import annotations
-
 import contextlib
 import re
 from collections.abc import Iterator, Sequence

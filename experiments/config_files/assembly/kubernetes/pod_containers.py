@@ -4,8 +4,6 @@ Sources: the Kubernetes API reference (``PodSpec``, ``Volume``, ``EnvVar``, ``Se
 "StatefulSets" in its manual (ordinals, pod labels, stable network IDs).
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence

@@ -3,8 +3,6 @@
 A setting keeps its line in the manifest; a default gets the line of the pod set.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Group workloads into clusters, and choose one cluster of each data store."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from pathlib import PurePath

@@ -1,7 +1,5 @@
 """Resolve the DNS names of Services and pods in configuration files."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace

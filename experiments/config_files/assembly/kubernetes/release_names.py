@@ -4,8 +4,6 @@ Values do not state the name of their release. The chart's ``redis-node-0`` is t
 ``shop-redis-node-0`` in HAProxy's file, or in a connection string.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from typing import Final

@@ -4,8 +4,6 @@ An operator's configuration applies to all its clusters. The output of ``kubectl
 pods' real names.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

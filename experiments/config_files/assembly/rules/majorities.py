@@ -1,7 +1,5 @@
 """Quorum rules for etcd, Consul, ZooKeeper and Sentinels: a majority must survive."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from typing import Final

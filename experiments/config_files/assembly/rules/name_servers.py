@@ -1,7 +1,5 @@
 """Lint rules for the way from a client's host to Consul: its name servers and its templates."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from pathlib import PurePath
 from typing import Final

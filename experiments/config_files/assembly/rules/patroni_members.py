@@ -1,7 +1,5 @@
 """Lint rules for the members of a Patroni cluster: names, addresses and failover candidates."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The lint rules that need only files: those that span programs, and those of each system."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from importlib import import_module

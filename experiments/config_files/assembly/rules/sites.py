@@ -1,7 +1,5 @@
 """The lint rule for site names, which need no declaration, so that any slip creates a site."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator

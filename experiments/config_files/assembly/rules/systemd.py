@@ -1,7 +1,5 @@
 """Rules on the restart policy of systemd units."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -5,8 +5,6 @@ python-hcl2 rejects files that Consul accepts (``"server" = true``).
 Source: hashicorp/hcl v1, ``hcl/parser/parser.go`` and ``hcl/scanner/scanner.go``.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import re

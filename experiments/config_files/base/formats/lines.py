@@ -4,8 +4,6 @@ Source: redis ``src/config.c`` (``loadServerConfigFromString``): a comment takes
 are case-insensitive, and a value with spaces is quoted.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterator

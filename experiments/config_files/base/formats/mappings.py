@@ -3,8 +3,6 @@
 Scalars keep their text. Errors never quote the file, because the line may hold a password.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Any, Final

@@ -4,8 +4,6 @@ Source: ``sql/persisted_variable.cc``. Names and groups differ between releases;
 mapping with the key ``Value``.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Any

@@ -4,8 +4,6 @@ Sources: HAProxy's manual, section 2.2 (quoting and escaping); MySQL's manual, "
 systemd.syntax(7).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from typing import Final

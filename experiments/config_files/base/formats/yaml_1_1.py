@@ -1,7 +1,5 @@
 """Load YAML 1.1, the dialect of Ansible and Helm, with the usual size limits."""
 
-from __future__ import annotations
-
 import warnings
 from collections.abc import Iterator
 from typing import Any

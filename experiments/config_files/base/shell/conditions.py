@@ -3,8 +3,6 @@
 Source: the Bash Reference Manual, "Bash Conditional Expressions".
 """
 
-from __future__ import annotations
-
 import operator
 import re
 from collections.abc import Callable, Sequence

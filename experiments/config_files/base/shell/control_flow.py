@@ -5,8 +5,6 @@ whatever they assign or write carries a gap. tree-sitter-bash parses the structu
 expanded from their source text, because the syntax tree misses some expansions in here-documents.
 """
 
-from __future__ import annotations
-
 import contextlib
 import fnmatch
 import posixpath
@@ -15,10 +13,10 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache, lru_cache, partial
 from itertools import pairwise
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 lazy import tree_sitter_bash
-lazy from tree_sitter import Language, Parser
+lazy from tree_sitter import Language, Node, Parser
 
 from sengu.experiments.config_files.base.gaps import attach_gap, unevaluated_gap
 from sengu.experiments.config_files.base.shell.conditions import (
@@ -44,9 +42,6 @@ from sengu.experiments.config_files.base.shell.probes import (
 )
 from sengu.experiments.spec.errors import Mark
 from sengu.experiments.spec.gap import Gap
-
-if TYPE_CHECKING:
-    from tree_sitter import Node
 
 _MAX_STEPS: Final = 20_000
 MAX_LINES: Final = 20_000

@@ -3,8 +3,6 @@
 Source: the Bash Reference Manual, "Shell Expansions".
 """
 
-from __future__ import annotations
-
 import ast
 import operator
 import re

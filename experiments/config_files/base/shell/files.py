@@ -1,7 +1,5 @@
 """The in-memory file system of a container or host, on top of files from the repository."""
 
-from __future__ import annotations
-
 import os
 import posixpath
 from collections.abc import Callable, Iterable, Iterator

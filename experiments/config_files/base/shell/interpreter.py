@@ -3,14 +3,14 @@
 This module has the simple commands and redirections; ``control_flow.py`` has the other statements.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import nullcontext
 from dataclasses import replace
 from itertools import takewhile
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
+
+lazy from tree_sitter import Node
 
 from sengu.experiments.config_files.base.gaps import attach_gap
 from sengu.experiments.config_files.base.shell.control_flow import (
@@ -33,9 +33,6 @@ from sengu.experiments.config_files.base.shell.files import (
 from sengu.experiments.config_files.base.shell.utilities import UTILITIES, Command, unwrap
 from sengu.experiments.spec.errors import Mark
 from sengu.experiments.spec.gap import Gap
-
-if TYPE_CHECKING:
-    from tree_sitter import Node
 
 _SHELLS: Final = ("sh", "bash", "ash", "dash", "zsh", "su", "source", ".", "eval")
 _FLAG_C: Final = re.compile(r"-\w*c\w*")

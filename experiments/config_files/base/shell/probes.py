@@ -1,12 +1,9 @@
 """Classify shell statements, to decide whether an unknown result makes a value uncertain."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-if TYPE_CHECKING:
-    from tree_sitter import Node
+lazy from tree_sitter import Node
 
 _ACTIONS: Final = re.compile(
     r"(?:sudo +)?(?:\S*/)?(?:cat|cd|ch(?:mod|own|grp)|cp|echo|envsubst|install|ln|mkdir|mv|printf"

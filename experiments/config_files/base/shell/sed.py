@@ -3,8 +3,6 @@
 Source: POSIX.1-2017, "sed" and "Regular Expressions".
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from itertools import pairwise

@@ -4,8 +4,6 @@ Sources: POSIX.1-2017, "Utilities" (cat, cp, cut, echo, expr, printf, sed, tee);
 and gettext (envsubst); the references of ``docker exec``, ``kubectl exec`` and ssh(1).
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Callable, Mapping, Sequence

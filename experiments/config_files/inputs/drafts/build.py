@@ -1,7 +1,5 @@
 """Draft a design from a deployment, list what it leaves out, and provide the templates."""
 
-from __future__ import annotations
-
 import warnings
 from functools import lru_cache
 from pathlib import Path

@@ -4,8 +4,6 @@
 of its subnet: 10.40.1.21 is at the same site as 10.40.1.11.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from fnmatch import filter as filter_names

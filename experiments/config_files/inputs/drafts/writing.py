@@ -5,8 +5,6 @@ text is generated directly, because YAML libraries can neither align comments no
 mappings fit on one line.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import textwrap

@@ -1,12 +1,11 @@
 """What a connection connects to, and whether that pins its client to one host."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.experiments.config_files.base.addresses import address_of
+from sengu.experiments.config_files.base.groups import Group
 from sengu.experiments.config_files.base.hosts import dns_name, host_of
 from sengu.experiments.config_files.programs.consul.reader import CONSUL_FILES
 from sengu.experiments.config_files.programs.consul.services import (
@@ -14,13 +13,12 @@ from sengu.experiments.config_files.programs.consul.services import (
     find_service_with_replicas,
 )
 from sengu.models.base.spec.sourced import ASSUMED, as_name
+lazy from sengu.models.application.spec import CallSpec, StoreUseSpec
+lazy from sengu.models.assembly.design.design import DesignSpec
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.inventory import Inventory
-    from sengu.experiments.config_files.base.groups import Group
     from sengu.experiments.config_files.programs.application.reader import Connection
-    from sengu.models.application.spec import CallSpec, StoreUseSpec
-    from sengu.models.assembly.design.design import DesignSpec
 
 STORE_BLOCKS: Final = {
     "postgresql": ("postgresql",),

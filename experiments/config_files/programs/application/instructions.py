@@ -1,7 +1,5 @@
 """The text of a change for an application: the options of its drivers and HTTP clients."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any, ClassVar, Final
 

@@ -1,11 +1,10 @@
 """Lint rules for the path from a client to a master: its names, proxies and virtual IPs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.config_files.base.findings import Breach, Level, rule
+from sengu.experiments.config_files.base.groups import Group
 from sengu.experiments.config_files.base.hosts import host_of
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.programs.application.destinations import (
@@ -30,7 +29,6 @@ from sengu.experiments.spec.errors import Mark
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.config_files.base.groups import Group
 
 _CONSUL_DNS: Final = "https://github.com/hashicorp/consul/blob/v1.19.2/agent/dns.go"
 

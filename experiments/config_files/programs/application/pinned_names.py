@@ -1,7 +1,5 @@
 """Find the lines of hosts files and dnsmasq that keep a name from following a failover."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -1,7 +1,5 @@
 """Read the database connections of applications: their client, hosts and timeouts."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
@@ -9,6 +7,7 @@ from functools import cached_property, lru_cache
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.config_files.base.directives import Directive
+from sengu.experiments.config_files.base.groups import Group
 from sengu.experiments.config_files.base.hosts import dns_name, host_of, is_generic_host, is_local
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
@@ -57,7 +56,6 @@ if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.draft import Draft
     from sengu.experiments.config_files.assembly.from_design import DesignFileBuilder
     from sengu.experiments.config_files.assembly.inventory import Inventory
-    from sengu.experiments.config_files.base.groups import Group
 
 _KERNEL_TIMEOUTS: Final = CLIENTS["sqlalchemy"].values
 """The timeouts of Linux, which apply when a driver's own are disabled."""

@@ -4,8 +4,6 @@ Source: ``option httpchk``, ``option tcp-check``, ``timeout check``, ``use_backe
 in ``doc/configuration.txt`` of HAProxy 2.6.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Lint rules for client settings that keep an application down after its data store recovers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import product
 from typing import TYPE_CHECKING, Final

@@ -1,7 +1,5 @@
 """The text of a change for CloudNativePG: fields of its ``Cluster`` resource."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import ClassVar, Final
 

@@ -3,8 +3,6 @@
 Source: ``api/v1/cluster_types.go`` of CloudNativePG 1.30.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from functools import partial

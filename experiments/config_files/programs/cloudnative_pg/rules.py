@@ -1,7 +1,5 @@
 """Lint rules for CloudNativePG: synchronous replicas, failover and rolling updates."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 

@@ -4,8 +4,6 @@
 (``agent/dns.go``). Programs are assumed to ask the agent on their own host.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import PurePath
 from typing import TYPE_CHECKING

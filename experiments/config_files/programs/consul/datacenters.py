@@ -1,7 +1,5 @@
 """Group Consul's files by datacenter, since the servers of each form a cluster of their own."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import chain
 from typing import TYPE_CHECKING, NamedTuple

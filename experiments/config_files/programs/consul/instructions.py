@@ -1,7 +1,5 @@
 """The text of a change for Consul, in the format of the user's files: HCL or JSON."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import PurePath

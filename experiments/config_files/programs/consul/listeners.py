@@ -4,8 +4,6 @@
 ``agent/config/builder.go``). An agent answers for ``domain`` and ``alt_domain`` (``agent/dns.go``).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import PurePath

@@ -1,7 +1,5 @@
 """Read the configuration of Consul agents, and the scripts that call their HTTP API."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from collections.abc import Iterator, Sequence
@@ -45,6 +43,7 @@ from sengu.experiments.config_files.programs.consul.services import (
 from sengu.experiments.spec.errors import Mark, SpecError
 from sengu.models.base.spec.sourced import ASSUMED, Sourced, as_name
 from sengu.sim.clock import format_duration
+lazy from sengu.models.consul.spec import CheckSpec
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
@@ -52,7 +51,6 @@ if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.draft import Draft
     from sengu.experiments.config_files.assembly.from_design import DesignFileBuilder
     from sengu.experiments.config_files.assembly.inventory import Inventory
-    from sengu.models.consul.spec import CheckSpec
 
 AGENT: Final = Options("consul.ConsulSpec", separator="_", exclude=("commit_time", "recursors"))
 """The options of the agent and of its ``performance`` section."""

@@ -1,7 +1,5 @@
 """Infer what the script of a check tests, and its exit code on failure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from pathlib import PurePath

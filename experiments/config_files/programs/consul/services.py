@@ -5,8 +5,6 @@ it. A service whose script checks for the Redis master publishes the master of t
 script that is not understood is assumed to do one of the two, and reported as a guess.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from pathlib import PurePath

@@ -1,7 +1,5 @@
 """Readers for the configuration of consul-template, and for its templates of a hosts file."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Detect and parse ``dnsmasq.conf``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple

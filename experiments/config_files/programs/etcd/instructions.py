@@ -1,7 +1,5 @@
 """The text of a change for etcd. Source: "Runtime reconfiguration" in its manual."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import PurePath
 from typing import ClassVar, Final

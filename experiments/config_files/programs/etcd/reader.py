@@ -1,7 +1,5 @@
 """Read etcd from its YAML or environment file, its systemd unit, or its command line."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
@@ -15,6 +13,7 @@ from sengu.experiments.config_files.base.known_options import KnownOptions
 from sengu.experiments.config_files.base.options import Options
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
+from sengu.experiments.config_files.base.shell.utilities import Command
 from sengu.experiments.spec.errors import Mark
 from sengu.models.base.spec.sourced import Sourced
 
@@ -22,7 +21,6 @@ if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
     from sengu.experiments.config_files.assembly.draft import Draft
     from sengu.experiments.config_files.assembly.inventory import Inventory
-    from sengu.experiments.config_files.base.shell.utilities import Command
 
 _SETTING: Final = re.compile(
     r"(?m)^[ \t]*(?:export )?([A-Za-z][\w-]*) *[:=] *(?:[>|]-?\s+)?((?:,[ \\]*\n(?=.*=http)|.)*)"

@@ -1,7 +1,5 @@
 """The text of a change for Galera: the entries of ``wsrep_provider_options``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import ClassVar, Final
 

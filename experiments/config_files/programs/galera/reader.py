@@ -4,8 +4,6 @@ Sources: "Galera Parameters" (``wsrep_provider_options``, periods such as ``PT5S
 ``garb/files/garb.cnf`` of codership/galera.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Lint rules for Galera: bootstrapping, quorum and state transfers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 

@@ -1,7 +1,5 @@
 """The text of a change for Group Replication."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import ClassVar, Final
 

@@ -1,7 +1,5 @@
 """Read a Group Replication cluster from the ``my.cnf`` of its members."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final

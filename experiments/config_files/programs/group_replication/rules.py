@@ -1,7 +1,5 @@
 """Lint rules for Group Replication: bootstrapping, rejoining and quorum."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 

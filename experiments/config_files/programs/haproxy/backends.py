@@ -4,8 +4,6 @@ A port proves little: PostgreSQL, a pooler or a Galera check script can listen o
 backend therefore belongs to the store whose protocol its check speaks, or whose servers it lists.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

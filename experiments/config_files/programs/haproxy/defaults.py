@@ -3,8 +3,6 @@
 Sources: HAProxy 2.6, section 4 of the configuration manual, and ``-f`` in the management guide.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Lint rules for HAProxy in front of Galera: health checks and the number of writers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 

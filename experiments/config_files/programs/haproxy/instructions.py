@@ -1,10 +1,9 @@
 """The text of a change for HAProxy: lines for its ``listen`` sections."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
+from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.instructions import (
     BlockChange,
     MissingTextError,
@@ -19,7 +18,6 @@ from sengu.models.base.spec.sourced import as_name
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.config_files.base.directives import Directive
 
 AUTH_WARNING: Final = "if Redis has a password and the check sends no AUTH, every server fails it"
 CHECK_WARNING: Final = "HAProxy stops using every server that does not answer {}"

@@ -1,7 +1,5 @@
 """Find the sections of ``haproxy.cfg`` that route to a database cluster outside the deployment."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final
@@ -11,10 +9,10 @@ from sengu.experiments.config_files.base.hosts import own_aliases
 from sengu.experiments.config_files.programs.mysql.topology import topology_lines
 from sengu.experiments.config_files.programs.patroni.hosts import select_first_cluster
 from sengu.experiments.config_files.programs.patroni.reader import PATRONI_FILES
+lazy from sengu.experiments.config_files.programs.haproxy.backends import Backend
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.config_files.programs.haproxy.backends import Backend
 
 STORE_PORTS: Final = {"redis": "6379", "postgresql": "5432", "mysql": "3306"}
 

@@ -4,15 +4,13 @@ Source: Kubernetes, "DNS for Services and Pods". A pod is ``POD.SERVICE.NAMESPAC
 Service, which keeps its address, is ``SERVICE.NAMESPACE.svc``.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from sengu.experiments.config_files.base.hosts import dns_name
+lazy from sengu.experiments.config_files.programs.haproxy.backends import ServerLine
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.config_files.programs.haproxy.backends import ServerLine
 
 
 def find_pod_name(deployment: Deployment, server: ServerLine) -> str:

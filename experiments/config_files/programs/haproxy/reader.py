@@ -3,8 +3,6 @@
 ``backends.py`` interprets the sections, and ``sections.py`` translates them to a design.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace

@@ -5,8 +5,6 @@ else its ``default_backend`` (HAProxy's configuration manual, section 4.2). The 
 many requests match a condition, so a draft simulates one backend for each frontend.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

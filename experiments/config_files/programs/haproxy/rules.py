@@ -1,7 +1,5 @@
 """Lint rules for HAProxy in front of databases: health checks, their timing, and open sessions."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final

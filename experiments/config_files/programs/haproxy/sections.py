@@ -1,7 +1,5 @@
 """Translate a section of ``haproxy.cfg`` to the ``listen`` block of a design."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 

@@ -4,8 +4,6 @@ Source: keepalived.conf(5). ``!`` and ``#`` start a comment anywhere, an opening
 line after its keyword, and ``$PRIORITY=100`` defines a variable.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """The hosts that share a virtual IP address, from their ``keepalived.conf`` files."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import zip_longest

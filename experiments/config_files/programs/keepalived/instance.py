@@ -1,7 +1,5 @@
 """A ``vrrp_instance`` of ``keepalived.conf``: its addresses, priority and tracked scripts."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Final

@@ -1,10 +1,10 @@
 """The text of a change for keepalived: its ``vrrp_instance`` and its ``vrrp_script`` blocks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, ClassVar, Final
 
+from sengu.experiments.config_files.base.differences import Difference
+from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.instructions import (
     BlockChange,
     Path,
@@ -21,8 +21,6 @@ from sengu.models.base.spec.sourced import as_name
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.config_files.base.differences import Difference
-    from sengu.experiments.config_files.base.directives import Directive
 
 HAPROXY_IS_ALIVE: Final = "/usr/bin/pgrep -x haproxy"
 """The check of a process. ``killall -0`` would fail on every host if the user may not signal it."""

@@ -3,8 +3,6 @@
 ``instance.py`` reads one ``vrrp_instance``, and ``hosts.py`` finds the hosts.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import PurePath

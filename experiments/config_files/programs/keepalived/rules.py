@@ -1,10 +1,9 @@
 """Lint rules for keepalived: which host holds the virtual IP, and when it moves."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.findings import Breach, rule
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.values import format_seconds, read_int, time_setting
@@ -26,7 +25,6 @@ from sengu.experiments.spec.errors import Mark
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
     from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.config_files.base.directives import Directive
 
 _MANUAL: Final = (
     "https://github.com/acassen/keepalived/blob/master/doc/man/man5/keepalived.conf.5.in"

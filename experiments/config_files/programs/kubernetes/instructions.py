@@ -1,7 +1,5 @@
 """The text of a change for the control plane of Kubernetes."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from sengu.experiments.config_files.base.instructions import Renderer

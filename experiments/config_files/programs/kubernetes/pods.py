@@ -3,8 +3,6 @@
 Source: "Assigning Pods to Nodes" and "Pod Topology Spread Constraints" in the Kubernetes manual.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Add the Kubernetes control plane to the draft design, and assign pods to zones."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from itertools import cycle

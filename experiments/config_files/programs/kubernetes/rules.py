@@ -1,12 +1,11 @@
 """Lint rules for pods: replica counts, anti-affinity and disruption budgets."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.findings import Breach, rule
 from sengu.experiments.config_files.base.values import read_int
 from sengu.experiments.config_files.programs.kubernetes.pods import ZONE, PodSet, get_labels
@@ -20,7 +19,6 @@ from sengu.experiments.config_files.programs.kubernetes.reader import (
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.config_files.base.directives import Directive
 
 _DOCS: Final = "https://kubernetes.io/docs"
 _SCHEDULING: Final = f"{_DOCS}/concepts/scheduling-eviction/assign-pod-node/"

@@ -1,7 +1,5 @@
 """Merge the options of MySQL servers, allowing for those that depend on a server's role."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import PurePath
 from typing import TYPE_CHECKING, Final

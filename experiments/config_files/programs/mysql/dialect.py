@@ -5,21 +5,17 @@ starting, so the text of a change follows the files and ``--version`` instead.
 ``tests/validation/fixes/mysql_versions.py`` starts real servers with that text.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+from sengu.experiments.config_files.base.directives import Directive
+from sengu.experiments.config_files.base.instructions import BlockChange
 from sengu.experiments.config_files.programs.mysql.reader import (
     SYNONYM,
     is_mariadb,
     mysql_servers,
 )
 from sengu.models.mysql.versions import command_for_version
-
-if TYPE_CHECKING:
-    from sengu.experiments.config_files.base.directives import Directive
-    from sengu.experiments.config_files.base.instructions import BlockChange
 
 NEW_NAMES: Final = "8.0.26"
 """The first release that says "source" and "replica" in all options.

@@ -1,7 +1,5 @@
 """Add a MySQL source and its replicas to the draft design, from their ``my.cnf`` files."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

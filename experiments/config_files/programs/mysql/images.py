@@ -5,8 +5,6 @@ Sources: ``docker-entrypoint.sh`` of docker-library/mysql; the READMEs of Bitnam
 Bitnami's ``MARIADB_GALERA_CLUSTER_BOOTSTRAP`` is not read.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

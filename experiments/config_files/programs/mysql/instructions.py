@@ -1,10 +1,9 @@
 """The text of a change for MySQL and MariaDB: the lines of ``my.cnf``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
+from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.instructions import (
     BlockChange,
     MissingTextError,
@@ -28,11 +27,10 @@ from sengu.experiments.config_files.programs.mysql.reader import (
     ENDLESS_TIMEOUT_MS,
     mysql_servers,
 )
+lazy from sengu.experiments.config_files.base.differences import Difference
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.config_files.base.differences import Difference
-    from sengu.experiments.config_files.base.directives import Directive
 
 MANUAL: Final = "https://dev.mysql.com/doc/refman"
 _MARIADB_MANUAL: Final = "https://mariadb.com/kb/en"

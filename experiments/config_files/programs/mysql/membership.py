@@ -1,7 +1,5 @@
 """The MySQL servers that the rules judge, and what keeps their files from proving an error."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -4,8 +4,6 @@ An option of CHANGE MASTER keeps its value until another statement sets it, so e
 explicit value counts. Files that no script runs are taken in the order of their names.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from pathlib import PurePath

@@ -5,8 +5,6 @@ Sources: MySQL's manual, "Using Option Files" (``[mysqld]``, ``[mysqld-8.0]``, `
 ``[mariadbd]``).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

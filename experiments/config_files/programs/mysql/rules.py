@@ -1,7 +1,5 @@
 """Lint rules for MySQL replication: durability, semi-synchronous replication and server IDs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 

@@ -4,8 +4,6 @@ Sources: MySQL's manual, "CHANGE REPLICATION SOURCE TO" and "SET Syntax for Vari
 ``Create_cluster`` of MySQL Shell, which persists ``super_read_only`` on all members.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

@@ -4,8 +4,6 @@ Supported: ``performance_schema.replication_group_members`` as a table, ``cluste
 MySQL Shell, ``state.json`` of MySQL Router, and ``orchestrator-client -c topology``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import PurePath

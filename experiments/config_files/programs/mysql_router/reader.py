@@ -1,7 +1,5 @@
 """Read MySQL Router from ``mysqlrouter.conf``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final

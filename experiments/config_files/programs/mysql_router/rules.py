@@ -1,7 +1,5 @@
 """Lint rules for how MySQL Router finds the primary."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 

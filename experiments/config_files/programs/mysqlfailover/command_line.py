@@ -5,8 +5,6 @@ Source: MySQL Utilities 1.6.5, ``scripts/mysqlfailover.py`` and ``add_failover_o
 short options may be combined.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final, NamedTuple

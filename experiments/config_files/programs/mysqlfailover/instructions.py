@@ -3,8 +3,6 @@
 Source: ``scripts/mysqlfailover.py`` and ``common/topology.py`` of MySQL Utilities 1.6.5.
 """
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator, Mapping
 from pathlib import PurePosixPath

@@ -1,7 +1,5 @@
 """Read the settings of mysqlfailover from the command line that starts it."""
 
-from __future__ import annotations
-
 import re
 import warnings
 from collections.abc import Iterator, Mapping, Sequence

@@ -5,8 +5,6 @@ and ``acl`` in Consul's agent options). So the hook logs in to each server, with
 only the registration. Source: "AUTHORIZED_KEYS FILE FORMAT" in sshd(8).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Lint rules for the servers that mysqlfailover monitors."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 

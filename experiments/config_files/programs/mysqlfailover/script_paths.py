@@ -1,7 +1,5 @@
 """The paths of the scripts that a step for mysqlfailover asks for."""
 
-from __future__ import annotations
-
 from pathlib import PurePosixPath
 from typing import Final
 

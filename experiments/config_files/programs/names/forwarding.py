@@ -4,8 +4,6 @@ A name goes to its most specific domain, which fails only if all its servers do,
 tries each of them. A server that cannot be matched to an agent's files is assumed to work.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Read hosts files, and distinguish the names of machines from names that follow a failover."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import PurePath

@@ -1,7 +1,5 @@
 """The text of a change for generated names: consul-template, dnsmasq and the resolver."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import ClassVar, Final
 

@@ -1,7 +1,5 @@
 """Decide whether an address in a host's files is that host itself, or certainly another one."""
 
-from __future__ import annotations
-
 import re
 from typing import TYPE_CHECKING, Final
 

@@ -4,8 +4,6 @@ The rules and the draft share the results. A *pin* is a line that answers with a
 that Consul is never asked. A file that consul-template writes has no pins.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property

@@ -4,8 +4,6 @@ The simulation gives each client an agent on its own host. This module finds the
 otherwise: ``resolv.conf``, then systemd-resolved or dnsmasq, and consul-template's address.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import PurePath
 from typing import TYPE_CHECKING, NamedTuple

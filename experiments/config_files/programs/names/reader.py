@@ -6,8 +6,6 @@ that into a line of the hosts file, which dnsmasq serves. The design models a ke
 node, because both are written by a call to the agent, and both need a Consul leader.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import PurePath

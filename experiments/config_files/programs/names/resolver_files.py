@@ -3,8 +3,6 @@
 Only the servers and their order are used, and neither program is simulated.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from pathlib import PurePath

@@ -1,10 +1,8 @@
 """The lists of name servers on each host, and which list a query reaches next."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import takewhile
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.hosts import is_address, is_local
@@ -22,9 +20,7 @@ from sengu.experiments.config_files.programs.names.resolver_files import (
     list_resolved_domains,
     list_resolved_servers,
 )
-
-if TYPE_CHECKING:
-    from sengu.experiments.config_files.programs.names.locality import Locality
+lazy from sengu.experiments.config_files.programs.names.locality import Locality
 
 Asker = Literal["resolv.conf", "systemd-resolved", "dnsmasq", "consul-template"]
 Order = Literal["as listed", "rotating", "any"]

@@ -1,14 +1,11 @@
 """The text of a change for Orchestrator. Source: ``config.go`` and ``docs`` of version 3.2.6."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, ClassVar, Final
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.config_files.base.differences import Difference
 
 from sengu.experiments.config_files.base.hook_instructions import (
     describe_power_control,
@@ -25,6 +22,7 @@ from sengu.experiments.config_files.base.instructions import (
     warn,
 )
 from sengu.models.base.fencing.names import FENCING_ACTIONS
+lazy from sengu.experiments.config_files.base.differences import Difference
 
 _MANUAL: Final = "https://github.com/openark/orchestrator/blob/master/docs"
 _HOOKS_MANUAL: Final = f"{_MANUAL}/configuration-recovery.md#hooks"

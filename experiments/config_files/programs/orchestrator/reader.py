@@ -1,7 +1,5 @@
 """Read ``orchestrator.conf.json`` (``Configuration`` in ``go/config/config.go``)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final

@@ -1,7 +1,5 @@
 """Lint rules for Orchestrator: missing or late failovers, and split brain."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 

@@ -5,8 +5,6 @@ show-config`` prints in full. A member's file can override only their ``postgres
 Sources: ``_build_effective_configuration`` in ``config.py``, and ``global_config.py``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 

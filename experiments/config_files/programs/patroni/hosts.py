@@ -1,7 +1,5 @@
 """Find the hosts of a Patroni cluster and of its DCS in configuration files."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import PurePath
 from typing import TYPE_CHECKING, Final, NamedTuple

@@ -4,12 +4,12 @@ A running cluster ignores ``bootstrap.dcs``, and the ``postgresql`` section of `
 overrides the DCS. Source: ``docs/patroni_configuration.rst``.
 """
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, ClassVar, Final
 
+from sengu.experiments.config_files.base.differences import Difference
+from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.instructions import (
     BlockChange,
     Path,
@@ -29,8 +29,6 @@ from sengu.models.patroni.versions import RELEASES, RELOADS_WATCHDOG
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.config_files.base.differences import Difference
-    from sengu.experiments.config_files.base.directives import Directive
 
 DYNAMIC_FILE: Final = "the dynamic configuration"
 DEVICE_WARNING: Final = (

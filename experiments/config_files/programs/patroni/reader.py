@@ -4,8 +4,6 @@
 ``variables.py`` reads environment variables.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final
 

@@ -1,10 +1,9 @@
 """Lint rules for Patroni: the leader lease, the HA loop, and the DCS."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.findings import Breach, rule
 from sengu.experiments.config_files.base.placeholders import is_filled_in
 from sengu.experiments.config_files.base.values import (
@@ -34,7 +33,6 @@ from sengu.sim.clock import NS_PER_S
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
     from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.config_files.base.directives import Directive
 
 _DOCS: Final = "https://patroni.readthedocs.io/en/latest"
 

@@ -1,7 +1,5 @@
 """Patroni's settings from the environment variables of a container, including Spilo's."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from typing import Final

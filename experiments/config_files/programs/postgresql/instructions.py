@@ -1,7 +1,5 @@
 """The text of a change for PostgreSQL, if no manager writes its configuration."""
 
-from __future__ import annotations
-
 from typing import ClassVar, Final
 
 from sengu.experiments.config_files.base.instructions import (

@@ -5,8 +5,6 @@ Source: "Parameter Interaction via the Configuration File" and "Setting Up a Sta
 manual.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path

@@ -3,8 +3,6 @@
 Source of the columns: the ``ADMIN_SQLITE_TABLE_*`` definitions of sysown/proxysql.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

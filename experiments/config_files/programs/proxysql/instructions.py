@@ -1,7 +1,5 @@
 """The text of a change for ProxySQL."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import ClassVar, Final
 

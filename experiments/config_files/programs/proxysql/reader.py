@@ -1,7 +1,5 @@
 """Read ProxySQL from ``proxysql.cnf`` (libconfig, parsed as HCL) and from admin SQL."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final

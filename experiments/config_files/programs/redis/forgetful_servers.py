@@ -1,7 +1,5 @@
 """Find the servers of a Redis group that forget their role at a restart."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -9,6 +7,7 @@ from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.groups import Group
 from sengu.experiments.config_files.programs.redis.reader import REDIS_FILES
 from sengu.experiments.config_files.programs.redis.role_reset import RoleReset, find_included_role
+from sengu.experiments.config_files.programs.redis.sentinel_query import SentinelQuery
 from sengu.experiments.spec.errors import Mark
 from sengu.models.base.spec.sourced import Sourced
 
@@ -16,7 +15,6 @@ if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
     from sengu.experiments.config_files.assembly.draft import Draft
     from sengu.experiments.config_files.assembly.inventory import Inventory
-    from sengu.experiments.config_files.programs.redis.sentinel_query import SentinelQuery
 
 _RENAMES_FILE: Final = "6.0.9"
 """The first release that replaces its file by a rename, which fails on a mount point.

@@ -1,11 +1,10 @@
 """The text of a change for Redis: the line of ``redis.conf``, and ``CONFIG SET``."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, ClassVar, Final
 
+from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.hosts import host_aliases
 from sengu.experiments.config_files.base.instructions import (
     BlockChange,
@@ -21,7 +20,6 @@ from sengu.models.redis.versions import REDIS_RELEASES, USES_REPLICA_TERM, optio
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.config_files.base.directives import Directive
 
 MANUAL: Final = "https://github.com/redis/redis-doc/blob/master/docs/management"
 

@@ -1,7 +1,5 @@
 """Read Redis servers from ``redis.conf``, and from the server lists of Sentinel and HAProxy."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence

@@ -6,8 +6,6 @@ Sentinel sends that command with each change of role, and nothing else saves a f
 line after the file, all of Redis 7.0.15.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Find the start script that takes a Redis server's role from a Sentinel's reply."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Read the command line of a Redis server or a Sentinel, and the role that its settings give it."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace

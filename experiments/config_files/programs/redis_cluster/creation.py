@@ -3,8 +3,6 @@
 Source: redis 7.2 ``src/redis-cli.c``, ``clusterManagerCommandCreate``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from itertools import pairwise, zip_longest

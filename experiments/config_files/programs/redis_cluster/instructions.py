@@ -1,11 +1,10 @@
 """The text of a change for Redis Cluster."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, ClassVar, Final
 
+from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.instructions import BlockChange, Path, Step, require
 from sengu.experiments.config_files.programs.redis.instructions import MANUAL, RedisRenderer
 from sengu.experiments.config_files.programs.redis.reader import REDIS_FILES
@@ -13,7 +12,6 @@ from sengu.experiments.config_files.programs.redis_cluster.reader import any_nod
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.config_files.base.directives import Directive
 
 
 class _RedisClusterRenderer(RedisRenderer):

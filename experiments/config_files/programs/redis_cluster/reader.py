@@ -1,7 +1,5 @@
 """Read a Redis Cluster from ``redis.conf`` and the output of ``CLUSTER NODES``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace

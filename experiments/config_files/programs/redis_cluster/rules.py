@@ -1,7 +1,5 @@
 """Placement rules of a Redis Cluster: nodes that share a failure domain."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final

@@ -1,7 +1,5 @@
 """The text of a change for the resolver of the C library, and for a hand-written hosts file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import ClassVar, Final
 

@@ -1,7 +1,5 @@
 """Lint rules for addresses and access between a master, its replicas and its Sentinels."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 

@@ -1,7 +1,5 @@
 """Lint rules for ``sentinel announce-ip`` and ``replica-announce-ip``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 

@@ -6,8 +6,6 @@ gateway or a Docker host. So hosts are identified without it. It is then accepte
 of its host, unless another host has or announces it too.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace

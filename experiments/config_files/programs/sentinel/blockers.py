@@ -4,8 +4,6 @@ The lint rules report these settings, and a drafted design has no automatic fail
 out. Source: redis/redis; each check cites the release and the function.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Read Sentinel settings from a container's environment and from ``redis-cli`` commands."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

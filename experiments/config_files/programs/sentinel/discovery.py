@@ -5,8 +5,6 @@ they know. One adopts another's master only if that has a later configuration ep
 ``sentinel.c``, ``sentinelProcessHelloMessage``).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property, partial

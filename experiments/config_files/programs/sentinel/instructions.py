@@ -1,11 +1,10 @@
 """The text of a change for Sentinel: edits of its files, and commands at run time."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, ClassVar, Final, NamedTuple
 
+from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.edits import (
     Edit,
     insert_line_after,
@@ -33,7 +32,6 @@ from sengu.models.base.spec.sourced import as_name
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
     from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.config_files.base.directives import Directive
 
 TUNED: Final = ("down-after-milliseconds", "failover-timeout", "parallel-syncs", "quorum")
 """The options that ``SENTINEL SET`` accepts."""

@@ -5,8 +5,6 @@ Sentinels list one of its servers. A file need not state its own address, so it 
 identified by elimination.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

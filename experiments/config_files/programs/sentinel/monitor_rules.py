@@ -1,7 +1,5 @@
 """Lint rules for the address that the Sentinels monitor."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 

@@ -3,8 +3,6 @@
 The model has neither case, so the rules report them, and a draft marks them as decisive guesses.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple

@@ -1,7 +1,5 @@
 """Lint rules for the passwords of a master, its replicas and its Sentinels. None prints one."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import permutations
 from typing import TYPE_CHECKING, Final

@@ -4,8 +4,6 @@ A password that the files do not reveal is unknown, and never counts as differen
 Trials: ``tests/fidelity/data/advice/README.md``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace

@@ -3,12 +3,11 @@
 A file has an ID only once its Sentinel has rewritten it, and need not have an address.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.hosts import (
     announced_line,
     host_aliases,
@@ -20,7 +19,6 @@ from sengu.experiments.config_files.programs.redis.reader import choose_port
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
     from sengu.experiments.config_files.assembly.inventory import Inventory
-    from sengu.experiments.config_files.base.directives import Directive
 
 _NO_PORT: Final = "0"
 """The port of an entry whose address a Sentinel with another ID has taken over."""

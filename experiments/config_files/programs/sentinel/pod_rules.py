@@ -1,7 +1,5 @@
 """The lint rule for Redis pods without Sentinel."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 

@@ -4,8 +4,6 @@ A Sentinel records its peers but not its own address. That address appears in th
 to the Sentinel's ID.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """The lint rule for Redis servers that forget a failover when they restart."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 

@@ -1,7 +1,5 @@
 """Lint rules for Redis with Sentinel: the quorum, promotion, and lost writes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final

@@ -5,16 +5,18 @@ port of the old ID to 0, and keep that entry until SENTINEL RESET (``sentinelPro
 in ``src/sentinel.c``). Each Sentinel has its own entries.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
+
+lazy from sengu.experiments.config_files.programs.sentinel.peers import (
+    KnownSentinel,
+    SentinelRoster,
+)
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
     from sengu.experiments.config_files.assembly.inventory import Inventory
     from sengu.experiments.config_files.base.directives import Directive
-    from sengu.experiments.config_files.programs.sentinel.peers import KnownSentinel, SentinelRoster
 
 STALE_ENTRIES: Final = "stale-entries"
 """The design's key. In the files of a design, it starts a line with a host and a count."""

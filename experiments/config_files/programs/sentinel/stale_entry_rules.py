@@ -1,11 +1,10 @@
 """The lint rule for dead Sentinels that their peers still count."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING
 
 from sengu.experiments.config_files.base.findings import Breach, rule
+from sengu.experiments.config_files.base.groups import Group
 from sengu.experiments.config_files.programs.redis.instructions import MANUAL
 from sengu.experiments.config_files.programs.sentinel.instructions import format_reset
 from sengu.experiments.config_files.programs.sentinel.reader import (
@@ -15,7 +14,6 @@ from sengu.experiments.config_files.programs.sentinel.reader import (
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
-    from sengu.experiments.config_files.base.groups import Group
 
 
 @rule(

@@ -1,7 +1,5 @@
 """Lint rules for lines that Redis rejects or parses in an unexpected way."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from difflib import get_close_matches

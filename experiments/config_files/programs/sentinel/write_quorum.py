@@ -1,7 +1,5 @@
 """Choose ``min-replicas-to-write`` for a topology, and describe its cost in redundancy."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -1,7 +1,5 @@
 """Read ``vip-manager.yml``, from one host of a Patroni cluster or from each."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 

@@ -3,18 +3,14 @@
 *Weighted harm* is the sum of downtime, split brain and lost writes, each in seconds of downtime.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.experiments.estimate.decisions.materiality import weigh
 from sengu.experiments.estimate.decisions.recommendation import Recommendation, recommend
 from sengu.experiments.results.metrics import HARM
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
-    from sengu.experiments.results.summary import DesignSummary
+lazy from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
+lazy from sengu.experiments.results.summary import DesignSummary
 
 MAX_CANDIDATES: Final = 10
 """Heuristic: the rule compares each two points, so it gets only the least harmful of many."""

@@ -1,13 +1,12 @@
 """The points of a sweep, and the measured change of each metric between two of them."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import TYPE_CHECKING, NamedTuple
 
+from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
 from sengu.experiments.estimate.analysis.sweep.grid import group_into_lines
 from sengu.experiments.estimate.analysis.sweep.labels import have_same_mean, label_points
 from sengu.experiments.estimate.analysis.sweep.metrics import (
@@ -22,24 +21,22 @@ from sengu.experiments.estimate.analysis.sweep.metrics import (
 from sengu.experiments.estimate.analysis.verdict import SignTestCounts
 from sengu.experiments.estimate.decisions.lead import loses_failover
 from sengu.experiments.estimate.decisions.materiality import is_material
+from sengu.experiments.estimate.losses import Losses
 from sengu.experiments.estimate.swept_parts import find_swept_stores
 from sengu.experiments.results.margins import NOTABLE_S, judge_trials
-from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK
+from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.scale import Scale
 from sengu.experiments.results.statistics.differences import difference_of_means, subtract_paired
+from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.base.spec.blocks import find_hypothetical, iter_blocks
 from sengu.sim.distributions import Distribution, Weibull
 from sengu.sim.distributions.text import describe_shape
 
 if TYPE_CHECKING:
-    from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
     from sengu.experiments.estimate.failover_outages import FailoverOutages
-    from sengu.experiments.estimate.losses import Losses
     from sengu.experiments.estimate.result import StudyResult
-    from sengu.experiments.results.metrics import Metric
-    from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.spec.profile import ProfileSpec
     from sengu.experiments.study.plan import StudyPoint
 
 

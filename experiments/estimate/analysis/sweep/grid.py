@@ -4,8 +4,6 @@ Any path that ``--set`` accepts can be varied: ``sentinel.foo.quorum=1,2,3``, or
 with the prefix ``profile.``. The points differ in nothing else, so their years are paired.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import product

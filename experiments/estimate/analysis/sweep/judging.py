@@ -1,10 +1,7 @@
 """Decide what a sweep shows: compare the points with the reference, and rank them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from sengu.experiments.estimate.analysis.sweep.best_value import recommend_point
 from sengu.experiments.estimate.analysis.sweep.metrics import (
@@ -21,12 +18,10 @@ from sengu.experiments.estimate.analysis.sweep.record import (
     SweepPoint,
     SweepRecord,
 )
+from sengu.experiments.estimate.decisions.recommendation import Recommendation
 from sengu.experiments.results.metrics import WORST_YEAR, Metric
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.analysis.sweep.changes import MetricChange, SweptPoints
-    from sengu.experiments.estimate.decisions.recommendation import Recommendation
-    from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.results.summary import DesignSummary
+lazy from sengu.experiments.estimate.analysis.sweep.changes import MetricChange, SweptPoints
 
 _Points = Mapping[str, SweepPoint]
 """The points of a sweep, by name."""

@@ -3,8 +3,6 @@
 The names of the points, and the columns of data frames, keep the values as they were written.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """The metrics of a sweep: the usual summary metrics, plus those of failovers and load."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
@@ -24,14 +22,14 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
+from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
+lazy from sengu.experiments.estimate.failover_outages import FailoverOutages
 
 if TYPE_CHECKING:
     from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
-    from sengu.experiments.estimate.failover_outages import FailoverOutages
     from sengu.experiments.estimate.result import StudyResult
-    from sengu.experiments.results.statistics.interval import Interval
-    from sengu.experiments.results.summary import DesignSummary
 
 FAILOVER_OUTAGE: Final = Metric(
     column="",

@@ -1,10 +1,7 @@
 """Detect swept parameters that have no effect, and explain why."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import isclose
-from typing import TYPE_CHECKING
 
 from sengu.experiments.estimate.analysis.sweep.grid import group_into_lines
 from sengu.experiments.estimate.analysis.sweep.metrics import BUSIEST_SHARE
@@ -17,17 +14,15 @@ from sengu.experiments.results.metrics import (
     WORST_YEAR,
     Metric,
 )
+from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.spec.json_schema import describe_key
 from sengu.experiments.spec.loose_ends import find_unread_part
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
-    from sengu.experiments.results.summary import DesignSummary
-    from sengu.experiments.study.plan import StudyPoint
+lazy from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
+lazy from sengu.experiments.study.plan import StudyPoint
 
 
 def describe_ineffective(

@@ -6,14 +6,13 @@ varies a parameter along a *line*, on which the others are constant.
 `judging.py` makes these decisions once. The table, the figure and the conclusion all read them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.experiments.estimate.analysis.sweep.labels import format_values
 from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_OUTAGE, SWEPT, WRITE_OUTAGE
+from sengu.experiments.estimate.analysis.verdict import SignTestCounts
 from sengu.experiments.estimate.decisions.lead import weigh_risk
 from sengu.experiments.estimate.decisions.materiality import weigh
 from sengu.experiments.results.amounts import AmountFormat
@@ -25,11 +24,10 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
+from sengu.experiments.results.statistics.interval import Interval
 
 if TYPE_CHECKING:
-    from sengu.experiments.estimate.analysis.verdict import SignTestCounts
     from sengu.experiments.estimate.decisions.recommendation import Recommendation
-    from sengu.experiments.results.statistics.interval import Interval
 
 FOUR_HARMS: Final = (DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
 """The columns of every sweep."""

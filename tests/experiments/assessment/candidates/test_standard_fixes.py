@@ -1,7 +1,5 @@
 """Standard fixes: a readiness check, a track script that needs an answer, and quorum commit."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.api.designs import Design

@@ -1,7 +1,5 @@
 """Options and placements that an operator can get wrong: each is exposed, and a fix reverts it."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.api.designs import Design, Profile, parse_design

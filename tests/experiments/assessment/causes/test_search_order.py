@@ -1,7 +1,5 @@
 """The search has the advice of `check`, changes all clients, and prefers a setting."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.api.designs import Design, parse_design

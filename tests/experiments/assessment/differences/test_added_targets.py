@@ -1,7 +1,5 @@
 """What the advice adds to a design fails like the parts that it copies."""
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

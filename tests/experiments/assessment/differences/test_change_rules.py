@@ -1,7 +1,5 @@
 """The rules for "better" and "worse", on made-up trials: a case on each side of each condition."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

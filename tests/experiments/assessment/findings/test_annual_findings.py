@@ -1,7 +1,5 @@
 """Findings explain the annual figures: their rank, share and frequency come from the estimate."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from unittest.mock import Mock

@@ -1,7 +1,5 @@
 """Findings: each has a true cause, the rate of its own fault, a rank, and a simulated fix."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """No large harm goes missing: findings explain it, or its largest source is named."""
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

@@ -1,7 +1,5 @@
 """Findings whose harm follows from an operator's action."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

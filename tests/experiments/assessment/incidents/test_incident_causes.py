@@ -1,7 +1,5 @@
 """If no trial shows a harm, its cause comes from the annual estimate's own incident."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

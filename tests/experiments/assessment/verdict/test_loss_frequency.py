@@ -1,7 +1,5 @@
 """The frequency of an outcome counts only the losses that have it."""
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

@@ -1,7 +1,5 @@
 """The rules for "survives" and "sound", on made-up trials: a case on each side of each one."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.api.designs import Design, parse_design

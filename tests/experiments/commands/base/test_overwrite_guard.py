@@ -1,7 +1,5 @@
 """No command or function overwrites its own input, or a directory with user data."""
 
-from __future__ import annotations
-
 import shlex
 import tempfile
 from pathlib import Path

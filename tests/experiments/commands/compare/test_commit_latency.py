@@ -1,7 +1,5 @@
 """A comparison charges only a design with synchronous commits for their latency."""
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

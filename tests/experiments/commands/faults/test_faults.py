@@ -1,7 +1,5 @@
 """``sengu faults`` injects every failure mode, and its table agrees with the trials."""
 
-from __future__ import annotations
-
 import json
 import shlex
 

@@ -1,7 +1,5 @@
 """A gate judges every row of the table: each fault, wherever a failover leaves the masters."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from pathlib import Path

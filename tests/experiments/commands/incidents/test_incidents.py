@@ -1,7 +1,5 @@
 """Replaying stored incidents exactly, and shrinking them to a minimal set of faults."""
 
-from __future__ import annotations
-
 import shlex
 import shutil
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The meaning of each milestone column, and the delays of the measuring instruments."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

@@ -1,7 +1,5 @@
 """A single trial says when other seeds end differently."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """The end of an outage that outlasts its trial."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.commands.inject.outlook import Outlook, is_down

@@ -1,7 +1,5 @@
 """A fault can do harm without any program logging it."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.cli import main

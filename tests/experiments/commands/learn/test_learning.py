@@ -1,7 +1,5 @@
 """Rates from outage records reproduce the recorded number, with correct intervals."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from datetime import datetime, timedelta

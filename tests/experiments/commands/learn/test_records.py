@@ -1,7 +1,5 @@
 """Outage records in real formats: each export, in several variants, gives the same outages."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Maintenance runbooks: their order, commands, user impact and risks."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

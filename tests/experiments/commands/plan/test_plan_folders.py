@@ -1,7 +1,5 @@
 """Runbooks for realistic directories, with their own names, ports, units and leaders."""
 
-from __future__ import annotations
-
 import shlex
 import shutil
 from collections.abc import Mapping

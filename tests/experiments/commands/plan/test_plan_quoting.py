@@ -1,7 +1,5 @@
 """Text from the user's files stays text in a runbook: in its commands and in its Markdown."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The title and the charts of the review page show what the annual estimates say."""
 
-from __future__ import annotations
-
 from itertools import combinations
 from types import SimpleNamespace
 from typing import Any

@@ -1,7 +1,5 @@
 """The sentences that compare two designs agree with their paired years."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """One number has one interval: in tables, in figures and in Python."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from html import unescape

@@ -1,7 +1,5 @@
 """The title of the review page, and the lines below it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any

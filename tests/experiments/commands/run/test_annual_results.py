@@ -1,7 +1,5 @@
 """Annual results have one shape: a frame, and estimates that are the printed figures."""
 
-from __future__ import annotations
-
 import pickle
 import re
 from collections.abc import Callable, Iterator

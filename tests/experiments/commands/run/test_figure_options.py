@@ -1,7 +1,5 @@
 """The options of ``figure()``: lists of metrics, titles, and those that a kind refuses."""
 
-from __future__ import annotations
-
 import inspect
 from pathlib import Path
 from typing import Any

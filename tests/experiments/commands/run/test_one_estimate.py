@@ -1,7 +1,5 @@
 """A result holds one estimate: every output shows it, and none simulates another."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

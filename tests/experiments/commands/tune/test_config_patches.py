@@ -1,7 +1,5 @@
 """Patching timeouts into configuration files must change nothing else."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The timeout search, on a toy design with a known optimum, and the values that it proposes."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

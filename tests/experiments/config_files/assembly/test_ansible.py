@@ -1,7 +1,5 @@
 """Ansible repositories: each host gets the files and programs that its tasks install."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

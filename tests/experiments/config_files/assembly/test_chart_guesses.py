@@ -1,7 +1,5 @@
 """What a draft says of a chart's age, its start script, and its Sentinels' lookups."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The steps of a change state everything in which the two simulated designs differ."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 import pytest

@@ -1,7 +1,5 @@
 """Each fix that a rule suggests removes the finding, and was tried or is listed as untried."""
 
-from __future__ import annotations
-
 import ast
 import csv
 import inspect

@@ -1,7 +1,5 @@
 """Match HAProxy sections to data stores, and find the servers that pass their checks."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.config_files.assembly.deployment import Deployment

@@ -1,7 +1,5 @@
 """The simulator reproduces what each rule warns of, and following the advice prevents it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from itertools import chain
 

@@ -1,7 +1,5 @@
 """A reading never reassures by another server's setting, by a guess, or by the order of files."""
 
-from __future__ import annotations
-
 import json
 import random
 import re

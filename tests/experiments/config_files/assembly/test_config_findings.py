@@ -1,7 +1,5 @@
 """Correct files get no findings, and files with a known pitfall get the right one."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

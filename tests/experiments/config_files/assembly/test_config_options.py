@@ -1,7 +1,5 @@
 """Every option that a design supports survives the import from a real program's file."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

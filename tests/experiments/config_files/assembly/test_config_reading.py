@@ -1,7 +1,5 @@
 """Real-world configuration files: in any encoding, copied, embedded, or as templates."""
 
-from __future__ import annotations
-
 import re
 from base64 import b64encode
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Test each rule on files that violate it, and on files that narrowly satisfy it."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

@@ -1,7 +1,5 @@
 """The readers count each server once, and report the chains and clusters that a design lacks."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Drafts of the talk's stack: Consul services, DNS names, dnsmasq and mysqlfailover."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

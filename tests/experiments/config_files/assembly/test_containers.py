@@ -1,7 +1,5 @@
 """Containers and set-up scripts: the programs that they start, and their settings."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.api.configs import read_deployment

@@ -1,7 +1,5 @@
 """Property: an unrelated service, a split file or other quoting changes no error and no store."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass, replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Any file is either read or refused with a one-line error."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

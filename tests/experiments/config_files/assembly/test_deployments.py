@@ -3,8 +3,6 @@
 The folders in ``data/deployments`` are small copies of kinds of public repositories and reports.
 """
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The rules for configuration files also apply to designs."""
 
-from __future__ import annotations
-
 import json
 from random import Random
 

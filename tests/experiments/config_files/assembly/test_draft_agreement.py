@@ -1,7 +1,5 @@
 """A draft agrees with the findings for its files, however the files are written."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A draft keeps the mistakes of its files, and does not invent the parts that would mend them."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """An error needs proof: that the server is in the group, and that the whole value is known."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Settings that prevent every Redis failover, and the advice on ``min-replicas-to-write``."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A log that is passed instead of a configuration file is identified with its program."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.config_files.assembly.non_config import describe_non_config

@@ -1,7 +1,5 @@
 """Everything that a reader skips appears on the "Guessed" line, and all input is size-limited."""
 
-from __future__ import annotations
-
 import json
 import os
 import resource

@@ -1,7 +1,5 @@
 """``--place`` puts a program on the hosts that the user names."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The tag of an image gives the version of its program."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The settings that a Redis operator, chart or image implies are part of the draft."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

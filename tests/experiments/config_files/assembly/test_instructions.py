@@ -1,7 +1,5 @@
 """The printed text of each kind of fix gives the design that was simulated."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 import pickle

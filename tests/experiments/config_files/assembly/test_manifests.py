@@ -1,7 +1,5 @@
 """Databases on Kubernetes, from resources of their operators and values of their charts."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A design has no safeguard that it does not state, and sengu names those that it lacks."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """MySQL deployments that scripts, SQL and image variables set up."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

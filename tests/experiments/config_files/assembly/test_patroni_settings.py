@@ -1,7 +1,5 @@
 """Drafts and rules use the cluster-wide settings that Patroni itself would use."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Proxies, virtual IPs and Patroni's store: how many there are, and on which hosts."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

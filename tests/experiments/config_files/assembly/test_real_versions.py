@@ -1,7 +1,5 @@
 """The printed lines suit the real program and its version, not only the simulated one."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from collections.abc import Mapping

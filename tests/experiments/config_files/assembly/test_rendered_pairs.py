@@ -1,7 +1,5 @@
 """Source and rendered output give the same design, or the reading of the source is inconclusive."""
 
-from __future__ import annotations
-
 import io
 import json
 import os

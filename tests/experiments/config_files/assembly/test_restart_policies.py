@@ -1,7 +1,5 @@
 """Compose's restart policies: without one, Docker leaves a crashed container stopped."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A slip in the name of a site must not silently add a site."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A guessed client path, an omitted operator and a missing volume are stated."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

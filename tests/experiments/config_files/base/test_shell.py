@@ -1,7 +1,5 @@
 """The static shell evaluator agrees with a real shell, and terminates quickly on any input."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 

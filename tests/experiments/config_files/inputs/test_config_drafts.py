@@ -1,7 +1,5 @@
 """Designs drafted from configuration files, and the templates."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A drafted design contains each machine named in the files exactly once."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

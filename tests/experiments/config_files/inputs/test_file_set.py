@@ -1,7 +1,5 @@
 """Files of unknown programs in a repository never prevent the others from being read."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

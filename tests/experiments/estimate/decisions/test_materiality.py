@@ -1,7 +1,5 @@
 """One rule decides whether a difference matters, and every command words its answer."""
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

@@ -1,7 +1,5 @@
 """The rule that all commands use to recommend a design."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from itertools import permutations, product
 from types import SimpleNamespace

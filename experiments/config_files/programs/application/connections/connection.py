@@ -3,8 +3,6 @@
 Each option keeps both the name that the driver uses and its spelling in the file.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import Final, Literal, NamedTuple, cast

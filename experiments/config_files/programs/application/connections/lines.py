@@ -5,8 +5,6 @@ HikariCP passes unknown options to the driver (its README), and Tomcat takes the
 ``connectionProperties``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace

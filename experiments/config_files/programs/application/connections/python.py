@@ -4,8 +4,6 @@ The code is parsed, never run. Sources: the manuals of Django ("Settings"), SQLA
 Configuration") and Flask-SQLAlchemy ("Configuration").
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator, Mapping
 from typing import Final

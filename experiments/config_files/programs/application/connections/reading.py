@@ -1,7 +1,5 @@
 """Detect the format of an application's file, and read its connections."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -4,8 +4,6 @@ Sources: ``doc/config.md`` of PgBouncer; Rails' ``PostgreSQLAdapter``, which pas
 to libpq; the README of mysql2.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

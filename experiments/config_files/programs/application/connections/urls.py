@@ -4,8 +4,6 @@ Credentials are discarded. Sources: the manuals of PostgreSQL ("Connection Strin
 ("Database URLs") and Connector/J ("Connection URL Syntax").
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import Final

@@ -3,8 +3,6 @@
 An environment variable evaluates to its default, or to a placeholder if it has none.
 """
 
-from __future__ import annotations
-
 import ast
 import warnings
 from collections.abc import Iterator, Mapping

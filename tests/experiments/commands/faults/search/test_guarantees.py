@@ -1,7 +1,5 @@
 """The search tests the models: no chain may break what the real program guarantees."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

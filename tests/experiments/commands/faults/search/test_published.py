@@ -1,7 +1,5 @@
 """Published accidents and analyses: the search finds their mechanism from the design alone."""
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

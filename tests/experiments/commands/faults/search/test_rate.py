@@ -1,7 +1,5 @@
 """The annual rate of a chain agrees with whole simulated years."""
 
-from __future__ import annotations
-
 from itertools import product
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The fault search finds short harmful chains, and what it reports can be replayed."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from collections.abc import Callable, Iterable, Iterator

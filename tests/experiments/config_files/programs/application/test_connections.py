@@ -1,7 +1,5 @@
 """Reading database connections from application configuration: the client and its options."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

@@ -1,7 +1,5 @@
 """`check` shows each client's path, names that nothing publishes, and parts that nothing uses."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

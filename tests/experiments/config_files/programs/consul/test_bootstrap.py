@@ -1,7 +1,5 @@
 """Only one Consul server of a datacenter may bootstrap."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

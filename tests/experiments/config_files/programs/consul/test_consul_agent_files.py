@@ -1,7 +1,5 @@
 """Which agent's files decide the DNS settings, in `check` and in a draft."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

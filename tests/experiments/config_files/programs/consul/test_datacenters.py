@@ -1,7 +1,5 @@
 """The Consul servers of each datacenter are a cluster of their own."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

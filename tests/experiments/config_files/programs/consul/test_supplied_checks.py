@@ -1,7 +1,5 @@
 """What a check tests is read from its command and script, whatever its labels say."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A draft depends only on the backends that its requests and its data stores use."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

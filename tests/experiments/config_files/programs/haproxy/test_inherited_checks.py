@@ -1,7 +1,5 @@
 """The path of an HTTP check. HAProxy 2.6.12 requested each of these from a mock server."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Pods in HAProxy's file: their addresses change, and their names include a chart's release."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """HAProxy follows a Consul name only with ``resolvers``, and that name is never a host."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Reading ``higher_prio_send_advert``, which counts only on the host that yields the address."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Reading MySQL's configuration files, the output of its tools, and Connector/J URLs."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A ``server_id`` alone does not make a MySQL server a member of a replication group."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

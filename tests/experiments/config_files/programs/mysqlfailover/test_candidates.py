@@ -1,7 +1,5 @@
 """With ``--candidates``, mysqlfailover exits at the second failover."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """mysqlfailover should not share a host with a server that it watches."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

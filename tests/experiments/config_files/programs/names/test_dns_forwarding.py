@@ -1,7 +1,5 @@
 """The upstream servers of dnsmasq are compared with what Consul serves."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

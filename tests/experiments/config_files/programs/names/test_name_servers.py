@@ -1,7 +1,5 @@
 """The name servers that a client's host really asks, and the instances that a template lists."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Each client's name is resolved on its own host, in the same way for the rules and the draft."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

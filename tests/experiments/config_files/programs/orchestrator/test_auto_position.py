@@ -1,7 +1,5 @@
 """Orchestrator needs auto-positioning, which the replication statement sets."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A takeover leaves the source one replica, so it cannot get two acknowledgements."""
 
-from __future__ import annotations
-
 import pytest
 
 import sengu

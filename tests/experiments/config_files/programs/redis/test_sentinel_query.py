@@ -1,7 +1,5 @@
 """Start scripts that ask a Sentinel: only one that uses the reply decides the server's role."""
 
-from __future__ import annotations
-
 import textwrap
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Images, scripts and units that set a role at each start in less obvious ways."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

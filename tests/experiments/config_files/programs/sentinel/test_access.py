@@ -1,7 +1,5 @@
 """Passwords are compared in every role, and an old Sentinel must not bind loopback first."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Announced addresses: which of them are wrong, and that none merges two hosts."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

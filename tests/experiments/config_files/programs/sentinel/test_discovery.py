@@ -1,7 +1,5 @@
 """Sentinels that never join the others, and masters that share Sentinels."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Whether a Redis server is certainly, possibly or not a member of the monitored group."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

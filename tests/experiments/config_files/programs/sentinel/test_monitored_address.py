@@ -1,7 +1,5 @@
 """Sentinels that monitor a replica, or a name that vanishes with its container."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

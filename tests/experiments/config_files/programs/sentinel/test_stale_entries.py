@@ -1,7 +1,5 @@
 """Dead Sentinels at port 0: they count towards the majority, and never vote."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 
