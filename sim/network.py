@@ -306,7 +306,7 @@ def _connected_components(
         while frontier:
             grouped |= frontier
             group += frontier
-            frontier = {other for host in frontier for other in neighbours[host]} - grouped
+            frontier = {*neighbours[host] for host in frontier} - grouped
         yield group
 
 

@@ -115,7 +115,7 @@ def _format_measured(client: str, scenario: tuple[str, str]) -> str:
     if not cases:
         return ""
     watched_s = max(case.watched_s for case in cases)
-    rows = [row for case in cases if case.watched_s == watched_s for row in measured()[case]]
+    rows = [*measured()[case] for case in cases if case.watched_s == watched_s]
     times = sorted(float(row["back"] or "inf") for row in rows)
     middle = times[(len(times) - 1) // 2]
     return (

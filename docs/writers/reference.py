@@ -175,7 +175,7 @@ class _FormatReference:
         if "$ref" in field:
             return [self._resolve_reference(field)]
         inner = [*field.get("anyOf", ()), *field.get("patternProperties", {}).values()]
-        return [block for part in inner for block in self._nested_blocks(part)]
+        return [*self._nested_blocks(part) for part in inner]
 
     def _describe_type(self, field: Schema, page: str) -> str:
         """Describe the values that a field accepts."""

@@ -262,7 +262,7 @@ def _plan_tables(
             for index, point in zip(group, points, strict=True)
         ]
         try:
-            require_integrable(points[0].design, [each for listed in sources for each in listed])
+            require_integrable(points[0].design, [*listed for listed in sources])
         except NotIntegrable as error:
             refusals.append((str(error), points[0]))
         else:

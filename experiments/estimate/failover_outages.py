@@ -170,7 +170,7 @@ def _find_swept_masters(designs: Sequence[DesignSpec]) -> dict[str, str]:
     swept = find_swept_stores(designs)
     masters = []
     for design in designs:
-        stores = [part for store in swept for part in design.parts_of(store)]
+        stores = [*design.parts_of(store) for store in swept]
         replicas = [program for program in design.programs() if program.copies]
         masters.append({(each.copies, each.group) for each in replicas if each.group in stores})
     return dict(sorted(set.intersection(*masters)))

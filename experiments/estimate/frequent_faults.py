@@ -49,11 +49,7 @@ def list_excessive_faults(study: Study) -> list[str]:
     """Return a warning for each point above the limit, unless whole years were asked for."""
     if study.estimator != "annual":
         return []
-    return [
-        warning
-        for point in study.points
-        for warning in describe_frequent_faults(point, MAX_FAULTS_PER_YEAR)
-    ]
+    return [*describe_frequent_faults(point, MAX_FAULTS_PER_YEAR) for point in study.points]
 
 
 def refuse_frequent_faults(study: Study) -> None:

@@ -26,7 +26,7 @@ def fit_profile(
     """
     others = [other for other in all_designs if other is not design]
     causes: list[FaultSpec | PlannedSpec] = [*profile.faults.values(), *profile.planned.values()]
-    listed = {text for cause in causes if not isinstance(cause.on, str) for text in cause.on}
+    listed = {*cause.on for cause in causes if not isinstance(cause.on, str)}
     if not others or not listed:
         return profile
 

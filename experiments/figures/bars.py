@@ -73,7 +73,7 @@ def draw_bars(ax: Axes, rows: Rows, *, grow: bool) -> None:
 
     With ``grow``, the figure is enlarged if the bars or the names of the rows need it.
     """
-    bars = [bar for row in rows.values() for bar in row]
+    bars = [*row for row in rows.values()]
     if grow:
         name_lines = max(label.get_text().count("\n") + 1 for label in ax.get_yticklabels())
         bars_ems = _MIN_BAR_EMS * len(bars)

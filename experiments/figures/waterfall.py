@@ -279,7 +279,7 @@ def _draw_stacks(
     ]
     ax.set_xlim(0, fit_xlim_to_labels(ends, widths_px, ax))
 
-    segments = [segment for stack in stacks.values() for segment in stack]
+    segments = [*stack for stack in stacks.values()]
     if not all(_fit_name(ax, segment, max_lines=1) for segment in segments):
         drawn = {segment.name for segment in segments}
         _add_legend(ax, {name: fill for name, fill in fills.items() if name in drawn})

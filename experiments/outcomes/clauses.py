@@ -411,5 +411,5 @@ def list_stores_by_master(design: DesignSpec) -> dict[str, list[str]]:
 
 def affects_only(outcome: FaultOutcome, hosts: Set[str], design: DesignSpec) -> bool:
     """Return whether a fault affects some of these hosts, and nothing else."""
-    affected = {host for fault in outcome.mode.faults for host in fault.list_hosts(design)}
+    affected = {*fault.list_hosts(design) for fault in outcome.mode.faults}
     return bool(affected) and affected <= hosts

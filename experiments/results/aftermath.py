@@ -122,7 +122,7 @@ class _LateEffects:
         """Divide the aftermath in a batch of ``causes`` or ``stores`` among its origins."""
         is_aftermath = _find_aftermath(sums)
         rows = sums.filter(is_aftermath).to_pylist()
-        parts = [part for row in rows for part in self._divide_row(row)]
+        parts = [*self._divide_row(row) for row in rows]
         divided = pa.Table.from_pylist(parts, sums.schema)
         return pa.concat_tables([sums.filter(~is_aftermath), divided])
 

@@ -65,7 +65,7 @@ def table_from_rows(name: str, rows: Iterable[Mapping[str, object]]) -> pd.DataF
     columns = TABLES[name]
     records = [dict(row) for row in rows]
     known = {column.name for column in columns}
-    unknown = sorted({key for row in records for key in row} - known)
+    unknown = sorted({*row for row in records} - known)
     if unknown:
         raise ResultsError(f"table {name}: unknown columns {', '.join(unknown)}")
 

@@ -307,7 +307,7 @@ def _cannot_take(place: Place, key: str) -> bool:
     if is_table(place.shape):
         return bool(spec_classes(child_shape(place.shape, "")))
 
-    terms = [name for model in spec_classes(place.shape) for name in model.other_names]
+    terms = [*model.other_names for model in spec_classes(place.shape)]
     return key not in (*known_keys(place.shape), *terms)
 
 

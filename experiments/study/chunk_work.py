@@ -15,9 +15,7 @@ from sengu.experiments.workers.pool import WorkStopped
 
 def chunk_tables(records: Sequence[RunRecord]) -> Tables:
     """Return the rows of some runs as tables."""
-    rows = {
-        name: [row for record in records for row in record.rows.get(name, ())] for name in TABLES
-    }
+    rows = {name: [*record.rows.get(name, ()) for record in records] for name in TABLES}
     return Tables(**{name: table_from_rows(name, rows[name]) for name in TABLES})
 
 

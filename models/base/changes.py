@@ -312,9 +312,7 @@ def _choose_voter_host(
     votes = Counter(design.hosts[host].site for host in voter_hosts)
     busy_hosts = _find_busy_hosts(design)
     application_hosts = {
-        host
-        for application in design.applications.values()
-        for host in application.instances.values()
+        *application.instances.values() for application in design.applications.values()
     }
 
     excluded = {*voter_hosts, *design.assumed_hosts}
@@ -658,7 +656,7 @@ def propose_local_proxies(design: DesignSpec, system: System) -> Iterator[Propos
             for application in design.applications.values()
             if stores & application.stores.keys()
         )
-        hosts = {host for application in users for host in application.instances.values()}
+        hosts = {*application.instances.values() for application in users}
         is_redundant = len(block.hosts) > 1 and bool(design.keepalived or design.vip_manager)
         if not hosts <= {*block.hosts} and not is_redundant:
             text = f"Run {system.singular} on each host of the application"

@@ -218,7 +218,7 @@ class ConsulCluster(Entity):
     @property
     def checks(self) -> list[Check]:
         """The checks of all agents."""
-        return [check for agent in self.agents.values() for check in agent.checks]
+        return [*agent.checks for agent in self.agents.values()]
 
     def register_check(
         self, host: str, service: str, tags: tuple[str, ...], spec: CheckSpec, probe: RoleProbe

@@ -108,7 +108,7 @@ class Member(Entity):
     def cluster_state(self) -> ClusterState:
         """The cluster state that determines the next view change."""
         views = tuple(map(self.cluster.get_view, self.reachable_members))
-        missing = {peer for view in views for peer in view.members} - {*self.reachable_members}
+        missing = {*view.members for view in views} - {*self.reachable_members}
         return ClusterState(self.reachable_members, views, tuple(sorted(missing)))
 
     @computed

@@ -150,7 +150,7 @@ class HaproxySpec(StrictModel):
             if program.system.stores_data or program.place[0] == "applications":
                 hosts_of[program.group] = (*hosts_of.get(program.group, ()), program.host)
                 block_of[program.group] = str(program.place[0])
-        names = [listen for proxy in proxies.values() for listen in proxy.listen]
+        names = [*proxy.listen for proxy in proxies.values()]
         for listen, section in self.listen.items():
             section_place = (*place, "listen", listen)
             if section.of not in hosts_of:

@@ -273,7 +273,7 @@ class MonitorSpec(MysqlFailoverSpec):
     @property
     def actions(self) -> set[str]:
         """The actions of all hooks."""
-        return {action for actions in self.hooks.values() for action in actions}
+        return {*actions for actions in self.hooks.values()}
 
     @property
     def aborts_unfenced(self) -> bool:
@@ -329,7 +329,7 @@ class MonitorSpec(MysqlFailoverSpec):
             )
 
         monitors = (other for other in design.mysqlfailover.values() if other.of == self.of)
-        all_actions = {action for monitor in monitors for action in monitor.actions}
+        all_actions = {*monitor.actions for monitor in monitors}
         warn_if_unmoved(design, self.of, all_actions, "exec-after")
 
     def _check_compatibility(self, design: DesignSpec, place: Place) -> None:

@@ -44,9 +44,8 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
         spec = self.store.first_master.spec
         order = [spec.primary, *spec.replicas]
         return [
-            standby
+            *sorted(group, key=lambda server: order.index(server.process.host.name))
             for group in (self.in_sync_replicas(), self.promotable_replicas())
-            for standby in sorted(group, key=lambda server: order.index(server.process.host.name))
         ]
 
     def _is_eligible(self, standby: PostgresqlServer) -> bool:

@@ -189,7 +189,7 @@ def _spread_shards(shards: Shards, sites: Mapping[str, str]) -> Shards:
         replicas.remove(master if master in shard else shard[0])
 
         # Among equally distant hosts, prefer a current replica, then the least loaded host.
-        placed = [host for nodes in spread.values() for host in nodes[1:]]
+        placed = [*nodes[1:] for nodes in spread.values()]
         load = {host: (placed.count(host), host in current, host in masters) for host in sites}
         candidates = (*replicas, *sorted(sites, key=load.__getitem__))
         farthest = min(candidates, key=partial(crowding, others=[master]))

@@ -179,7 +179,7 @@ def code_warnings(codes: Sequence[Code]) -> Iterator[str]:
 
 def unused_code_warnings(codes: Sequence[Code]) -> Iterator[str]:
     """Yield a warning for code that no design uses."""
-    used = {name for code in codes if code.digest in _USED for name in code.functions}
+    used = {*code.functions for code in codes if code.digest in _USED}
     for code in codes:
         if code.digest not in _USED and used.isdisjoint(code.functions):
             names = " or ".join(code.functions) or "anything in it"

@@ -103,7 +103,7 @@ def _find_opaque_parts(node: ast.AST, rebound: set[str]) -> Iterator[ast.AST]:
             yield from _find_later_operands([receiver, *node.args, *node.keywords], rebound)
         case ast.Dict():
             entries = zip(node.keys, node.values, strict=True)
-            yield from _find_later_operands([part for entry in entries for part in entry], rebound)
+            yield from _find_later_operands([*entry for entry in entries], rebound)
         case ast.BoolOp() | ast.IfExp() | ast.NamedExpr():
             return
         case ast.expr() | ast.AugAssign() | ast.Raise():

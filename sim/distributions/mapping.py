@@ -152,7 +152,7 @@ def _family_name(data: Mapping[str, object], written_key: str) -> str:
 
 def _parse_parametric(name: str, data: Mapping[str, object], present: list[str]) -> Distribution:
     forms = _FORMS[name]
-    known = sorted({key for keys, _ in forms for key in keys})
+    known = sorted({*keys for keys, _ in forms})
     _reject_unknown_keys(name, present, known)
     for keys, make in forms:
         if set(keys) == set(present):

@@ -30,7 +30,7 @@ def reports() -> list[Report]:
 
 def test_every_figure_agrees(reports: list[Report]) -> None:
     """If this fails, a detection time or a false-failover probability has moved."""
-    assert [text for report in reports for text in report.missed] == []
+    assert [*report.missed for report in reports] == []
 
 
 def test_every_row_is_compared(reports: list[Report]) -> None:

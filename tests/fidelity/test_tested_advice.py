@@ -33,7 +33,7 @@ def test_the_setting_recommended_for_each_client_was_tested(store: str, client: 
     """If this fails, sengu may recommend an option that the client lacks, or in the wrong unit."""
     design = sengu.parse_design(DESIGN.format(store=store, client=client)).spec
     driver = get_advice(f"URL={store}://app@db1/shop", client).driver.lower()
-    tested = [text for key, case in CASES.items() if DRIVER[key] == driver for text in case.takes]
+    tested = [*case.takes for key, case in CASES.items() if DRIVER[key] == driver]
     tested_options = {
         word for text in tested for word in (text, text.replace(": ", "="), *text.split("&"))
     }

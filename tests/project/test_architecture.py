@@ -57,8 +57,8 @@ def test_every_question_is_a_command() -> None:
 def test_each_versioned_option_exists() -> None:
     """After an option is renamed, it would be offered to versions that lack it."""
     schema = DesignSpec.model_json_schema(by_alias=True)
-    keys = {key for block in schema["$defs"].values() for key in block.get("properties", {})}
-    options = {option for system in SYSTEMS for option in system.option_releases}
+    keys = {*block.get("properties", {}) for block in schema["$defs"].values()}
+    options = {*system.option_releases for system in SYSTEMS}
     assert options
     assert options <= keys
 

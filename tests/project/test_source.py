@@ -122,7 +122,7 @@ def read_repository(*, text: bool = False) -> tuple[Source, ...]:
     """Return all modules except tests or, with ``text``, all text files except this one."""
     directories = TEXT_DIRECTORIES if text else (*PACKAGES, *TOOLS)
     suffixes = TEXT_SUFFIXES if text else {".py"}
-    files = [file for directory in directories for file in (ROOT / directory).rglob("*")]
+    files = [*(ROOT / directory).rglob("*") for directory in directories]
     files += [*ROOT.glob("*.md"), *ROOT.glob("*.toml"), ROOT / "Makefile"] if text else []
     selected = (
         file
@@ -381,14 +381,12 @@ def find_unread_options(sources: Sequence[Source]) -> Iterator[str]:
                 holders.setdefault(word, set()).add(name)
     for source, cls in specs:
         family = {cls.name, *(name for name, bases in ancestors.items() if cls.name in bases)}
-        accessors = {accessor for name in family for accessor in holders.get(name, ())}
+        accessors = {*holders.get(name, ()) for name in family}
         directory = source.path.rpartition("/")[0]
         in_scope = [
             p for p in read if p.startswith(directory) or words[p] & family or read[p] & accessors
         ]
-        used_names = {name for path in in_scope for name in read[path]} | NO_EFFECT.get(
-            cls.name, set()
-        )
+        used_names = {*read[path] for path in in_scope} | NO_EFFECT.get(cls.name, set())
         for name, node in _fields(cls):
             if name not in used_names and not _is_tag(node) and not source.path.startswith("sim/"):
                 yield source.at(node, f"nothing reads the option {cls.name}.{name}")

@@ -18,9 +18,9 @@ from tests.validation.exact.poisson_grid import PoissonGrid
 from tests.validation.exact.standby import DESIGNS, Design, long_run, mttf_h
 from tests.validation.exact.suite import FAMILIES, exact_report, judge_model
 
-MODELS = [model for family in FAMILIES.values() for model in family.models]
+MODELS = [*family.models for family in FAMILIES.values()]
 LENIENT = 4.0
-SAMPLE = [model for family in FAMILIES.values() for model in family.models[::3]]
+SAMPLE = [*family.models[::3] for family in FAMILIES.values()]
 """A third of each family. The others differ from these in one parameter."""
 QUICK = {family.models[0].name for family in [*FAMILIES.values()][::2]}
 
@@ -41,7 +41,7 @@ def test_the_kernel_gives_the_exact_answer(model: Model) -> None:
 @pytest.mark.slow
 def test_exact_values_match_the_published_figures() -> None:
     """If this fails, an exact value would belong to a different model from the published one."""
-    rows = [row for model in MODELS for row in model.rows(model.sample(min(model.quick, 3)))]
+    rows = [*model.rows(model.sample(min(model.quick, 3))) for model in MODELS]
     printed = [row for row in rows if row.printed]
     assert len(printed) > 70
     assert [row.name for row in printed if not row.matches_published] == []

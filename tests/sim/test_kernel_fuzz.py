@@ -63,7 +63,7 @@ def test_audit_is_clean() -> None:
 
 def test_everything_is_exercised() -> None:
     """If this fails, the random models would no longer exercise some feature of the kernel."""
-    lines = [line for seed in range(CHUNK) for line in naive_log(seed)]
+    lines = [*naive_log(seed) for seed in range(CHUNK)]
     kinds = {action.partition("/")[0] for _, action, _ in lines}
     assert kinds == set(EXERCISED)
     crowded = sum(

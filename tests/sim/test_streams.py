@@ -249,7 +249,7 @@ def test_a_branch_changes_only_sequential_draws() -> None:
         return [existing.uniform(), later.uniform()], existing.uniform_at(7), later.uniform_at(7)
 
     futures = [drawn(), drawn(1), drawn(2), drawn(1, 1), drawn(1, 2)]
-    numbers = [number for sequence, *_ in futures for number in sequence]
+    numbers = [*sequence for sequence, *_ in futures]
     assert len(set(numbers)) == len(numbers)
     assert len({indexed for _, *indexed in map(list, futures) for indexed in [tuple(indexed)]}) == 1
     assert drawn(1, 2) == drawn(1, 2)

@@ -76,7 +76,7 @@ def build_design(caller: str, *settings: str) -> DesignSpec:
         return design
     measured = (propose_next_address, propose_no_dns_cache)
     changes = (change for propose in measured for change in propose(design, APPLICATION))
-    advised = [setting for change in changes if CALL in str(change) for setting in change.settings]
+    advised = [*change.settings for change in changes if CALL in str(change)]
     return load_design(DESIGN, [*overrides, *advised])[1]
 
 

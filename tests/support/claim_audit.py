@@ -217,7 +217,7 @@ def _list_choices(annotation: object) -> list[str]:
     """Return the words that an option of this type accepts."""
     if isinstance(annotation, str):
         return [annotation]
-    return [word for argument in get_args(annotation) for word in _list_choices(argument)]
+    return [*_list_choices(argument) for argument in get_args(annotation)]
 
 
 def replay_command(command: str, *settings: str) -> dict[str, float] | None:

@@ -529,7 +529,7 @@ ADVICE = {
 
 
 def read(files: Mapping[str, str]) -> list[Config]:
-    return [config for name, text in files.items() for config in parse_configs(text, name)]
+    return [*parse_configs(text, name) for name, text in files.items()]
 
 
 def design(files: Mapping[str, str], versions: Mapping[str, str] | None = None) -> sengu.Design:

@@ -15,7 +15,7 @@ LEAST_POINTS = {"slide": 12.0, "document": 7.0}
 def list_texts(figure: Figure) -> list[Text]:
     """Return every visible text of all panels: titles, headings, ticks, notes and legends."""
     figure.draw_without_rendering()
-    texts = [text for ax in figure.axes for text in _list_texts_of(ax)]
+    texts = [*_list_texts_of(ax) for ax in figure.axes]
     return [text for text in texts if text.get_text().strip() and text.get_visible()]
 
 

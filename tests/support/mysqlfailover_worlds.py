@@ -101,9 +101,7 @@ class FakeServer(Entity):
 
     def count_errant_sources(self, others: tuple[FakeServer, ...]) -> int:
         """Return the number of sources that no other server has."""
-        elsewhere = {
-            source for other in others if isinstance(other, FakeServer) for source in other.sources
-        }
+        elsewhere = {*other.sources for other in others if isinstance(other, FakeServer)}
         return len({*self.sources} - elsewhere)
 
     def _log(self, *words: str) -> None:

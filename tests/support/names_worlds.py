@@ -131,7 +131,7 @@ class NamesWorld:
 
     def in_file(self, host: str) -> set[str]:
         """Return all names in the hosts file of a host."""
-        return {name for _, names in self.names.files[host].lines for name in names}
+        return {*names for _, names in self.names.files[host].lines}
 
     def events(self, event: str, entity: str = "") -> list[Record]:
         """Return the trace records of one event, in order."""

@@ -158,7 +158,7 @@ def _list_candidates(random: Random, schema: Block) -> list[Any]:
     if "enum" in schema:
         return [value for value in schema["enum"] if not isinstance(value, bool)]
     if "anyOf" in schema:
-        return [value for variant in schema["anyOf"] for value in _list_candidates(random, variant)]
+        return [*_list_candidates(random, variant) for variant in schema["anyOf"]]
     if "$ref" in schema:
         return [_draw_block_options(random, schema["$ref"].rpartition("/")[2])]
     if schema.get("type") == "integer":

@@ -62,7 +62,7 @@ def _list_false_losses(config: TrialConfig, named: Iterable[str]) -> Iterator[st
         if not any(lost[part] for part in parts):
             yield f"{name} has a cause, but loses nothing"
 
-    explained = {part for parts in parts_of.values() for part in parts}
+    explained = {*parts for parts in parts_of.values()}
     for store, writes in lost.items():
         if store not in explained and writes >= 1:
             yield f"{store} loses {writes:.0f} writes without a cause"

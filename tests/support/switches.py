@@ -65,7 +65,7 @@ def _list_choices(annotation: Any) -> list[object]:
         return [*get_args(annotation)]
     if get_origin(annotation) in (tuple, dict):
         return []
-    return [choice for part in get_args(annotation) for choice in _list_choices(part)]
+    return [*_list_choices(part) for part in get_args(annotation)]
 
 
 def _to_yaml(value: object) -> str:
@@ -112,7 +112,7 @@ def find_lasting_harm(design: DesignSpec, seed: int, episodes: int) -> str | Non
         return sum(map(recorder.class_seconds, ("down", "split-brain", "degraded")))
 
     run_until(60)
-    pools = [pool for instance in world.instances for pool in instance.pools]
+    pools = [*instance.pools for instance in world.instances]
     writes_per_day = DAY_S * sum(pool.spec.write_rate for pool in pools)
     # The initial connections can hide a design whose clients never find the master.
     for pool in pools:

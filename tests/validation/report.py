@@ -150,7 +150,7 @@ def _format_summary(reports: Sequence[Report]) -> str:
     figures = [figure.verdict for report in reports for figure in report.figures if figure.judged]
     if figures:
         parts.append(f"{len(figures)} figures judged: {_count_verdicts(figures)}")
-    facts = [fact for report in reports for fact in report.facts]
+    facts = [*report.facts for report in reports]
     if facts:
         verdicts = [fact.verdict for fact in facts]
         known = verdicts.count("known")

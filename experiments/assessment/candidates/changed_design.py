@@ -90,5 +90,5 @@ class ChangedEvaluator(FixEvaluator):
 
 def merge_changes(changes: Iterable[ProposedChange]) -> Settings:
     """Return the overrides of some changes that are made in this order."""
-    settings = [setting for change in changes for setting in change.settings]
+    settings = [*change.settings for change in changes]
     return merge_settings(*settings, identify=read_path)

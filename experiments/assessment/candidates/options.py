@@ -179,7 +179,7 @@ class OptionBlock(NamedTuple):
 
     def _weakens(self, options: Options) -> bool:
         """Return whether some options turn off a safeguard."""
-        guarded = {key for safeguard in self.spec.safeguards for key in safeguard}
+        guarded = {*safeguard for safeguard in self.spec.safeguards}
         return any(value in ("no", "0") and key in guarded for key, value in options.items())
 
 

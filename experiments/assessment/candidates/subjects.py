@@ -26,7 +26,7 @@ def split_subjects(change: ProposedChange, design: DesignSpec) -> list[ProposedC
             groups.append([action])
 
     subjects = [_select_actions(change, group) for group in groups]
-    settings = [setting for subject in subjects for setting in subject.settings]
+    settings = [*subject.settings for subject in subjects]
     if len(subjects) == 1 or sorted(settings) != sorted(change.settings):
         return [change]  # If two subjects set the same key, only their joint value is known.
     return [subject for subject in subjects if subject.settings]

@@ -46,7 +46,7 @@ def lacks_vote(evaluator: FixEvaluator, change: ProposedChange) -> bool:
 
 def list_monitor_moves(design: DesignSpec) -> list[ProposedChange]:
     """Return a move for each monitor that shares a site with only some of its servers."""
-    monitors = [monitor for site in design.sites for monitor in _list_monitors(design, site)]
+    monitors = [*_list_monitors(design, site) for site in design.sites]
     return [_move_monitor(design, monitor) for monitor in monitors]
 
 

@@ -32,11 +32,11 @@ def extend_profile(profile: ProfileSpec, before: DesignSpec, after: DesignSpec) 
     """Return the profile for a changed design, with its new parts in the lists of targets."""
     fitted = fit_profile(profile, after, [before])
     causes: list[FaultSpec | PlannedSpec] = [*fitted.faults.values(), *fitted.planned.values()]
-    targets = [ends for cause in causes for ends in _list_ends(cause, after)]
+    targets = [*_list_ends(cause, after) for cause in causes]
     if not targets:
         return fitted
 
-    listed = {name for ends in targets for name in ends}
+    listed = {*ends for ends in targets}
     twins = [
         *_pair_sites(before, after, listed),
         *_pair_hosts(before, after, listed),

@@ -320,7 +320,7 @@ def measure_alike(harm: HarmKind, *outcomes: FaultOutcome) -> list[list[float]]:
     An outage is weighted by the share of users affected. Durations that the end of a trial has cut
     off differ only in when they began, so each counts as the longest of them.
     """
-    all_trials = [trial for outcome in outcomes for trial in outcome.trials]
+    all_trials = [*outcome.trials for outcome in outcomes]
     cut_off = [trial.amount_of(harm) for trial in all_trials if _is_cut_off(trial, harm)]
 
     def measure(trial: Consequences) -> float:

@@ -137,7 +137,7 @@ def describe_source(
     """Describe one fault or planned work of a profile, on any of some targets, as a clause."""
     # A site with one host would hide that the fault can affect only part of another.
     source = max(sources, key=lambda source: len(source.exposed_hosts))
-    names = [name for target in targets for name in target.split(", ")]
+    names = [*target.split(", ") for target in targets]
 
     spec = profile.faults.get(source.cause)
     if spec is None:

@@ -125,7 +125,7 @@ class Finding(NamedTuple):
         """The data stores that take part in the harm; empty if none does."""
         if self.incident:
             return set(self.incident.stores)
-        return {store for trial in self.outcome.trials for store in trial.stores_of(self.harm)}
+        return {*trial.stores_of(self.harm) for trial in self.outcome.trials}
 
     def has_example_of(self, other: Finding) -> bool:
         """Return whether two findings describe the same harm in the same trials."""

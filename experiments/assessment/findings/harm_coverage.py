@@ -59,7 +59,7 @@ def measure_coverage(
     metrics: Iterable[Metric] = ANNUAL_HARMS,
 ) -> list[HarmCoverage]:
     """Return how much of each notable harm of a year some of its findings explain."""
-    groups = [group for finding in findings if finding.known_cause for group in finding.groups]
+    groups = [*finding.groups for finding in findings if finding.known_cause]
 
     coverages = []
     for metric in metrics:

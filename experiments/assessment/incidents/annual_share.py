@@ -44,7 +44,7 @@ class AnnualShare(NamedTuple):
     @property
     def targets(self) -> list[str]:
         """The hosts, processes, sites or links that its fault affects, one at a time."""
-        return sorted({target for group in self.groups for target in group.targets})
+        return sorted({*group.targets for group in self.groups})
 
     @property
     def faults(self) -> str:

@@ -95,7 +95,7 @@ def name_harm(trials: TrialSummary, harm: Harm) -> str:
 
 def name_store(trials: TrialSummary, harm: Harm) -> str:
     """Return the data store that has a fatal harm, if it is one among several; otherwise ""."""
-    stores = {store for trial in trials.select(harm) for store in _list_stores(trial, harm)}
+    stores = {*_list_stores(trial, harm) for trial in trials.select(harm)}
     return name_together(stores, trials.outcome)
 
 

@@ -41,7 +41,7 @@ class DesignInput:
         ArgumentError for other invalid input.
         """
         sites, versions = sites or {}, versions or {}
-        expanded = [file for source in files for file in _expand_directory(source)]
+        expanded = [*_expand_directory(source) for source in files]
         if is_design(expanded):
             reject_unused_options([], sites, versions, clients, places)
             return cls(Design.of(expanded[0], settings))

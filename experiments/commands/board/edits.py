@@ -80,7 +80,7 @@ def is_movable(program: PlacedProgram, design: DesignSpec) -> bool:
 
 def _list_box_hosts(box: str) -> list[str]:
     """Return the hosts that a box of the drawing represents."""
-    return [name for part in box.split(", ") for name in expand_range(part)]
+    return [*expand_range(part) for part in box.split(", ")]
 
 
 def _pick_unused_name(stem: str, taken: Container[str]) -> str:

@@ -60,7 +60,7 @@ def list_columns(design: DesignSpec) -> list[str]:
     """Return every column that `outcome` can have for a design and its initial Sentinels."""
     columns = ["class_down_s", "split_brain_s", "class_down_at_end", "lost_in_the_end"]
     if design.redis:
-        sentinels = {name for group in design.sentinel.values() for name in group.processes}
+        sentinels = {*group.processes for group in design.sentinel.values()}
         columns += list_redis_columns(sorted(sentinels))
     if any(store not in design.redis for store in design.stores):
         columns += [*_LOGGED_EVENTS, "db_name_gone", "db_name_back", "db_promoted"]

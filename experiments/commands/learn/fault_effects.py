@@ -91,7 +91,7 @@ class FaultEffect:
         places = [place for place in self.by_place if _mentions(record.lower(), place)]
         if self.data_places.intersection(places):
             return False
-        trials = [trial for place in places for trial in self.by_place[place]]
+        trials = [*self.by_place[place] for place in places]
         return bool(trials) and not any(trial.total_downtime_s for trial in trials)
 
     def lasts_until_repair(self, length_s: float) -> bool:
@@ -164,7 +164,7 @@ def measure_effects(
         cause: FaultEffect(
             len(next(iter(lengths.values()))),
             {
-                length: [x for injection in injections for x in outcomes[injection]]
+                length: [*outcomes[injection] for injection in injections]
                 for length, injections in lengths.items()
             },
             _group_by_place(design, worst[cause], outcomes),

@@ -147,11 +147,7 @@ def read_prometheus(response: Mapping[str, Any], file: str) -> Records:
     if not hosts:
         raise SpecError(file, 0, 0, "the response contains no hosts; query Prometheus for up")
     blind_spots_s = _find_total_scrape_failures(hosts.values())
-    outages = [
-        outage
-        for host in sorted(hosts)
-        for outage in _find_downtimes(host, hosts[host], blind_spots_s, file)
-    ]
+    outages = [*_find_downtimes(host, hosts[host], blind_spots_s, file) for host in sorted(hosts)]
     spans = {
         host: Span(_from_unix_time(samples.times_s[0]), _from_unix_time(samples.times_s[-1]))
         for host, samples in hosts.items()

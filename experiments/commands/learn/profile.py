@@ -173,13 +173,13 @@ def _merge_by_host(outages: Iterable[Outage]) -> list[Outage]:
         host = outage.where.strip().casefold()
         by_host[host or (outage.start, outage.end, outage.what)].append(outage)
 
-    merged = [outage for group in by_host.values() for outage in merge_overlapping(group)]
+    merged = [*merge_overlapping(group) for group in by_host.values()]
     return sorted(merged, key=lambda outage: outage.start)
 
 
 def _merge_records(records: Sequence[Records], context: LearningContext) -> list[Outage]:
     """Return the service's outages if there is a design, and else the faults of all hosts."""
-    outages = [outage for file in records for outage in file.outages]
+    outages = [*file.outages for file in records]
     if context.effects is None:
         return _merge_by_host(outages)
     return merge_overlapping(outages)
@@ -493,7 +493,7 @@ def _estimate_from_hosts(
     records: Sequence[Records], causes: CauseClassifier, context: LearningContext
 ) -> tuple[list[str], dict[str, FaultSpec]]:
     """Return a summary of the hosts' own records, and their crash rates."""
-    hostnames = sorted({name for file in records for name in file.machines})
+    hostnames = sorted({*file.machines for file in records})
     since, until = context.span.since or datetime.min, context.span.until or datetime.max
     down = (
         outage

@@ -94,7 +94,7 @@ class CommandRewriter:
     def _find_logins(self) -> Iterator[tuple[str, str]]:
         """Yield each host whose SSH address or real name differs from its name in the design."""
         files = (aliases for config in self.deployment.configs for aliases in own_aliases(config))
-        words = {word for aliases in files for word in aliases.names}
+        words = {*aliases.names for aliases in files}
         for word in sorted(words | {directory.name for directory in self.deployment.copies}):
             aliases, name = self.deployment.machines.words(word), as_name(word)
             if name in self.design.hosts and name not in (word, *aliases):
@@ -384,17 +384,9 @@ class CommandRewriter:
     def _rewrite_proxy(self, command: str, host: str) -> str:
         """Rewrite HAProxy's socket and server names, and keepalived's virtual IP."""
         if virtual_ips := [
-            address
-            for instance in instances_of_first_address(self.deployment)[:1]
-            for address in instance.addresses
+            *instance.addresses for instance in instances_of_first_address(self.deployment)[:1]
         ]:
-            all_ips = sorted(
-                {
-                    address
-                    for instance in instances(self.deployment)
-                    for address in instance.addresses
-                }
-            )
+            all_ips = sorted({*instance.addresses for instance in instances(self.deployment)})
             command = command.replace("has the moving address", f"has {min(virtual_ips)}")
             command = command.replace(
                 "the moving address", " and ".join(all_ips) + " each" * (len(all_ips) > 1)
@@ -440,7 +432,7 @@ class CommandRewriter:
                 f"{match[0]}, {match[1]}_PORT={port}" if (port := find_port(match[2])) else match[0]
             )
 
-        lines = [line for root in self._list_roots(MYSQL_FILES) for line in root.everywhere()]
+        lines = [*root.everywhere() for root in self._list_roots(MYSQL_FILES)]
         if any(
             re.match(r"pxc-|wsrep-sst-method xtrabackup", " ".join(line.words)) for line in lines
         ):

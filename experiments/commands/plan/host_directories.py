@@ -50,7 +50,7 @@ def find_host_directories(paths: Sequence[Path]) -> list[Path]:
         etc.parent for directory in paths for etc in directory.rglob("etc") if etc.parent.name
     }
     hosts = [root for root in etc_parents if not {*root.parents} & etc_parents]
-    siblings = [*paths] if len(paths) > 1 else [child for top in paths for child in top.iterdir()]
+    siblings = [*paths] if len(paths) > 1 else [*top.iterdir() for top in paths]
     hosts = hosts or [
         child
         for child in siblings

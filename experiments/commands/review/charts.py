@@ -349,7 +349,7 @@ def list_source_bars(
     risks = [year.risk_by_cause(long_s) for year in years]
     if all(sum(map(float, parts.values())) < _NEGLIGIBLE_RISK for parts in risks):
         risks = []
-    main_causes = [cause for parts in risks for cause in list(parts)[:_RISK_CAUSES]]
+    main_causes = [*list(parts)[:_RISK_CAUSES] for parts in risks]
     harms = (DOWNTIME, WRITES_LOST) if risks else HARM
     labels, amounts = split_by_source(years, harms, findings, main_causes)
     if labels and risks:

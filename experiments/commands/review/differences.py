@@ -80,7 +80,7 @@ def list_own_options(design: DesignSpec, designs: Iterable[DesignSpec]) -> list[
     similar = [other for other in designs if _count_by_system(other).keys() == systems]
     if similar and similar[0] != design:
         similar = similar[:1]
-    options = {option for other in similar for option in _list_own_values(design, other)}
+    options = {*_list_own_values(design, other) for other in similar}
     return sorted(options) if len(options) <= MAX_OPTIONS else []
 
 

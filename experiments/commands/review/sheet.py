@@ -212,7 +212,7 @@ def explain_marks(drawing: Drawing, scene: Scene | None) -> Iterator[str]:
     kinds = {arrow.kind for arrow in build_arrows(drawing, scene)}
     yield from (text for kind, text in _ARROWS.items() if kind in kinds)
 
-    drawn = [program for host in build_host_shapes(drawing, scene) for program in host.programs]
+    drawn = [*host.programs for host in build_host_shapes(drawing, scene)]
     if any(each.badge and not each.program.system.stores_data for each in drawn):
         yield "Coloured icon: that program is affected."
 

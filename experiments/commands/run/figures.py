@@ -223,7 +223,7 @@ def _measure_panels(study: StoredStudy, names: str) -> tuple[StoredStudy, list[M
     study = _measure_missing(study, {metric.word for metric in metrics})
 
     summaries = _select_finished(study).summaries
-    stores = [store for summary in summaries for store in summary.stores]
+    stores = [*summary.stores for summary in summaries]
     require_stores(metrics, stores, has_model=bool(study.result.estimates.totals))
     metrics = _replace_endless_outage(study, metrics)
     require_panels(summaries, metrics)
@@ -364,11 +364,11 @@ def _name_curve_metrics(study: StoredStudy) -> list[str]:
 def _find_curve_metrics(
     study: StoredStudy, sweep: SweptPoints, metric_names: Sequence[str]
 ) -> list[Metric]:
-    numbers = {name for summary in sweep.summaries for name in summary.numbers}
+    numbers = {*summary.numbers for summary in sweep.summaries}
     metrics = [find_swept_metric(metric_name, numbers) for metric_name in metric_names]
 
-    stores = [store for summary in sweep.summaries for store in summary.stores]
-    stores += [store for point in study.result.points for store in point.design.stores]
+    stores = [*summary.stores for summary in sweep.summaries]
+    stores += [*point.design.stores for point in study.result.points]
     require_stores(metrics, stores, has_model=bool(study.result.estimates.totals))
     return _replace_endless_outage(study, metrics)
 

@@ -70,15 +70,15 @@ def read_compose(
     for service in services:
         service.report_gaps()
 
-    configs = _drop_unrelated([config for service in services for config in service.configs()])
+    configs = _drop_unrelated([*service.configs() for service in services])
     local_names: set[str] = set()
     if _is_cluster(services, configs):
         configs = _note_unsupported(services, configs)
     else:
-        configs = [config for service in services for config in service.standalone_configs()]
-        local_names = {name for service in services for name in service.names}
+        configs = [*service.standalone_configs() for service in services]
+        local_names = {*service.names for service in services}
 
-    commands = [command for service in services for command in service.container.commands]
+    commands = [*service.container.commands for service in services]
     configs.extend(configs_from_commands(commands))
 
     for service in services:
@@ -96,7 +96,7 @@ def _is_cluster(services: Sequence[_Service], configs: Sequence[Config]) -> bool
 
 def _note_unsupported(services: Sequence[_Service], configs: Sequence[Config]) -> list[Config]:
     """Record in each instance which of the cluster's services sengu cannot read."""
-    servers = {name for config in configs if config.program.store for name in config.hosts}
+    servers = {*config.hosts for config in configs if config.program.store}
     unread = tuple(
         service.label for service in services if service.is_unsupported_component(servers)
     )
@@ -458,7 +458,7 @@ def _drop_unrelated(configs: Sequence[Config]) -> list[Config]:
     only by a number or a role, because a script or an operator may join them into a cluster.
     """
     lines = (line for config in configs for line in config.root.everywhere())
-    words = {part for line in lines for word in line.words for part in re.split(r"[:/,@]", word)}
+    words = {*re.split(r"[:/,@]", word) for line in lines for word in line.words}
     managed = {config.program.manages for config in configs}
     peer_counts = Counter(_peer_key(config) for config in configs)
 

@@ -147,7 +147,7 @@ class Config:
         defaults = line.mark.defaults
         if self.instance:
             defaults += self.instance.variable_defaults
-        parts = [part for default in defaults for part in default.split()]
+        parts = [*default.split() for default in defaults]
         is_defaulted = any(part in word for part in parts for word in words)
         is_left_empty = "" in defaults and not line.value
         return not is_defaulted and not is_left_empty

@@ -261,7 +261,7 @@ class Deployment:
     @cached_property
     def writers(self) -> list[Connection]:
         """The connections and host variables that may carry writes, to any kind of store."""
-        return [connection for store in STORES for connection in list_writers(self, store)]
+        return [*list_writers(self, store) for store in STORES]
 
     @cached_property
     def lookups(self) -> Lookups:
@@ -361,7 +361,7 @@ def merge_parts(configs: Sequence[Config]) -> list[Config]:
         key = f"#{position}" if config.instance else _base_directory(config.name)
         by_directory.setdefault(key, []).append(config)
 
-    return [config for group in by_directory.values() for config in _merge_directory(group)]
+    return [*_merge_directory(group) for group in by_directory.values()]
 
 
 def _join_haproxy_parts(configs: Sequence[Config]) -> list[Config]:
@@ -399,7 +399,7 @@ def _merge_directory(configs: list[Config]) -> Iterator[Config]:
 
 def _concatenate(configs: list[Config]) -> Config:
     first = configs[0]
-    certain = [line for config in configs for line in config.root.inside]
+    certain = [*config.root.inside for config in configs]
 
     perhaps = None
     if any(config.perhaps for config in configs):

@@ -64,7 +64,7 @@ def read_dockerfile(file: Path, context: Path, arguments: dict[str, str]) -> Ima
     shell = Shell(arguments, image.files)
 
     for keyword, rest, mark in _parse_instructions(file):
-        words = [word for part in _WORD.findall(rest) for word in shell.expander.expand_words(part)]
+        words = [*shell.expander.expand_words(part) for part in _WORD.findall(rest)]
         operands = [word for word in words if not word.startswith("--")]
         if keyword not in (*_EVALUATED, *_HARMLESS) or _OPAQUE.search(rest):
             image.skipped.append((f"the instruction {keyword}", mark))

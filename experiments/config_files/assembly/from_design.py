@@ -39,7 +39,7 @@ def design_to_deployments(design: DesignSpec, find: Locator) -> Iterator[Deploym
         *design.galera,
     )
     for store in (*stores, ""):  # the empty name selects the other programs
-        configs = [config for program in PROGRAMS for config in program.written(files, store)]
+        configs = [*program.written(files, store) for program in PROGRAMS]
         versions = {}
         if redis := design.redis.get(store) or design.redis_cluster.get(store):
             versions["redis"] = REDIS_RELEASES.release(redis.version)

@@ -117,7 +117,7 @@ class Inventory:
         declared = [(config, config.instance) for config in configs if config.instance]
         self.instances = {name: instance for config, instance in declared for name in config.hosts}
         files = {config.name for config in configs}
-        files |= {file for _, instance in declared for file in instance.files}
+        files |= {*instance.files for _, instance in declared}
         self._file_names = Counter(Path(file).name for file in files)
 
         sets = pod_sets(self.deployment)

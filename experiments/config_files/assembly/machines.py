@@ -183,7 +183,7 @@ def _list_alias_sources(deployment: Deployment) -> list[Iterable[HostAliases]]:
     files_by_program = [deployment.of(program) for program in PROGRAMS_BY_PRECEDENCE]
     sources: list[Iterable[HostAliases]] = [_find_own_aliases(files) for files in files_by_program]
 
-    declared = {name for config in deployment.configs if config.instance for name in config.hosts}
+    declared = {*config.hosts for config in deployment.configs if config.instance}
     extractors = (
         _find_declared_aliases,
         partial(_find_directory_aliases, deployment),
@@ -191,7 +191,7 @@ def _list_alias_sources(deployment: Deployment) -> list[Iterable[HostAliases]]:
     )
     for extract in extractors:
         for files in files_by_program:
-            sources.append([aliases for config in files for aliases in extract(config)])
+            sources.append([*extract(config) for config in files])
 
     sources.append(list_machine_aliases(deployment))
     return sources

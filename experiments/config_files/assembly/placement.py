@@ -284,7 +284,7 @@ def _attach_unassigned_files(configs: list[Config]) -> list[Config]:
             for config in of_program
             if config.instance and config.hosts and not _instance_files(config)
         ]
-        names = [name for aliases in own_aliases(file) for name in aliases.names]
+        names = [*aliases.names for aliases in own_aliases(file)]
         fits_all = len(without_file) == 1 or all(is_placeholder(name) for name in names)
         if without_file and fits_all:
             adopted = {id(config): _attach_file(config, file) for config in without_file}

@@ -288,7 +288,7 @@ class ContainerPrograms:
 
         for command in own_commands + self._list_launchers(program):
             named = _list_config_paths(command)
-            paths = [file for path in named for file in self._list_files_at(program, path)]
+            paths = [*self._list_files_at(program, path) for path in named]
             fallback = program if command in own_commands and not is_redis else None
             if configs := self._parse_files(program, paths, fallback):
                 return configs
@@ -383,9 +383,9 @@ class ContainerPrograms:
 
     def _describe_unread_variables(self, configs: Sequence[Config]) -> Iterator[str]:
         """Yield a note on the environment variables that may matter but were not used."""
-        lines = [line for config in configs for line in config.root.everywhere()]
+        lines = [*config.root.everywhere() for config in configs]
         used_marks = {line.mark for line in lines}
-        used_words = {word for line in lines for word in line.words}
+        used_words = {*line.words for line in lines}
         for command in self.container.commands:
             used_words.update(command.arguments)
 
@@ -426,7 +426,7 @@ class ContainerPrograms:
 
         sources = (line.mark.source for file in files for line in file.root.everywhere())
         commands = self._list_start_commands(program) or self._list_launchers(program)
-        arguments = [span for command in commands for span in command.spans]
+        arguments = [*command.spans for command in commands]
         instance = replace(
             instance,
             files=tuple(dict.fromkeys(sources)),

@@ -23,7 +23,7 @@ from sengu.experiments.config_files.base.shell.interpreter import Shell
 from sengu.experiments.config_files.base.shell.utilities import Command
 from sengu.experiments.spec.errors import Mark, SpecError
 
-_EXECUTABLES: Final = [name for program in PROGRAMS for name in program.started_as]
+_EXECUTABLES: Final = [*program.started_as for program in PROGRAMS]
 _RELEVANT: Final = re.compile("|".join(("mysql", "maria", "redis", *_EXECUTABLES)), re.IGNORECASE)
 _HOME: Final = "/repository/scripts"
 

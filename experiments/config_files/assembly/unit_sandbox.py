@@ -38,7 +38,7 @@ _WRITABLE: Final = {
 def unit_as_container(unit: Config, configs: Sequence[Config]) -> Container:
     """Return the service of a unit, together with its drop-ins among ``configs``."""
     files = _list_unit_files(unit, configs)
-    lines = [line for file in files for line in file.root.inside_of("service")]
+    lines = [*file.root.inside_of("service") for file in files]
     service = Directive(("service",), unit.root.mark, tuple(lines))
     mounts = [*_list_mounts(service)]
 

@@ -367,7 +367,7 @@ class Renderer:
 
         They replace any other value of their options, unless ``position`` says where they go.
         """
-        places = [place for path in change.values for place in self.locate(change, path)]
+        places = [*self.locate(change, path) for path in change.values]
         names = {place.file for place in places}
         where = format_places(places) or self.file
         if change.deployment and any(map(change.deployment.is_manifest, names)):

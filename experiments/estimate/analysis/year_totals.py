@@ -175,7 +175,7 @@ def _read_tables(stored: StoredYears, tables: Sequence[str]) -> list[list[Row]]:
 
     rows_by_table = []
     for table in tables:
-        rows_by_table.append([row for batch in batches[table] for row in batch.to_pylist()])
+        rows_by_table.append([*batch.to_pylist() for batch in batches[table]])
     return rows_by_table
 
 

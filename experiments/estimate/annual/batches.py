@@ -65,7 +65,7 @@ def in_parallel(all_steps: Iterable[Steps]) -> Steps:
     """Advance independent pieces of work together, so that their incidents form common batches."""
     batches = {steps: next(steps) for steps in all_steps}
     while batches:
-        outcomes = iter((yield [incident for batch in batches.values() for incident in batch]))
+        outcomes = iter((yield [*batch for batch in batches.values()]))
         waiting = batches
         batches = {}
         for steps, batch in waiting.items():

@@ -296,7 +296,7 @@ class Integration:
 
     def list_incidents(self) -> list[Incident | None]:
         """Return the incident of each row of `table`: the single faults, and then the pairs."""
-        singles = [incident for cell in self._cells() for incident in cell.list_incidents()]
+        singles = [*cell.list_incidents() for cell in self._cells()]
         pair_cells = self._overlaps.cells if self._overlaps else []
         return [*singles, *(pair.incident for cell in pair_cells for _, pair in cell.pairs)]
 
@@ -305,7 +305,7 @@ class Integration:
 
     def _strata(self) -> list[Stratum]:
         """Return the states in the order of the table."""
-        strata = [stratum for chain in self._chains for stratum in chain.strata.values()]
+        strata = [*chain.strata.values() for chain in self._chains]
         return [*strata, *self._joint.strata.values()]
 
     def _cells(self) -> Iterator[Cell]:
@@ -382,7 +382,7 @@ class Integration:
     def _simulate(self, steps: list[Steps]) -> None:
         """Run some work; raise _Coupled if an incident has left the scope of its fault."""
         self._runner.run(steps)
-        if couplings := {coupling for chain in self._chains for coupling in chain.couplings}:
+        if couplings := {*chain.couplings for chain in self._chains}:
             raise _Coupled(couplings)
 
     def _find_undecided_cause(self, model: AnnualModel) -> str | None:

@@ -195,7 +195,7 @@ def _list_planned_work(world: World, profile: ProfileSpec) -> Iterator[IncidentS
 def _list_booted_hosts(world: World, kind: str, targets: Sequence[str]) -> tuple[str, ...]:
     if kind not in BOOTING_KINDS or not world.boot_sources:
         return ()
-    hosts = {host for target in targets for host in world.targets.names.hosts_of(target)}
+    hosts = {*world.targets.names.hosts_of(target) for target in targets}
     return tuple(sorted(hosts.intersection(world.boot_sources.values())))
 
 

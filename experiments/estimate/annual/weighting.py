@@ -49,9 +49,7 @@ class Weighting:
             return None
         moved = []
         for injection, hit in zip(injections, hits, strict=True):
-            stand_ins = {
-                host for block in blocks if block.hosts[0] in hit for host in block.weights
-            }
+            stand_ins = {*block.weights for block in blocks if block.hosts[0] in hit}
             on_stand_ins = self._move(injection, stand_ins)
             if on_stand_ins is None:
                 return None

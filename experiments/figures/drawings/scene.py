@@ -161,8 +161,8 @@ def _infrastructure_scene(world: World) -> Scene:
     working = {site_pair(route) for route in routes - closed}
     links = {link for link in map(site_pair, closed) if link[0] != link[1]} - working
     unexplained = {route for route in closed if site_pair(route) not in links}
-    reachable = {host for route in routes - closed for host in route}
-    isolated = {host for route in unexplained for host in route} - reachable
+    reachable = {*route for route in (routes - closed)}
+    isolated = {*route for route in unexplained} - reachable
     hosts: dict[str, HostState] = {}
     for name in site_of:
         host = world.hosts[name]

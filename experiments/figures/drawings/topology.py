@@ -75,7 +75,7 @@ def build_topology(design: DesignSpec) -> Topology:
         programs=programs,
         members=members,
         stores=stores,
-        replication=[pair for servers in stores.values() for pair in _replication_pairs(servers)],
+        replication=[*_replication_pairs(servers) for servers in stores.values()],
         monitoring=[
             (process_address(monitor), process_address(server))
             for monitor in drawn

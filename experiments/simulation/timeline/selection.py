@@ -62,7 +62,7 @@ def select_rows(
     if len(lanes) > MAX_LANES_WITH_PARTITIONS:
         lanes = [lane for lane in lanes if lane in marked or not _is_only_partitioned(rows[lane])]
 
-    return [row for lane in lanes for row in rows[lane]]
+    return [*rows[lane] for lane in lanes]
 
 
 def is_eventful(rows: Sequence[LaneInterval]) -> bool:

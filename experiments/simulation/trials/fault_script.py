@@ -279,7 +279,7 @@ def _parse_options(verb: str, clauses: dict[str, str]) -> FaultOptions:
     kind = FAULT_KINDS[verb]
     missing = []
     for alternatives in kind.needs:
-        keywords = {keyword for option in alternatives for keyword in _KEYWORDS[option]}
+        keywords = {*_KEYWORDS[option] for option in alternatives}
         if keywords.isdisjoint(clauses):
             examples = [f"'{_CLAUSE_EXAMPLES[option]}'" for option in alternatives]
             missing.append(" or ".join(examples))

@@ -246,7 +246,7 @@ def find_unkilled_stores(design: DesignSpec, profile: ProfileSpec) -> list[Syste
     if not kills:
         return []
 
-    killed = {name for spec in kills for name in resolve_targets(spec, design)}
+    killed = {*resolve_targets(spec, design) for spec in kills}
     unkilled = []
     for system in SYSTEMS:
         if not system.stores_data:

@@ -210,7 +210,7 @@ class Round:
         """
         host = target.rpartition("@")[2]
         fronts = [front for front in self.world.frontends.values() if isinstance(front, Addresses)]
-        holders = [holder for front in fronts for vip in front.values() for holder in vip.holders]
+        holders = [*vip.holders for front in fronts for vip in front.values()]
 
         roles = sum(1 for holder in holders if holder.has_address and holder.host == host)
         if consul_leader_host(self.world) == host:

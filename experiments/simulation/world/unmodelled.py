@@ -60,8 +60,8 @@ def find_reached_systems(
 ) -> Iterator[System]:
     """Yield the systems of the targeted processes, and of all programs on the targeted hosts."""
     targets = [resolve_target(kind, text, names) for text in target_texts]
-    ends = {name for target in targets for name in target.names}
-    hosts = {host for end in ends for host in names.hosts_of(end)}
+    ends = {*target.names for target in targets}
+    hosts = {*names.hosts_of(end) for end in ends}
 
     for program in design.programs():
         is_reached = program.host in hosts or f"{program.process}@{program.host}" in ends

@@ -285,7 +285,7 @@ def _propose_names(written: Any, target: Tree, place: _Place) -> Iterator[Any]:
 
 def _propose_members(written: Any, members: list[Any]) -> Iterator[Any]:
     """Propose a list whose order does not matter. A new member takes the place of a removed one."""
-    old = [name for item in _as_list(written) for name in _expand_item(item)]
+    old = [*_expand_item(item) for item in _as_list(written)]
     remaining = [*members]
     places: list[Any] = []
     for name in old:

@@ -189,7 +189,7 @@ def describe_fatal_hosts(conclusion: Conclusion, names: Names, told: Step | None
     A host that is fatal in every row of a sweep comes last. ``told`` is a step whose costs are
     stated elsewhere.
     """
-    options = [option for choice in conclusion.choices for option in choice.options]
+    options = [*choice.options for choice in conclusion.choices]
     if conclusion.sweep:  # A row is named with its rates, if the others differ.
         labels = {point.name: point.values for point in conclusion.sweep.points}
         rows = {option: replace(option, values=labels[option.name]) for option in options}
@@ -198,7 +198,7 @@ def describe_fatal_hosts(conclusion: Conclusion, names: Names, told: Step | None
 
     hosts_by_subject: dict[str, list[str]] = {}
     common = []
-    for host in sorted({host for option in options for host in option.fatal_hosts}):
+    for host in sorted({*option.fatal_hosts for option in options}):
         affected = [option for option in options if host in option.fatal_hosts]
         is_told = told and ("host", host) in told.fatal
         if len(affected) == len(options):
@@ -217,7 +217,7 @@ def describe_fatal_hosts(conclusion: Conclusion, names: Names, told: Step | None
 
 def _name_by_values(chosen: Sequence[Option], options: Collection[Option], names: Names) -> str:
     """Name exactly these options, by a single value wherever all of its rows are among them."""
-    elsewhere = {item for each in options if each not in chosen for item in each.values.items()}
+    elsewhere = {*each.values.items() for each in options if each not in chosen}
     subjects = []
     for option in chosen:
         exclusive = [item for item in option.values.items() if item not in elsewhere]

@@ -96,7 +96,7 @@ def describe_profile_mismatch(design: DesignSpec, name: str, profile: ProfileSpe
 
 def describe_mistakes(profiles: Iterable[ProfileSpec], *, brief: bool = False) -> Iterator[str]:
     """Say that operator mistakes are excluded, unless a profile has the shipped ones."""
-    causes = {cause for profile in profiles for cause in profile.faults}
+    causes = {*profile.faults for profile in profiles}
     shipped_in = {cause: list_shipped_profiles(cause) for cause in causes}
     includes_mistakes = any(_MISTAKES in names for names in shipped_in.values())
     if not causes or includes_mistakes:

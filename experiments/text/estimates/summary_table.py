@@ -70,7 +70,7 @@ def render_summary(summaries: Sequence[DesignSummary]) -> Table:
 
 
 def _caption(summaries: Sequence[DesignSummary]) -> str:
-    values = [value for summary in summaries for value in _intervals(summary)]
+    values = [*_intervals(summary) for summary in summaries]
 
     lines = ["In brackets: 95 % CI."]
     if any(value.is_rough for value in values):

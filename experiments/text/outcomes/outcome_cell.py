@@ -44,7 +44,7 @@ class Cell(NamedTuple):
     @property
     def harms(self) -> set[Harm]:
         """The harms of the `stated` trials."""
-        return {harm for trials in self.stated.values() for harm in trials.harms}
+        return {*trials.harms for trials in self.stated.values()}
 
     @property
     def is_fatal(self) -> bool:

@@ -54,7 +54,7 @@ class DesignTrials:
     @property
     def placements(self) -> list[Placement]:
         """The placements in which any fault was tried."""
-        return sorted({placement for trials in self.outcomes.values() for placement in trials})
+        return sorted({*trials for trials in self.outcomes.values()})
 
     def read(self, fault: Fault) -> Cell:
         """Summarise the trials of a fault so far."""
@@ -121,7 +121,7 @@ class Row(NamedTuple):
     @property
     def harms(self) -> set[Harm]:
         """The harms in any design."""
-        return {harm for cell in self.known_cells for harm in cell.harms}
+        return {*cell.harms for cell in self.known_cells}
 
     @property
     def placements(self) -> list[Placement]:
@@ -211,7 +211,7 @@ def complete_rows(rows: Sequence[Row], designs: Sequence[DesignTrials]) -> list[
 
 def _extend_rows(rows: Sequence[Row], designs: Sequence[DesignTrials], *, many: bool) -> list[Row]:
     for column, trials in enumerate(designs):
-        cases = [case for row in rows for case in _list_cases(row, column, many=many)]
+        cases = [*_list_cases(row, column, many=many) for row in rows]
         trials.extend(cases, many=many)
     return reread_rows(rows, designs)
 

@@ -300,7 +300,7 @@ def _summarise_other_losses(
     texts = []
     for column, trials in enumerate(designs):
         faults = filter(None, (row.faults[column] for row in rows))
-        outcomes = [outcome for fault in faults for outcome in trials.outcomes[fault].values()]
+        outcomes = [*trials.outcomes[fault].values() for fault in faults]
         longest_s = max((TrialSummary(outcome).longest_wait_s for outcome in outcomes), default=0)
         texts.append(_describe_bound(longest_s))
     yield Line(label=label, texts=tuple(texts), rows=tuple(rows))

@@ -51,7 +51,7 @@ def split_by_source(
     importance = _weigh_causes(columns_by_harm)
     ranked = sorted(importance, key=lambda cause: -importance[cause])
     main = [cause for cause in ranked[:MAIN_SOURCES] if importance[cause] >= MIN_SHARE]
-    cited = [source for finding in findings for source in finding.sources]
+    cited = [*finding.sources for finding in findings]
     named = list(dict.fromkeys([*main, *cited, *causes]))
 
     for harm, harm_columns in columns_by_harm.items():

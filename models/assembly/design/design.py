@@ -179,7 +179,7 @@ class DesignSpec(StrictModel):  # noqa: PLW1641 - its tables are not hashable
     @property
     def used_stores(self) -> tuple[str, ...]:
         """The store names that applications can use. A Redis Cluster has a single name."""
-        shards = {shard for name in self.redis_cluster for shard in self.parts_of(name)}
+        shards = {*self.parts_of(name) for name in self.redis_cluster}
         return (*(store for store in self.stores if store not in shards), *self.redis_cluster)
 
     @property
@@ -189,7 +189,7 @@ class DesignSpec(StrictModel):  # noqa: PLW1641 - its tables are not hashable
 
     def stores_in(self, block: str) -> list[str]:
         """Return the names of the data stores that a block defines."""
-        return [store for name in sorted(getattr(self, block)) for store in self.parts_of(name)]
+        return [*self.parts_of(name) for name in sorted(getattr(self, block))]
 
     @property
     def generates_hosts_file(self) -> bool:

@@ -78,7 +78,7 @@ class BlockContext(NamedTuple):
         """Return the hosts of a store's servers, starting with the initial master."""
         block = self.stores.get(store, "")
         group = self.block_at(block, store)
-        return [host for key in _SERVERS.get(block, ()) for host in extract_names(group.get(key))]
+        return [*extract_names(group.get(key)) for key in _SERVERS.get(block, ())]
 
     def find_monitored_group(self, monitor: str) -> str | None:
         """Return the MySQL group that a mysqlfailover monitors.

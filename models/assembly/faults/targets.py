@@ -167,7 +167,7 @@ class TargetNames:
         if "" in text.split(","):
             raise ValueError(f"'{text}': list the hosts of one side without spaces, as in a,b")
         ends = [self.resolve(end, ("host", "site")).text for end in text.split(",")]
-        hosts = sorted({host for end in ends for host in self.hosts_of(end)})
+        hosts = sorted({*self.hosts_of(end) for end in ends})
         if self.site_of.keys() <= {*hosts, PUBLIC}:
             raise ValueError(f"'{text}' leaves no host on the other side; name only one side")
         return Target("group", ",".join(ends), tuple(hosts))

@@ -75,11 +75,7 @@ class RunbookOf(Entity, Generic[D_co]):
 
     def in_sync_replicas(self) -> Sequence[Server]:
         """Return the replicas that are in sync with a master."""
-        return [
-            replica
-            for master in self.store.writable_masters
-            for replica in self.store.in_sync_replicas(master)
-        ]
+        return [*self.store.in_sync_replicas(master) for master in self.store.writable_masters]
 
     def ranked_replicas(self) -> Sequence[Server]:
         """Return the promotable replicas in order of preference: those in sync come first."""

@@ -84,7 +84,7 @@ def test_the_steps_remove_most_harm_with_any_seed(faults):
     assert weigh_year(other) < 0.1 * weigh_year(plan.effect.before)
     printed, true = (year.interval_of("total_downtime_s") for year in (plan.effect.after, other))
     assert printed.low <= true.high and true.low <= printed.high
-    costs = [cost for step in plan.steps for cost in step.remedy.regressions]
+    costs = [*step.remedy.regressions for step in plan.steps]
     assert not [cost.text for cost in costs if cost.mode.fault.is_loss and cost.is_serious]
 
 

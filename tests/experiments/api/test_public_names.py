@@ -23,7 +23,7 @@ def test_every_public_name_is_in_the_documentation() -> None:
     """If this fails, the reference would omit a public name, or list one that was removed."""
     text = (ROOT / "docs" / "reference" / "python.md").read_text(encoding="utf-8")
     heads = re.findall(r"^\| (`.*?`) \|", text, re.MULTILINE)
-    documented = {name for head in heads for name in re.findall(r"`(\w+)`", head)}
+    documented = {*re.findall(r"`(\w+)`", head) for head in heads}
     assert documented == set(sengu.__all__)
 
 

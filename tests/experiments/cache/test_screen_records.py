@@ -41,7 +41,7 @@ def test_the_decoder_knows_the_type_of_each_field():
     """A repeated command would silently simulate again, for some designs."""
     known = Decoder(ScreenRecords, *SCREEN_RECORDS)._records
     followed = [record for record in known if record.__name__ not in STRIPPED]
-    needed = {kind for record in followed for kind in list_field_types(record)}
+    needed = {*list_field_types(record) for record in followed}
     needed |= {each for each in vars(distributions).values() if isinstance(each, type)}
 
     missing = [kind for kind in needed - known if list_fields(kind) is not None]

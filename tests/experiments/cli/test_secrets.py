@@ -153,12 +153,7 @@ def test_credentials_end_at_the_last_at_sign(line: str, hosts: list[str]) -> Non
     Path("start.sh").write_text(f"{line}\n")
     (config,) = read_deployment(["start.sh"]).configs
     lists = [entry for entry in config.root.everywhere() if entry.words]
-    words = [
-        word
-        for entry in lists
-        if entry.words[0] in ("hosts", "master", "slaves")
-        for word in entry.words[1:]
-    ]
+    words = [*entry.words[1:] for entry in lists if entry.words[0] in ("hosts", "master", "slaves")]
     assert [word.partition(":")[0] for word in words] == hosts
 
 

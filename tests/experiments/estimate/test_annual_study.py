@@ -266,7 +266,7 @@ def test_json_has_the_verdicts_that_are_printed(released) -> None:
     assert advice["conclusion"] == comparison.conclusion
     statement = word_conclusion(comparison._decision)
     details = " ".join(render_text(comparison.details()).split())
-    facts = [fact for facts in statement.fields.values() for fact in facts]
+    facts = [*facts for facts in statement.fields.values()]
     for fact in (statement.headline, *facts, *statement.remarks):
         assert fact in details and fact in advice["text"]
 

@@ -38,6 +38,6 @@ def test_identical_hosts_share_one_box() -> None:
 def test_host_ranges_round_trip() -> None:
     """If this fails, a design that sengu writes has different hosts than its source."""
     for names in (["a9", "a10", "a11"], ["a08", "a09", "a10", "b"], ["a98", "a99", "a100"], ["x"]):
-        assert [name for short in compress_names(names) for name in expand_range(short)] == names
+        assert [*expand_range(short) for short in compress_names(names)] == names
     assert compress_names(["a08", "a09", "a10"]) == ["a[08-10]"]
     assert format_host_range(["shop10", "shop2", "shop1", "db"]) == "db, shop[1-2,10]"

@@ -155,7 +155,7 @@ def test_long_names_and_bounds_fit(count: int, size: str) -> None:
 def title_of(*profiles: Means, metrics: Sequence[Metric] = ()) -> Title:
     """Return the title for some designs under each of some profiles."""
     groups = [summarise(means, f"p{number}") for number, means in enumerate(profiles)]
-    summaries = [summary for group in groups for summary in group]
+    summaries = [*group for group in groups]
     return title_of_sweep(SweptPoints(GivenEstimates(summaries), summaries), metrics)
 
 

@@ -219,9 +219,7 @@ def test_the_manual_quotes_the_printed_forms() -> None:
     """If this fails, users could not look up the table's wording in the manual."""
     page = (ROOT / "docs/reference/statistics.md").read_text()
     quoted = {_without_numbers(words) for words in re.findall(r"`([^`\n]+)`", page)}
-    printed = [
-        cell for column in render_summary(summarise(study())).columns for cell in column.cells
-    ]
+    printed = [*column.cells for column in render_summary(summarise(study())).columns]
     forms = {_without_numbers(str(cell)) for cell in printed if "seen" in str(cell)}
     assert len(forms) >= 2 and forms <= quoted
 

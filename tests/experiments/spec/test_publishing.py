@@ -176,7 +176,7 @@ def test_each_proposed_change_means_the_same_as_for_the_long_form() -> None:
     short = sengu.parse_design(write())
     long_form = sengu.parse_design(short.yaml)
     proposals = ((propose, system) for system in SYSTEMS for propose in system.changes)
-    changes = [change for propose, system in proposals for change in propose(short.spec, system)]
+    changes = [*propose(short.spec, system) for propose, system in proposals]
     wiring = [c for c in changes if re.search("resolver|exec-|mysql.db.master", str(c.settings))]
     assert len(wiring) > 2
     for change in wiring:

@@ -388,7 +388,7 @@ def test_a_file_does_not_depend_on_the_batch_size(uninterrupted: Path, tmp_path:
     rows = [batch.num_rows for batch in iter_batches(tmp_path, "incidents", ["id"])]
     assert rows[:-1] == [ROWS_PER_GROUP] * (len(many) // ROWS_PER_GROUP)
     part = [b for b in iter_batches(tmp_path, "incidents", ["id"], ROWS_PER_GROUP - 2, 5)]
-    ids = [identity for batch in part for identity in batch["id"].to_pylist()]
+    ids = [*batch["id"].to_pylist() for batch in part]
     assert ids == list(many["id"].iloc[ROWS_PER_GROUP - 2 : ROWS_PER_GROUP + 3])
     write_tables(tmp_path / "again", read_tables(uninterrupted))
     assert tables_of(tmp_path / "again") == tables_of(uninterrupted)

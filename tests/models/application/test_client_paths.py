@@ -135,7 +135,7 @@ POOLED = PATRONI | {"lb1/etc/haproxy.cfg": haproxy("option httpchk GET /primary"
 def read(files: dict[str, str], application: str) -> list:
     """Return the configurations of some files, and of an application's file."""
     texts = files | {"app.env": application}
-    return [config for name, text in texts.items() for config in parse_configs(text, name)]
+    return [*parse_configs(text, name) for name, text in texts.items()]
 
 
 @pytest.mark.parametrize(

@@ -20,7 +20,7 @@ from tests.support.shipped_specs import design_of
 
 def test_every_kind_of_fault_has_a_symptom_or_is_an_operation() -> None:
     """If this fails, a kind of fault is missing from the table, and may be silently ignored."""
-    with_symptoms = {kind for symptom in SYMPTOMS.values() for kind in symptom.kinds.split()}
+    with_symptoms = {*symptom.kinds.split() for symptom in SYMPTOMS.values()}
     assert sorted([*with_symptoms, *OPERATIONS]) == sorted(FAULT_KINDS)
 
 

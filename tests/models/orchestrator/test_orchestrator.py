@@ -216,7 +216,7 @@ def draft_design(versions: dict[str, str] | None = None, **own: Any) -> str:
     }
     if own:
         files["orchestrator.conf.json"] = json.dumps(own, indent=2)
-    configs = [config for name, text in files.items() for config in parse_configs(text, name)]
+    configs = [*parse_configs(text, name) for name, text in files.items()]
     return draft_yaml(Deployment(configs, versions=versions or {}))
 
 

@@ -67,4 +67,4 @@ class Trial(NamedTuple):
 
 def parse_files(files: Mapping[str, str]) -> list[Config]:
     """Parse configuration files, given as a mapping from name to text."""
-    return [config for name, text in files.items() for config in parse_configs(text, name)]
+    return [*parse_configs(text, name) for name, text in files.items()]

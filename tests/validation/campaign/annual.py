@@ -266,7 +266,7 @@ def _simulate_reference(
         batches.append(_read_years(study))
         events += int(study.tables.runs["kernel_events"].sum())
         years = {
-            name: [value for batch in batches for value in batch.get(name, [0.0] * _BATCH_YEARS)]
+            name: [*batch.get(name, [0.0] * _BATCH_YEARS) for batch in batches]
             for name in dict.fromkeys(name for batch in batches for name in batch)
         }
         spent_share = events / case.events

@@ -233,7 +233,7 @@ def _check_renamed(case: Case, profile: sengu.Profile, analysis: Analysis) -> No
     design = sengu.parse_design(rename(to_yaml(case.document)))
     renamed, _ = analyse_under(design, profile.spec.model_copy(update={"faults": faults}))
     for own, other in ((analysis, renamed), (renamed, analysis)):
-        causes = {cause for finding in other.findings for cause in finding.root_causes}
+        causes = {*finding.root_causes for finding in other.findings}
         for finding in _list_major(own):
             if finding.root_cause not in causes:
                 raise Disagreement("a finding depends on names", f"{finding.title} {finding.cause}")

@@ -20,7 +20,7 @@ Sample = Sequence[Mapping[str, float]]
 
 def describe_difference(shortcut: Sample, reference: Sample) -> str:
     """Describe the first harm whose means differ by more than chance, 2 % and 0.5; or nothing."""
-    for harm in sorted({name for trial in (*shortcut, *reference) for name in trial}):
+    for harm in sorted({*trial for trial in (*shortcut, *reference)}):
         samples = [[trial.get(harm, 0.0) for trial in sample] for sample in (shortcut, reference)]
         actual, expected = map(fmean, samples)
         error = sqrt(sum(map(variance, samples)) / len(shortcut)) if len(shortcut) > 1 else 0.0

@@ -143,7 +143,7 @@ def main() -> int:
         parser.error(str(error))
     out: Path = arguments.out
     out.mkdir(parents=True, exist_ok=True)
-    names = list_name_columns(sorted({host for chain in chains.values() for host in chain.lookups}))
+    names = list_name_columns(sorted({*chain.lookups for chain in chains.values()}))
     if not (out / "predicted.csv").exists():
         predictions = [
             {"chain": name, **predict(chain, replication)}

@@ -70,7 +70,7 @@ class LabTrial:
             Fault(command, names, self.hosts, self.cluster) for command in chain.order().faults
         ]
         targets = {fault.target.text for fault in self.faults}
-        halted = {host for fault in self.faults for host in fault.halted}
+        halted = {*fault.halted for fault in self.faults}
         for writer, host, _ in self.writers:
             if host in halted or f"{writer}@{host}" in targets:
                 raise ValueError(f"the lab cannot stop the writer {writer} or its host")
@@ -187,7 +187,7 @@ async def observe(cluster: Cluster, server: str, zero_s: float, times_s: list[fl
 
 
 def _find_writers(design: DesignSpec, store: str) -> Iterator[Writer]:
-    proxies = {host for block in design.haproxy.values() for host in block.hosts}
+    proxies = {*block.hosts for block in design.haproxy.values()}
     for group in design.applications.values():
         use = group.stores.get(store)
         if use is None or not use.write_rate:

@@ -158,7 +158,7 @@ def _find_differing_row(oracle: RunRecord, other: RunRecord, engine: str) -> str
 
 
 def _list_result_rows(record: RunRecord) -> list[Row]:
-    return [row for rows in record.rows.values() for row in rows]
+    return [*rows for rows in record.rows.values()]
 
 
 def describe_run(order: RunConfig) -> str:

@@ -167,7 +167,7 @@ class Model:
         chunks = [range(start, min(start + size, count)) for start in range(0, count, size)]
         run = partial(_replicate, self.run, seed + compute_rank(self.name))
         parts = map(run, chunks) if pool is None else map_in_order(pool, run, chunks)
-        return np.array([numbers for part in parts for numbers in part], dtype=np.float64)
+        return np.array([*part for part in parts], dtype=np.float64)
 
 
 def _replicate(run: Run, seed: int, replications: range) -> list[Sequence[float]]:

@@ -129,7 +129,7 @@ def validate_exact(*, seed: int = 0, workers: int = 1) -> list[Report]:
 
 
 def _make_report(family: Family, seed: int, pool: Executor | None) -> Report:
-    rows = [row for model in family.models for row in judge_model(model, seed, pool)]
+    rows = [*judge_model(model, seed, pool) for model in family.models]
     return exact_report(family.title, rows)
 
 

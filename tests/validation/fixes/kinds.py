@@ -70,7 +70,7 @@ class Fix(NamedTuple):
     @property
     def lines(self) -> list[str]:
         """The printed lines and commands, without the comments."""
-        return [line for step in self.steps for line in step.lines]
+        return [*step.lines for step in self.steps]
 
     @property
     def values(self) -> dict[str, Any]:

@@ -61,7 +61,7 @@ def run_stratified_trials(bench: Bench, trials: int, pool: Executor | None = Non
     chunks = [range(at, min(at + _CHUNK, trials)) for at in range(0, trials, _CHUNK)]
     work = partial(_run_chunk, bench, trials)
     parts = map(work, chunks) if pool is None else map_in_order(pool, work, chunks)
-    return [outcome for part in parts for outcome in part]
+    return [*part for part in parts]
 
 
 def _run_chunk(bench: Bench, trials: int, numbers: Sequence[int]) -> list[Outcome]:

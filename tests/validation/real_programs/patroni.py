@@ -57,7 +57,7 @@ def validate_patroni(trials: int = TRIALS, *, seed: int = 0, workers: int = 1) -
     with process_pool(workers) as pool:
         for (setting, fault), rows in read_measurements().items():
             parts = map_in_order(pool, partial(simulate_trials, setting, fault, seed=seed), chunks)
-            reports.append(compare(setting, fault, rows, [row for part in parts for row in part]))
+            reports.append(compare(setting, fault, rows, [*part for part in parts]))
     return reports
 
 

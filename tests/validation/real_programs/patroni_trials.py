@@ -206,11 +206,8 @@ class _Writes:
         self._trial = trial
         self.by_host = {
             address.partition("@")[2]: [
-                part
+                *self._clip_to_reachable(address.partition("@")[2], start_ns, end_ns, faults)
                 for start_ns, end_ns in meter.accepting_intervals
-                for part in self._clip_to_reachable(
-                    address.partition("@")[2], start_ns, end_ns, faults
-                )
             ]
             for address, meter in trial.servers.items()
         }

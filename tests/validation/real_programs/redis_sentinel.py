@@ -124,7 +124,7 @@ def _submit(
 ) -> list[Milestones]:
     chunks = [range(at, min(at + _CHUNK, trials)) for at in range(0, trials, _CHUNK)]
     parts = map_in_order(pool, partial(simulate_trials, configuration, measured, seed=seed), chunks)
-    return [row for part in parts for row in part]
+    return [*part for part in parts]
 
 
 def compare(

@@ -82,7 +82,7 @@ class Frontier:
     @property
     def state_count(self) -> int:
         """The number of distinct states seen."""
-        return len({key for states in self._states_by_length.values() for key in states})
+        return len({*states for states in self._states_by_length.values()})
 
     def add(self, run: Run) -> None:
         """Record the states that a harmless run passed through after its last fault began."""

@@ -113,7 +113,7 @@ def _read_state(world: World) -> State:
 def _read_servers(store: Store) -> list[ServerState]:
     """Return the current state of each server of a data store."""
     masters = store.writable_masters
-    in_sync = [replica for master in masters for replica in store.in_sync_replicas(master)]
+    in_sync = [*store.in_sync_replicas(master) for master in masters]
 
     return [
         ServerState(

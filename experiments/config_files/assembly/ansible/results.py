@@ -164,7 +164,7 @@ def _list_unread_parts(run: PlaybookRun) -> Iterator[tuple[str, bool]]:
 
 def _find_unknown_hostnames(run: PlaybookRun) -> Iterator[tuple[str, str]]:
     """Yield each host name that is used in a condition but not in the inventory, with its file."""
-    known = {name for host in run.hosts.values() for name in host.names}
+    known = {*host.names for host in run.hosts.values()}
     for file in sorted(run.sources.used):
         names = dict.fromkeys(_HOSTNAME.findall(run.sources.text(file)))
         yield from ((name, Path(file).name) for name in names if name not in known)

@@ -152,7 +152,7 @@ def _bitnami_redis_files(values: Directive, release: str) -> Iterator[PodFile]:
     common = parse_redis_lines(values.last("commonConfiguration") or defaults)
 
     sections = (values, values.section(first), replica, sentinel)
-    unknown = [key for section in sections for key in unknown_keys(section, _BITNAMI_KEYS)]
+    unknown = [*unknown_keys(section, _BITNAMI_KEYS) for section in sections]
     unknown += enabled_paths(values, "sentinel.persistence.enabled", "sentinel.configuration")
 
     is_standalone = values.values("architecture") == ("standalone",)

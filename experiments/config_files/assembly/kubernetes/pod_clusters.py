@@ -69,7 +69,7 @@ def expand_pods(configs: Sequence[Config], files: Sequence[str] = ()) -> list[Co
 
     others = _drop_custom_chart_values(others, workloads)
     clusters = list(choose_clusters(group_into_clusters(workloads), others))
-    servers = [workload for cluster, _ in clusters for workload in cluster]
+    servers = [*cluster for cluster, _ in clusters]
     non_servers = [workload for workload in workloads if not workload_store(workload)]
     auxiliary = select_auxiliary_workloads(non_servers, servers)
 
@@ -107,7 +107,7 @@ def _read_commands(workloads: Sequence[Workload]) -> Iterator[Config]:
     containers = [
         started.container for workload in workloads for started in workload.first_pod_containers
     ]
-    commands = [command for container in containers for command in container.commands]
+    commands = [*container.commands for container in containers]
     return configs_from_commands(commands)
 
 
@@ -167,7 +167,7 @@ def _find_workloads(manifests: Sequence[Manifest], files: Sequence[str]) -> Iter
         by_key.setdefault(manifest.key, []).append(manifest)
 
     for manifest in sorted(manifests, key=lambda manifest: order[manifest.name]):
-        words = [word for line in manifest.root.everywhere() for word in line.words]
+        words = [*line.words for line in manifest.root.everywhere()]
         if "containers" in words and PROGRAM_NAMES.search(" ".join(words)):
             with contextlib.suppress(SpecError):  # scaled to zero
                 yield Workload(manifest, by_key, files)
@@ -222,7 +222,7 @@ def _merge_pod_sets(workloads: Sequence[Workload], guesses: tuple[str, ...]) -> 
         if lines:
             selectors.add(tuple(line.words for line in lines))
 
-    spread = [pair for pod_set in sets for pair in pod_set.spread]
+    spread = [*pod_set.spread for pod_set in sets]
     if len(pods) > 1 and len(selectors) == len(pods):
         spread.append((NODE, "required"))
 
@@ -254,7 +254,7 @@ def _cluster_files(
     cluster: Sequence[Workload], others: Sequence[Config], guesses: tuple[str, ...]
 ) -> Iterator[Config]:
     """Yield the configurations of a cluster's pods, with their initial roles."""
-    configs = [config for workload in cluster for config in _attach_nearest_files(workload, others)]
+    configs = [*_attach_nearest_files(workload, others) for workload in cluster]
     sentinels = [config for config in configs if config.program is SENTINEL_FILES]
     if sentinels and not sentinels[0].root.last("sentinel", "monitor"):
         guesses += ("that the Sentinel quorum is a majority (no sentinel monitor found)",)

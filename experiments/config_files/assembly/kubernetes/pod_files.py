@@ -129,7 +129,7 @@ def patroni_files(pods: PodSet, settings: Iterable[Directive]) -> Iterator[PodFi
     mark = pods.mark
     common = list(settings)
     sections = [section for section in common if section.words[0] == "postgresql"]
-    postgresql_settings = [line for section in sections for line in section.inside]
+    postgresql_settings = [*section.inside for section in sections]
 
     for pod in pods.pods:
         address = directive(mark, "connect_address", f"{pod}:5432")

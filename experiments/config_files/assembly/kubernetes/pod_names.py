@@ -33,7 +33,7 @@ def map_names_to_pods(
         kind, name = manifest.key
         if kind != "Service":
             continue
-        pods = [pod for workload in known for pod in workload.select_pods(manifest.root)]
+        pods = [*workload.select_pods(manifest.root) for workload in known]
         if pods:
             names[name] = pods
     return names
@@ -41,7 +41,7 @@ def map_names_to_pods(
 
 def list_changing_names(workloads: Sequence[Workload], manifests: Sequence[Manifest]) -> set[str]:
     """Return the names that resolve to a pod's own address: pods and headless Services."""
-    names = {pod for workload in workloads for pod in workload.pods}
+    names = {*workload.pods for workload in workloads}
     for manifest in manifests:
         kind, name = manifest.key
         if kind == "Service" and manifest.root.text("spec", "clusterIP") == "None":

@@ -36,7 +36,7 @@ def match_by_ordinal(pod_set: PodSet, labels: Sequence[str]) -> list[tuple[str, 
         return []
 
     prefixes = dict.fromkeys(_ROLE_AND_ORDINAL.sub("", name) for name in mentioned)
-    suffixes = [suffix for pod in pod_set.pods for suffix in _ROLE_AND_ORDINAL.findall(pod)]
+    suffixes = [*_ROLE_AND_ORDINAL.findall(pod) for pod in pod_set.pods]
     releases = [tuple(prefix + suffix for suffix in suffixes) for prefix in prefixes]
 
     counts = {pods: len(set(pods).intersection(mentioned)) for pods in releases}

@@ -117,7 +117,7 @@ class Shell(ControlFlow):
         self, action: Callable[[], bool | None], redirects: list[Node]
     ) -> bool | None:
         """Call ``action`` with its input and output redirected."""
-        inner = [child for redirect in redirects for child in redirect.named_children]
+        inner = [*redirect.named_children for redirect in redirects]
         inner_redirects = [child for child in inner if child.type == "file_redirect"]
         stdin, target, appends = self._resolve_redirects(redirects + inner_redirects)
 

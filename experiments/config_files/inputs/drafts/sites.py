@@ -32,7 +32,7 @@ def assign_sites(draft: Draft) -> dict[str, str]:
     """
     host_aliases = {host: tuple(draft.aliases(host)) for host in draft.hosts}
     sites = draft.deployment.sites
-    _require_match(draft, [alias for aliases in host_aliases.values() for alias in aliases])
+    _require_match(draft, [*aliases for aliases in host_aliases.values()])
 
     explicit = dict(draft.zones)
     for host in draft.hosts:

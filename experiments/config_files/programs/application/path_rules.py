@@ -159,7 +159,7 @@ def no_client_uses_it(deployment: Deployment) -> Iterator[Breach]:
         writers = list_writers(deployment, kind)
         if not writers:
             continue
-        names = [name for writer in writers for name in writer.names]
+        names = [*writer.names for writer in writers]
         if any(name in deployment.lookups.moving for name in names):
             continue  # a pin of such a name has its own finding
 

@@ -44,7 +44,7 @@ def group_by_datacenter(configs: Sequence[Config]) -> dict[str, list[Config]]:
     own: dict[str, list[Config]] = {}
     if len({name for _, name in stated if name}) > 1:
         for cluster in _group_by_joins(_list_named_agents(stated, agents)):
-            files = [file for agent in cluster for file in agent.files]
+            files = [*agent.files for agent in cluster]
             own.setdefault(_choose_name(cluster), []).extend(files)
     if len(own) < 2:
         return {"": list(configs)}

@@ -164,7 +164,7 @@ def _locate_checks(change: BlockChange, service: str, names: Iterable[str]) -> l
         if registration.name == service:
             checks += registration.checks
 
-    return [place for name in names for place in find_places(checks, name)]
+    return [*find_places(checks, name) for name in names]
 
 
 def _edit(text: str, content: Mapping[str, Any], places: list[Place], file: str) -> Iterator[Step]:

@@ -134,7 +134,7 @@ def _read_option(files: AgentFiles, *path: str) -> str:
     by_directory = {}
     for file in files:
         sections = file.root.each(path[0]) if len(path) > 1 else [file.root]
-        lines = [line for section in sections for line in section.each(path[-1])]
+        lines = [*section.each(path[-1]) for section in sections]
         for line in lines:
             value = _UNKNOWN if line.mark.gap else line.value
             is_flag = ".service" in PurePath(line.mark.source).suffixes

@@ -140,7 +140,7 @@ def _list_settings(draft: Draft, agents: Sequence[AgentFiles], *path: str) -> li
         if not files:
             continue
         main_file = next((file for file in files if file.root.last("node_name")), files[0])
-        lines = [line for file in files for line in file.root.section(*path).inside]
+        lines = [*file.root.section(*path).inside for file in files]
         is_complete = all(file.is_complete for file in files)
         settings.append(draft.server_settings(main_file, lines, is_main=is_complete))
     return settings

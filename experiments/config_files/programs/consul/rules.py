@@ -41,7 +41,7 @@ _SAVED_CLUSTERS_WARNING: Final = (
 def duration_without_unit(deployment: Deployment) -> Iterator[Breach]:
     """Find checks whose ``interval`` or ``timeout`` is a bare number other than 0."""
     for registration in registrations(deployment.of(CONSUL_FILES)):
-        lines = [line for check in registration.checks for line in check.inside]
+        lines = [*check.inside for check in registration.checks]
         for line in lines:
             name = line.words[0]
             if name not in ("interval", "timeout"):
@@ -151,7 +151,7 @@ def _find_bootstrap(files: AgentFiles) -> Directive | None:
 
 def _name_server(deployment: Deployment, files: AgentFiles) -> str:
     """Return an agent's host or name; empty if its files may be a variant of another's."""
-    names = [host for file in files for host in file.hosts]
+    names = [*file.hosts for file in files]
     for file in files:
         aliases = next(own_aliases(file))
         names += (*aliases.names, *aliases.addresses)

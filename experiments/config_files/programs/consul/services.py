@@ -281,7 +281,7 @@ def _draft_ping_service(
 ) -> dict[str, Any]:
     """Return the service to which clients write, if every Redis server passes its check."""
     assumed = list_unchecked_lookups(draft, configs)
-    addresses = assumed or [host for writer in draft.writers("redis") for host in writer.hosts]
+    addresses = assumed or [*writer.hosts for writer in draft.writers("redis")]
     registration = _find_redis_with_replicas(draft, configs, addresses)
     store = "" if registration is None else _choose_store(draft, registration.name)
     if registration is None or not store:

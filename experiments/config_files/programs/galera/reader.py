@@ -200,7 +200,7 @@ def _locate(inventory: Inventory) -> None:
         return
 
     arbitrators = list(_find_arbitrators(deployment))
-    without_data = {name for _, names in arbitrators for name in names}
+    without_data = {*names for _, names in arbitrators}
     longest = _find_longest_address(deployment)
     size = len(cluster_address_hosts(longest)) if longest else 0
 

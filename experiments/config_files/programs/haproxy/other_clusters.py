@@ -93,7 +93,7 @@ def _choose_clusters(
 
 def _has_known_port(group: Sequence[Backend], deployment: Deployment, store: str) -> bool:
     """Return whether a store's files have a port of these sections; for Patroni, its API port."""
-    check_ports = {port for backend in group for port in backend.separate_check_ports}
+    check_ports = {*backend.separate_check_ports for backend in group}
     if store == "postgresql" and check_ports:
         api_ports = _list_api_ports(deployment)
         if api_ports:

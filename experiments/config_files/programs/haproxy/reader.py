@@ -128,7 +128,7 @@ def _backends(deployment: Deployment) -> Iterator[Backend]:
             for backend in iter_backends(config, deployment.of(HAPROXY_FILES))
             if backend.servers and len(backend.section.words) > 1  # a name is required
         ]
-        check_ports = {port for backend in candidates for port in backend.separate_check_ports}
+        check_ports = {*backend.separate_check_ports for backend in candidates}
         if deployment.of(PATRONI_FILES):
             apis |= {port for port in check_ports if is_placeholder(port)}
 
@@ -198,7 +198,7 @@ def _locate(inventory: Inventory) -> None:
     has_address_per_file = len(bound) == len(files)
     assumed = sorted(bound) if has_address_per_file else ()
 
-    binds = [line for file in store_files for line in _list_binds(file, store_sections)]
+    binds = [*_list_binds(file, store_sections) for file in store_files]
     is_loopback = bool(binds) and all(is_local(line.words[1]) for line in binds)
     inventory.locate_copies(
         HAPROXY_FILES, "proxy", assumed, store_files, binds_loopback=is_loopback

@@ -57,7 +57,7 @@ def find_hosts(sharing: Iterable[Instance]) -> list[Server]:
             peers[line.words[0]] = line
 
     # If one of several hosts has no known address, a peer may be that host.
-    addresses = {address for server in servers for address in server.aliases.addresses}
+    addresses = {*server.aliases.addresses for server in servers}
     if len(servers) == 1 or len(servers) == len(addresses):
         for peer, line in peers.items():
             if peer not in addresses:

@@ -73,7 +73,7 @@ def instances(deployment: Deployment) -> list[Instance]:
 
 def list_scripts(root: Directive) -> list[Directive]:
     """Return the ``vrrp_script`` and ``vrrp_track_process`` blocks of a file."""
-    return [script for kind in TRACKED for script in root.each(kind)]
+    return [*root.each(kind) for kind in TRACKED]
 
 
 def _vip_target(deployment: Deployment) -> str:
@@ -101,7 +101,7 @@ def _locate(inventory: Inventory) -> None:
 def _add(draft: Draft) -> None:
     """Add the virtual IP of the proxies, or of the servers of the only data store."""
     sharing = instances_of_first_address(draft.deployment)
-    hosts = [host for group in draft.groups_of("keepalived") for host in group.hosts]
+    hosts = [*group.hosts for group in draft.groups_of("keepalived")]
     has_enough_hosts = len(hosts) >= max(2, len(sharing))
 
     target = _vip_target(draft.deployment)
@@ -353,7 +353,7 @@ def _asks_option(draft: Draft, command: Directive, subject: str) -> dict[str, So
 
 def _read_script(draft: Draft, command: Directive) -> tuple[str, str]:
     files = draft.deployment.of(KEEPALIVED_FILES)
-    return read_local_script(command, [script for file in files for script in file.scripts])
+    return read_local_script(command, [*file.scripts for file in files])
 
 
 def _script_commands(root: Directive) -> Iterator[Directive]:

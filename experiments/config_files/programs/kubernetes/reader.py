@@ -60,7 +60,7 @@ def listed_pods(root: Directive) -> Iterator[ListedPod]:
 
 def running_pods(deployment: Deployment) -> list[ListedPod]:
     """Return the pods in all kubectl tables."""
-    return [pod for config in deployment.of(KUBECTL) for pod in listed_pods(config.root)]
+    return [*listed_pods(config.root) for config in deployment.of(KUBECTL)]
 
 
 def pod_sets(deployment: Deployment) -> list[PodSet]:

@@ -37,7 +37,7 @@ class Positioning(NamedTuple):
 
 def find_file_positioning(inventory: Inventory) -> Positioning | None:
     """Return the statement that leaves a replica without auto-positioning."""
-    replicas = [host for group in inventory.groups_of("mysql") for host in group.hosts[1:]]
+    replicas = [*group.hosts[1:] for group in inventory.groups_of("mysql")]
     statements = list(_list_statements(inventory, replicas))
     is_set_anywhere = any(statement.value not in ("default", "off") for statement in statements)
 

@@ -120,7 +120,7 @@ def list_machine_aliases(deployment: Deployment) -> Iterator[HostAliases]:
         moving = MovingNames(deployment)
         generated: set[str] = set()
         if list_generators(deployment, config):
-            generated = {name for client in deployment.writers for name in client.names}
+            generated = {*client.names for client in deployment.writers}
 
         for line in config.root.inside:
             address, *names = line.words

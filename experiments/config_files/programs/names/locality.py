@@ -56,7 +56,7 @@ class Locality:
             location for location in self._files if self._has_several_machines(location)
         }
         groups = inventory.groups_of("consul")
-        self._consul_servers = {host for group in groups for host in group.hosts}
+        self._consul_servers = {*group.hosts for group in groups}
 
     def locate_file(self, config: Config) -> str:
         """Return the location of a file, which for Ansible is the host that gets it."""

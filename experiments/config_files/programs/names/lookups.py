@@ -149,7 +149,7 @@ class Lookups:
     @cached_property
     def client_hosts(self) -> set[str]:
         """The locations of all connections."""
-        return {host for hosts in self.client_locations.values() for host in hosts}
+        return {*hosts for hosts in self.client_locations.values()}
 
     @cached_property
     def hosts(self) -> set[str]:
@@ -176,7 +176,7 @@ class Lookups:
             return self._pins[client, name]
 
         pins_by_host = [self._resolve_at(host, name) for host in self.client_locations[client]]
-        pins = [pin for host_pins in pins_by_host for pin in host_pins]
+        pins = [*host_pins for host_pins in pins_by_host]
 
         is_pinned_everywhere = all(pins_by_host)
         addresses = {pin.address for pin in pins}

@@ -95,7 +95,7 @@ def _list_template_lines(deployment: Deployment) -> list[Directive]:
     """Return the lines of all hosts templates, if consul-template or dnsmasq has a file."""
     if not deployment.of(CONSUL_TEMPLATE_FILES) and not deployment.of(DNSMASQ_FILES):
         return []
-    return [line for config in deployment.of(HOSTS_TEMPLATES) for line in config.root.inside]
+    return [*config.root.inside for config in deployment.of(HOSTS_TEMPLATES)]
 
 
 def _find_service_loops(
@@ -112,7 +112,7 @@ def _find_service_loops(
 
 def list_unhealthy_loops(deployment: Deployment) -> list[Directive]:
     """Return the loops of hosts templates that give a service's name to critical instances too."""
-    loops = [line for config in deployment.of(HOSTS_TEMPLATES) for line in config.root.inside]
+    loops = [*config.root.inside for config in deployment.of(HOSTS_TEMPLATES)]
     for config in deployment.of(CONSUL_TEMPLATE_FILES):
         loops += list_inline_loops(config.root)
 
@@ -127,7 +127,7 @@ def _report_unsimulated_paths(draft: Draft) -> None:
         first_by_target.setdefault(server.host or server.address, server)
 
     clusters = (group.hosts for group in draft.groups_of("consul") if len(group.hosts) > 1)
-    consul_servers = {host for hosts in clusters for host in hosts}
+    consul_servers = {*hosts for hosts in clusters}
     for target, server in first_by_target.items():
         place = draft.place(server.line)
         if server.host:

@@ -252,7 +252,7 @@ def _report_filters(draft: Draft, filters: Sequence[str]) -> None:
         return
 
     ports = {"3306", *(address.port for address in draft.deployment.listening[STORE])}
-    hosts = [name for host in draft.servers_of(STORE) for name in draft.aliases(host)]
+    hosts = [*draft.aliases(host) for host in draft.servers_of(STORE)]
     names = [f"{host}:{port}" for host in hosts for port in ports]
 
     guess = f"that RecoverMasterClusterFilters ({', '.join(filters)}) matches this cluster"

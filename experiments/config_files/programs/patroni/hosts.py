@@ -126,7 +126,7 @@ def _members_on_etcd_hosts(inventory: Inventory, configs: Sequence[Config]) -> l
         return []
 
     locate_etcd(inventory)
-    members = [member for group in inventory.groups_of("etcd") for member in group.members]
+    members = [*group.members for group in inventory.groups_of("etcd")]
     if len(members) < 2:
         return []
 

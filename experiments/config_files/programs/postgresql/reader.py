@@ -127,7 +127,7 @@ def _choose_primary(inventory: Inventory, standbys: Sequence[Config]) -> str:
         return any(host == other or inventory.machines.same(host, other) for other in others)
 
     upstreams = [primary_conninfo(config)["host"].split(",") for config in standbys]
-    replicas = [host for config in standbys for host in _get_host(inventory, config)]
+    replicas = [*_get_host(inventory, config) for config in standbys]
     followed = [hosts[0] for hosts in upstreams]
     roots = [host for host in followed if not is_among(host, replicas)]
     primary = max(roots or followed, key=followed.count)

@@ -119,7 +119,7 @@ def _node_lists(deployment: Deployment) -> Iterator[Config]:
 
 def _planned_cluster(deployment: Deployment) -> list[Config]:
     """Return the cluster of the longest create command, or else of all nodes in the files."""
-    lines = [line for file in deployment.of(CLUSTER_NODES) for line in file.root.each("create")]
+    lines = [*file.root.each("create") for file in deployment.of(CLUSTER_NODES)]
     longest = max(lines, key=lambda line: len(line.words), default=None)
     root = find_created_nodes(deployment, longest)
     if root is None:
@@ -222,7 +222,7 @@ def _options(draft: Draft, group: Group) -> dict[str, Sourced]:
     draft.origin(*(file.root.section("cluster-enabled") for file in files))
     servers = (draft.server_settings(file, option_lines(file)) for file in drop_included(files))
 
-    foreign = {host for other in draft.groups_of("redis-cluster") for host in other.hosts}
+    foreign = {*other.hosts for other in draft.groups_of("redis-cluster")}
     foreign -= set(group.hosts)
     own_servers = [server for server in servers if server.host not in foreign]
     return server_options(draft, own_servers, SERVER)

@@ -50,7 +50,7 @@ def has_password(config: Config) -> bool:
     if root.text("requirepass") or root.text("aclfile"):
         return True
 
-    rules = [word for line in root.each("user", "default") for word in line.words[2:]]
+    rules = [*line.words[2:] for line in root.each("user", "default")]
     return bool(rules) and "nopass" not in rules
 
 

@@ -267,7 +267,7 @@ def _known_peers(config: Config, master: str) -> dict[str, _Sentinel]:
 def _file_owner(config: Config, master: str) -> _Sentinel:
     """Return the Sentinel that a file belongs to."""
     options = format_login(config.root, 26379)
-    addresses = [word for aliases in own_aliases(config) for word in aliases.addresses]
+    addresses = [*aliases.addresses for aliases in own_aliases(config)]
     host = next((word for word in addresses if not is_placeholder(word)), "")
     if host:
         return _Sentinel(f"-h {shlex.quote(host)} {options}", master)

@@ -220,7 +220,7 @@ class Membership:
         return self._expand(servers)
 
     def _expand(self, servers: Iterable[_Server]) -> set[_Server]:
-        return {member for server in servers for member in self._get_tree(server)}
+        return {*self._get_tree(server) for server in servers}
 
     def _find_unlisted(
         self, views: Sequence[View], listed: set[_Server], claimed: set[_Server]
@@ -232,7 +232,7 @@ class Membership:
             possible |= self._expand(self._find_masters(address))
             identified |= self._expand(self._identify_masters(address))
 
-        replicas = {address for view in views for address in view.replicas}
+        replicas = {*view.replicas for view in views}
         if sum(server.upstream is not None for server in listed) < len(replicas):
             for address in replicas:
                 possible |= self._expand(self._list_candidates(address))
@@ -264,7 +264,7 @@ class Membership:
         groups = []
         for tree in self._trees:
             upstreams = {server.upstream for server in tree if server.upstream}
-            masters = [master for address in upstreams for master in self._find_masters(address)]
+            masters = [*self._find_masters(address) for address in upstreams]
             if upstreams:
                 groups.append(self._expand([*tree, *masters]))
 

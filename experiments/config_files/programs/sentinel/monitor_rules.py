@@ -103,11 +103,11 @@ def masters_share_sentinels(deployment: Deployment) -> Iterator[Breach]:
     for config in deployment.of(SENTINEL_FILES):
         if deployment.is_design:
             lines = list(config.root.each(SHARED_MASTERS))
-            names = {name for line in lines for name in line.words[1:]}
+            names = {*line.words[1:] for line in lines}
             shared = "have Sentinels on the same hosts, perhaps in the same processes"
         else:
             lines = list(config.root.each("sentinel", "monitor"))
-            names = {name for line in lines for name in line.words[2:3]}
+            names = {*line.words[2:3] for line in lines}
             shared = "have the same Sentinels"
 
         if len(names) > 1:

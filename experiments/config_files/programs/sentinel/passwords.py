@@ -127,7 +127,7 @@ def read_auth_pass(sentinel: Config, master: str) -> Password:
         return _UNKNOWN
 
     # A line about another name may be this master's, if either name is a placeholder.
-    names = [name for other in root.each("sentinel", "auth-pass") for name in other.words[2:3]]
+    names = [*other.words[2:3] for other in root.each("sentinel", "auth-pass")]
     if line is None and names and any(map(is_placeholder, (master, *names))):
         return _UNKNOWN
     return _read_password(sentinel, line)

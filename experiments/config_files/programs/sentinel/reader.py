@@ -213,7 +213,7 @@ def _leave_out_other_groups(inventory: Inventory, configs: list[Config]) -> list
     """Drop and report each further master that has a file and replicas of its own."""
     groups = inventory.deployment.redis_membership.unmonitored_groups
     complete = [group for group in groups if not all(master_line(file.root) for file in group)]
-    others = [file for group in complete[1:] for file in group]
+    others = [*group for group in complete[1:]]
 
     for file in others:
         report_left_out(inventory, file, file.root, "another replication group")
@@ -449,7 +449,7 @@ def _is_blocked(draft: Draft, monitored: MonitoredMaster) -> bool:
     failures = draft.start_failures
     running = [config for config in monitored.files if not failures.in_file(config)]
     if not running:
-        findings = [finding for config in monitored.files for finding in failures.in_file(config)]
+        findings = [*failures.in_file(config) for config in monitored.files]
         failures.leave_out_manager("Sentinel", findings)
         return True
 

@@ -88,7 +88,7 @@ def _endpoints(draft: Draft, roots: list[Directive]) -> dict[str, Sourced]:
     if not known_endpoints:
         return {}
 
-    lines = [line for root in roots for line in root.each("dcs-endpoints")]
+    lines = [*root.each("dcs-endpoints") for root in roots]
     return {"dcs-endpoints": Sourced(known_endpoints, draft.origin(*lines))}
 
 

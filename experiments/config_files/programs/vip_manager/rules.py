@@ -24,9 +24,9 @@ def single_etcd_endpoint(deployment: Deployment) -> Iterator[Breach]:
     configs = deployment.of(VIP_MANAGER_FILES)
     inventory = deployment.inventory
 
-    lines = [line for config in configs for line in config.root.each("dcs-endpoints")]
+    lines = [*config.root.each("dcs-endpoints") for config in configs]
     values = [strip_credentials(line.value) for line in lines]
-    urls = {url for value in values for url in value.replace(",", " ").split()}
+    urls = {*value.replace(",", " ").split() for value in values}
     if len(urls) != 1:
         return
     (url,) = urls

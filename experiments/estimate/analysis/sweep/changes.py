@@ -222,7 +222,7 @@ class SweptPoints:
 
         reference, *others = designs
         fatal = {design: self.outages.list_fatal_hosts(design) for design in designs}
-        hosts = {host for each in fatal.values() for host in each}
+        hosts = {*each for each in fatal.values()}
         if reference in self.inputs:
             hosts = set(self.inputs[reference].design.hosts)
         return [other for other in others if loses_failover(fatal[other], fatal[reference], hosts)]

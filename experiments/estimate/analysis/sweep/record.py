@@ -200,7 +200,7 @@ class SweepRecord:
     @property
     def pairs(self) -> list[PointPair]:
         """All pairs that were compared."""
-        lines = [line for lines in self.lines.values() for line in lines]
+        lines = [*lines for lines in self.lines.values()]
         return [*self.marks.values(), *(pair for line in lines for pair in line.pairs)]
 
     @property

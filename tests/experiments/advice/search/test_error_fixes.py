@@ -86,7 +86,7 @@ def test_each_error_gets_a_step_without_a_gain(make_search):
     """A user would follow all steps, and keep an error that one edit cures."""
     ranked = (step_with("redis.kv.appendonly=yes"),)
     steps = add_required_steps(make_search(), ranked)
-    rules = {rule for step in steps[1:] for rule in step.fixed_rules}
+    rules = {*step.fixed_rules for step in steps[1:]}
     assert rules == {"too-few-sentinels-left", "majority-at-one-site"}
 
     final = Design.of(TWO_ERRORS, steps[-1].settings).spec

@@ -60,7 +60,7 @@ def test_the_delay_is_printed_for_systemd():
     """The unit would restart mysqld at once, unlike the simulated design."""
     changed = Design.of(TICKETS, propose_read_only(TICKETS).settings)
     steps = list_steps(TICKETS.spec, changed.spec)
-    assert "RestartSec=60s" in [line for step in steps for line in step.lines]
+    assert "RestartSec=60s" in [*step.lines for step in steps]
     assert any("mysqld_safe" in step.text and "ExecStart=" in step.text for step in steps)
 
 

@@ -104,7 +104,7 @@ def test_the_printed_track_script_is_read_back() -> None:
             f"{script}\nvrrp_instance VI {{\npriority {priority}\n{tracking}\n"
             "virtual_ipaddress {\n192.0.2.100\n}\n}"
         )
-    configs = [config for name, text in files.items() for config in parse_configs(text, name)]
+    configs = [*parse_configs(text, name) for name, text in files.items()]
     read = parse_design(draft_yaml(Deployment(configs))).keepalived["address"].track_script
     expected = after.keepalived["vip"].track_script["haproxy"]
     assert read["haproxy"].model_dump(exclude={"of"}) == expected.model_dump(exclude={"of"})

@@ -36,7 +36,7 @@ def make_rewriter(top: Path) -> CommandRewriter:
 
 def list_commands(plan: Plan) -> list[str]:
     """Return all commands."""
-    return [command for line in plan.steps for command in line.commands]
+    return [*line.commands for line in plan.steps]
 
 
 PATRONI = """scope: shop

@@ -60,7 +60,7 @@ def apply_patch(folder: Path, files: dict[str, str], changes: dict[str, str]) ->
     """Write the files, apply the patch for these changes, and return it."""
     for name, text in files.items():
         (folder / name).write_bytes(text.encode("latin-1"))
-    configs = [config for name in files for config in read_configs(str(folder / name))]
+    configs = [*read_configs(str(folder / name)) for name in files]
     deployment = Deployment(configs)
     patch = build_patch(
         edit
@@ -194,7 +194,7 @@ sentinel known-sentinel my_shop 192.0.2.13 26380 cc
 
 def list_sentinel_commands(**texts: str) -> list[str]:
     """Return the commands that change an option on all Sentinels of these files."""
-    configs = [config for name, text in texts.items() for config in parse_configs(text, name)]
+    configs = [*parse_configs(text, name) for name, text in texts.items()]
     values = {("sentinel", "my_shop", "parallel-syncs"): "2"}
     return [line.removeprefix("redis-cli ") for line in commands(values, Deployment(configs))]
 

@@ -47,7 +47,7 @@ def test_a_fix_removes_its_finding(name: str) -> None:
     rule, trial = name.partition(",")[0], TRIALS[name]
     before, after = trial.breaches(trial.files), trial.breaches(trial.followed)
     remedy = before[rule].instead
-    written = [line for finding in trial.changes if not finding.in_words for line in finding.added]
+    written = [*finding.added for finding in trial.changes if not finding.in_words]
     assert [line for line in written if line not in remedy] == [], remedy
     if rule != "sentinel-forgets-to-ping":  # which ends with another version
         assert rule not in after, after[rule]

@@ -20,7 +20,7 @@ GALERA = "[mysqld]\nwsrep_on = ON\nwsrep_cluster_address = gcomm://192.0.2.11"
 def sections(haproxy: str, **files: str) -> list[Backend]:
     """Parse the sections of a file, given the files of other programs."""
     texts = {"haproxy": haproxy, **files}
-    configs = [entry for name, text in texts.items() for entry in parse_configs(text, name)]
+    configs = [*parse_configs(text, name) for name, text in texts.items()]
     return [*backends(Deployment(configs))]
 
 

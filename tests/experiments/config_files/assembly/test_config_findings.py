@@ -60,7 +60,7 @@ def find_rule_names(versions: dict[str, str] | None = None, **files: str) -> set
     """Return the names of the rules that report errors or warnings."""
     read = [parse_configs(text, name) for name, text in files.items()]
     assert all(read), "a file was not recognised"
-    findings = check_configs([config for finding in read for config in finding], versions=versions)
+    findings = check_configs([*finding for finding in read], versions=versions)
     return {finding.rule.name for finding in findings if finding.rule.level != "notice"}
 
 
@@ -299,9 +299,7 @@ def test_a_pitfall_is_found(name: str) -> None:
 def test_hosts_without_a_priority_share_the_default() -> None:
     """If this fails, two of three hosts would take the address at the same moment."""
     texts = {"one": "priority 150", "two": "", "three": ""}
-    configs = [
-        entry for name, extra in texts.items() for entry in parse_configs(address(extra), name)
-    ]
+    configs = [*parse_configs(address(extra), name) for name, extra in texts.items()]
     (finding,) = check_configs(configs)
     assert (finding.rule.name, finding.place) == ("equal-priority", "three:4")
 

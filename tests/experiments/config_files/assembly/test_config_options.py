@@ -309,7 +309,7 @@ def block(spec: DesignSpec, path: tuple[str, ...]) -> Any:
 def test_each_option_round_trips(name: str) -> None:
     """If this fails, a setting is ignored silently, and a default decides the outcome."""
     files, tables = FILES[name]
-    configs = [entry for file, text in files.items() for entry in parse_configs(text, file)]
+    configs = [*parse_configs(text, file) for file, text in files.items()]
     text = draft_yaml(Deployment(configs))
     spec = sengu.parse_design(text).spec
     text = text.replace('"', "")

@@ -309,7 +309,7 @@ def test_the_files_in_a_directory_are_one_server() -> None:
         "b/one.cnf": "[mysqld]\nserver_id = 4\n",
         "b/two.cnf": "[mysqld]\nserver_id = 5\n",
     }
-    configs = [config for name, text in texts.items() for config in parse_configs(text, name)]
+    configs = [*parse_configs(text, name) for name, text in texts.items()]
     servers = [*mysql_servers(Deployment(configs))]
     assert [entry.last("server-id").value for entry in servers] == ["2", "4", "5"]  # type: ignore[union-attr]
 

@@ -21,7 +21,7 @@ def find_violations(texts: Mapping[str, str]) -> dict[str, str]:
     """Return the findings by rule name."""
     read = [parse_configs(text, name) for name, text in texts.items()]
     assert all(read), "a file was not recognised"
-    configs = [config for finding in read for config in finding]
+    configs = [*finding for finding in read]
     return {finding.rule.name: finding.breach.values for finding in check_configs(configs, SITES)}
 
 
@@ -132,7 +132,7 @@ WARNINGS = {
 @pytest.mark.parametrize("name", CASES)
 def test_a_rule_prints_the_warnings_of_what_it_advises(name: str) -> None:
     """If this fails, `check` would advise a dangerous option without the warning of its fix."""
-    configs = [each for file, text in CASES[name].bad.items() for each in parse_configs(text, file)]
+    configs = [*parse_configs(text, file) for file, text in CASES[name].bad.items()]
     breaches = [finding.breach for finding in check_configs(configs, SITES)]
     for variant, trial in TRIALS.items():
         if variant.partition(",")[0] == name:

@@ -31,7 +31,7 @@ def test_damaged_files_cause_no_traceback() -> None:
     for files in random.choices(sets, k=600):
         try:
             texts = {name: damage_text(text, random) for name, text in files.items()}
-            configs = [entry for name, text in texts.items() for entry in parse_configs(text, name)]
+            configs = [*parse_configs(text, name) for name, text in texts.items()]
         except SpecError:
             continue
         if not configs:

@@ -246,7 +246,7 @@ def test_a_redis_command_needs_the_servers_file() -> None:
     assert "in r1/redis.conf:4 and r2/redis.conf," in lines[1]
     assert "redis-cli -h 192.0.2.1 -p 6380 --askpass CONFIG SET min-replicas-to-write 1" in lines
     steps = steps_of("deck-redis", "redis.foo.min-replicas-to-write=1")
-    assert [line for step in steps for line in step.lines] == [
+    assert [*step.lines for step in steps] == [
         "min-slaves-to-write 1",
         "redis-cli -p PORT CONFIG SET min-slaves-to-write 1",
     ]
@@ -374,7 +374,7 @@ TWO_SITES = {
 
 
 def lines_of(design: object, *settings: str) -> list[str]:
-    return [line for step in steps_of(design, *settings) for line in step.lines]
+    return [*step.lines for step in steps_of(design, *settings)]
 
 
 def test_a_readiness_check_has_its_whole_backend() -> None:

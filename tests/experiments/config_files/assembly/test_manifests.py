@@ -119,13 +119,11 @@ def test_an_upgrade_of_the_control_plane_is_a_fault_of_its_own() -> None:
 
 
 def read_deployment(**texts: str) -> Deployment:
-    return Deployment(
-        [entry for name, text in texts.items() for entry in parse_configs(text, name)]
-    )
+    return Deployment([*parse_configs(text, name) for name, text in texts.items()])
 
 
 def find_rule_names(*texts: str) -> set[str]:
-    configs = [finding for text in texts for finding in parse_configs(text, "orders.yaml")]
+    configs = [*parse_configs(text, "orders.yaml") for text in texts]
     return {finding.rule.name for finding in check_configs(configs)}
 
 
@@ -300,12 +298,7 @@ def test_proposed_changes_are_expressible_in_a_manifest() -> None:
     """If this fails, sengu would propose a replica on a given host, or a watchdog for a pod."""
     for text in (cnpg("instances: 2"), ZALANDO):
         design = draft_design(text)
-        changes = [
-            entry
-            for system in SYSTEMS
-            for drafted in system.changes
-            for entry in drafted(design, system)
-        ]
+        changes = [*drafted(design, system) for system in SYSTEMS for drafted in system.changes]
         proposals = " ".join(entry.text for entry in changes)
         assert "of orders to 3" in proposals
         assert "over three zones" in proposals

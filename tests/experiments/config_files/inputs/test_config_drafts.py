@@ -51,7 +51,7 @@ def draft(**files: str) -> str:
 
 
 def deployment(files: dict[str, str], sites: dict[str, str] | None = None) -> Deployment:
-    read = [entry for name, text in files.items() for entry in parse_configs(text, name)]
+    read = [*parse_configs(text, name) for name, text in files.items()]
     return Deployment(read, sites or {})
 
 

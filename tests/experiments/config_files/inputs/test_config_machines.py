@@ -77,9 +77,7 @@ def machines(spec: Any) -> dict[str, list[str]]:
         "etcd": [spec.etcd.members] if spec.etcd else [],
         "consul": [spec.consul.servers] if spec.consul else [],
     }
-    hosts = {
-        name: [host for entry in groups for host in entry] for name, groups in hosts_of.items()
-    }
+    hosts = {name: [*entry for entry in groups] for name, groups in hosts_of.items()}
     return {name: [host.removeprefix("192.0.2.") for host in hosts[name]] for name in hosts}
 
 

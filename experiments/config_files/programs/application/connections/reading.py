@@ -52,11 +52,11 @@ def _read(text: str, name: str) -> list[Directive]:
         return list(read_pgbouncer(text, name))
 
     roots = _parse_documents(text, name)
-    rails_connections = [directive for root in roots for directive in read_rails(root)]
+    rails_connections = [*read_rails(root) for root in roots]
     if rails_connections:
         return rails_connections
 
-    yaml_lines = [line for root in roots for line in flatten_yaml(root)]
+    yaml_lines = [*flatten_yaml(root) for root in roots]
     return find_connections(yaml_lines or iter_lines(text, name))
 
 

@@ -230,7 +230,7 @@ def test_monitoring_and_replication_urls_are_ignored(line: str) -> None:
 
 def stores(**files: str) -> dict[str, StoreUseSpec]:
     """Return the application's stores in the design drafted from these files."""
-    configs = [config for name, text in files.items() for config in parse_configs(text, name)]
+    configs = [*parse_configs(text, name) for name, text in files.items()]
     return sengu.parse_design(draft_yaml(Deployment(configs))).spec.applications["app"].stores
 
 

@@ -25,7 +25,7 @@ ROUTER = "[metadata_cache:c]\nttl = 0.5\n[routing:rw]\nbind_port = 6446\n"
 
 
 def read(files: dict[str, str]) -> list[Config]:
-    return [one for name, text in files.items() for one in parse_configs(text, name)]
+    return [*parse_configs(text, name) for name, text in files.items()]
 
 
 def design(files: dict[str, str]) -> DesignSpec:
