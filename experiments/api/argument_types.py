@@ -9,8 +9,8 @@ from annotationlib import Format, ForwardRef
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from enum import Enum, auto
 from pathlib import Path
-from types import FunctionType, NoneType
-from typing import Annotated, Any, Final, NamedTuple, Union, get_args, get_origin
+from types import FunctionType, NoneType, UnionType
+from typing import Annotated, Any, Final, NamedTuple, get_args, get_origin
 
 lazy import pandas as pd
 
@@ -98,7 +98,7 @@ def read_signature(function: Callable[..., Any]) -> inspect.Signature:
 def analyse_annotation(annotation: str, function: Callable[..., Any]) -> ArgumentType:
     """Evaluate the text of an annotation of ``function``, and analyse it."""
     evaluated = ForwardRef(annotation).evaluate(globals=function.__globals__)
-    is_union = get_origin(evaluated) is Union
+    is_union = isinstance(evaluated, UnionType)
     members = get_args(evaluated) if is_union else (evaluated,)
     role = _find_role(evaluated)
     has_collection = any(get_origin(member) in _COLLECTIONS for member in members)

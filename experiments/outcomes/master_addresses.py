@@ -4,17 +4,13 @@ Sentinel, Patroni, role checks and the like find the master by themselves. The a
 written in the design, and so must be rewritten when a placement changes the initial master.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.models.application.routes import Route, list_routes
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.override import format_names, quote_name
-
-if TYPE_CHECKING:
-    from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.keepalived.spec import VrrpInstanceSpec
+from sengu.models.keepalived.spec import VrrpInstanceSpec
 
 _MASTER_QUESTIONS: Final = ("master", "primary", "source", "leader", "read-write")
 """The endings of the health checks that only a master passes."""

@@ -1,23 +1,18 @@
 """The run-time check of a placement: before any fault, clients must write to the moved master."""
 
-from __future__ import annotations
-
 from itertools import compress
-from typing import TYPE_CHECKING
 
 from sengu.experiments.cache.keys import hash_design
 from sengu.experiments.cache.memoize import cached
 from sengu.experiments.errors import StudyError
+from sengu.experiments.outcomes.placements import Placement
 from sengu.experiments.simulation.trials.trial import no_faults
 from sengu.experiments.simulation.world.building import build_world
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.network.resolution import Resolution
+from sengu.models.base.network.server import Server
 from sengu.models.base.spec.cache import cache_per_design
 from sengu.sim.engine import Kernel
-
-if TYPE_CHECKING:
-    from sengu.experiments.outcomes.placements import Placement
-    from sengu.models.base.network.resolution import Resolution
-    from sengu.models.base.network.server import Server
 
 
 def check_placement(placement: Placement, unmoved: DesignSpec, moved: DesignSpec) -> None:

@@ -1,7 +1,5 @@
 """A placement moves every written address of the master, and is checked before it gives a row."""
 
-from __future__ import annotations
-
 import pytest
 
 from sengu.experiments.api.designs import Design, parse_design
