@@ -15,7 +15,6 @@ from sengu.experiments.estimate.conclusion.record import Conclusion
 from sengu.experiments.estimate.decisions.recommendation import Recommendation
 from sengu.experiments.figures.choice_title import FigureNames, Title, build_title
 from sengu.experiments.figures.nines import MAX_PANELS
-from sengu.experiments.figures.parameter_names import name_swept
 from sengu.experiments.figures.point_names import NamedPoint, name_designs, name_sweep_points
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -29,6 +28,7 @@ from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.text.conclusion.facts import describe_caution, describe_fatal_hosts
 from sengu.experiments.text.conclusion.headline import Panels
 from sengu.experiments.text.conclusion.text import describe_others
+from sengu.experiments.text.parameter_names import name_swept
 lazy from sengu.experiments.figures.sample_text import SampleText
 lazy from sengu.experiments.figures.stored_study import StoredStudy
 

@@ -11,12 +11,6 @@ from sengu.experiments.estimate.conclusion.judging import MAX_BOUND_SHARE
 from sengu.experiments.estimate.conclusion.record import Change, Conclusion, Step
 from sengu.experiments.figures.labels import TITLE_COLUMNS, choose_title
 from sengu.experiments.figures.panel_unit import PanelUnit
-from sengu.experiments.figures.parameter_names import (
-    name_failure_pattern,
-    name_rate,
-    name_subject,
-    name_value,
-)
 from sengu.experiments.phrases import capitalise_first, join_words
 from sengu.experiments.results.metrics import DOWNTIME, Metric
 from sengu.experiments.results.summary import DesignSummary
@@ -27,6 +21,12 @@ from sengu.experiments.text.conclusion.text import (
     describe_leaders,
     explain_safe_lead,
     name_step,
+)
+from sengu.experiments.text.parameter_names import (
+    name_failure_pattern,
+    name_rate,
+    name_subject,
+    name_value,
 )
 
 _MAX_CHANGES: Final = 3

@@ -24,7 +24,6 @@ from sengu.experiments.figures.labels import (
 )
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.panels import list_panels, split_into_panels
-from sengu.experiments.figures.parameter_names import describe_value, name_failure_pattern
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.point_labels import LabelPlacer
 from sengu.experiments.figures.size import em
@@ -35,6 +34,7 @@ from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.metrics import Metric
 from sengu.experiments.results.statistics.interval import NONE_SEEN, Interval
+from sengu.experiments.text.parameter_names import describe_value, name_failure_pattern
 lazy from sengu.experiments.estimate.analysis.sweep.record import SweepLine, SweepRecord
 
 if TYPE_CHECKING:

@@ -6,8 +6,8 @@ from typing import NamedTuple
 from sengu.experiments.estimate.analysis.sweep.labels import HYPOTHETICAL, label_name
 from sengu.experiments.estimate.analysis.sweep.metrics import STILL_DOWN
 from sengu.experiments.figures.labels import summary_names
-from sengu.experiments.figures.parameter_names import name_value
 from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.text.parameter_names import name_value
 lazy from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 lazy from sengu.experiments.estimate.analysis.sweep.record import SweepRecord
 

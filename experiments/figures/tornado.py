@@ -18,7 +18,6 @@ from sengu.experiments.figures.labels import (
 )
 from sengu.experiments.figures.palette import BASELINE, INK
 from sengu.experiments.figures.panel_unit import PanelUnit
-from sengu.experiments.figures.parameter_names import name_distinctly
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.sample_text import NO_SAMPLE, SampleText
 from sengu.experiments.figures.size import em
@@ -26,6 +25,7 @@ from sengu.experiments.figures.style import figure_style, harm_colour
 from sengu.experiments.figures.text_size import space_px, wrap_name
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.metrics import ESTIMATED, SPLIT_BRAIN_RISK
+from sengu.experiments.text.parameter_names import name_distinctly
 
 MAX_BARS: Final = 12
 BAR_HEIGHT: Final = 0.29

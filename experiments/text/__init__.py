@@ -6,4 +6,5 @@ outcomes/    single faults and findings
 advice/      the steps
 
 ``provenance.py`` says how a design was drafted, and ``evidence.py`` how well its models are tested.
+``parameter_names.py`` names settings in words.
 """

@@ -36,7 +36,6 @@ from sengu.experiments.estimate.failover_outages import measure_failover_outages
 from sengu.experiments.figures.alternatives import Alternatives, select_points
 from sengu.experiments.figures.captions import Captions
 from sengu.experiments.figures.cause_names import name_causes
-from sengu.experiments.figures.parameter_names import name_swept
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
 from sengu.experiments.figures.plot_options import PlotOptions
 from sengu.experiments.figures.stored_study import StoredStudy
@@ -66,6 +65,7 @@ from sengu.experiments.study.precision import PRECISION_ESTIMATORS, Precision
 from sengu.experiments.study.rare_causes import account_for_rare_causes
 from sengu.experiments.text.conclusion.facts import describe_total_risk
 from sengu.experiments.text.estimates.comparison_table import confidence_levels
+from sengu.experiments.text.parameter_names import name_swept
 lazy from sengu.experiments.estimate.analysis.breakdown import split_metric
 lazy from sengu.experiments.estimate.analysis.one_at_a_time import effects_to_frame, load_effects
 lazy from sengu.experiments.estimate.analysis.verdict import verdicts

@@ -3,7 +3,7 @@
 import pytest
 
 from sengu.experiments.estimate.analysis.sweep.labels import label_values
-from sengu.experiments.figures.parameter_names import name_swept
+from sengu.experiments.text.parameter_names import name_swept
 
 RANDOM = '{"distribution": "exponential", "mean": "90d"}'
 WEAR = '{"distribution": "weibull", "shape": 3.0, "scale": "14.4w"}'

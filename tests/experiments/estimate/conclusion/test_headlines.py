@@ -5,9 +5,9 @@ import pytest
 from sengu.experiments.estimate.analysis.sweep.labels import label_name, label_values
 from sengu.experiments.estimate.conclusion.judging import conclude
 from sengu.experiments.estimate.decisions.lead import loses_failover
-from sengu.experiments.figures.parameter_names import name_in_words
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
 from sengu.experiments.text.conclusion.text import word_conclusion
+from sengu.experiments.text.parameter_names import name_in_words
 from tests.support.given_sweeps import given_sweep, list_sentences, title_of_sweep
 
 METRICS = (DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)

@@ -1,6 +1,6 @@
 """Figures name settings in words."""
 
-from sengu.experiments.figures.parameter_names import name_distinctly, name_swept
+from sengu.experiments.text.parameter_names import name_distinctly, name_swept
 
 
 def test_paths_become_distinct_names() -> None:
