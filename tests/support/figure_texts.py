@@ -1,5 +1,8 @@
 """Read the texts of a figure, and check that all of them are legible."""
 
+import re
+from collections import Counter
+from collections.abc import Iterable
 from itertools import combinations
 
 from matplotlib.text import Text
@@ -10,6 +13,9 @@ from sengu.experiments.figures.fonts import use_system_fonts
 
 LEAST_POINTS = {"slide": 12.0, "document": 7.0}
 """The minimum font size for each figure size."""
+
+MAX_WORDS = 65
+"""The limit on the prose of a figure: its title, subtitle and footnote."""
 
 
 def list_texts(figure: Figure) -> list[Text]:
@@ -48,7 +54,7 @@ def read_headings(figure: Figure) -> list[str]:
 
 
 def require_readable(figure: Figure, size: str = "slide") -> None:
-    """Assert that no text overlaps another, leaves the figure, is rotated or is too small."""
+    """Assert that no text overlaps another, leaves the figure, is slanted or is too small."""
     if not all(text.isascii() for text in read_texts(figure)):
         use_system_fonts(figure)
     texts = list_texts(figure)
@@ -65,5 +71,35 @@ def require_readable(figure: Figure, size: str = "slide") -> None:
         assert shared_width_px <= 1 or shared_height_px <= 2, f"{first!r} lies on {other!r}"
 
     for text in texts:
-        assert text.get_rotation() == 0, f"rotated: {text.get_text()!r}"
+        assert text.get_rotation() in (0, 90), f"slanted: {text.get_text()!r}"
         assert float(text.get_fontsize()) >= LEAST_POINTS[size], f"too small: {text.get_text()!r}"
+
+
+def read_footnote(figure: Figure) -> str:
+    """Return the footnote on one line."""
+    return " ".join(_read_part(list_texts(figure), "notes").split())
+
+
+def _read_part(texts: Iterable[Text], gid: str) -> str:
+    return "\n".join(text.get_text() for text in texts if text.get_gid() == gid)
+
+
+def require_slide(figure: Figure, size: str = "slide", values: Iterable[str] = ()) -> None:
+    """Assert that a figure is readable, has little prose, and shows each of the ``values``.
+
+    A value that is listed twice must stand twice outside the prose, as whole words of a text.
+    """
+    require_readable(figure, size)
+    texts = list_texts(figure)
+    title, subtitle, footnote = (_read_part(texts, gid) for gid in ("title", "sample", "notes"))
+
+    assert len(title.splitlines()) == 1 and not title.endswith("…"), f"title: {title!r}"
+    assert not subtitle, f"subtitle: {subtitle!r}"
+    assert len(footnote.splitlines()) <= 2, f"footnote: {footnote!r}"
+    assert len(f"{title} {footnote}".split()) <= MAX_WORDS, f"too long: {title!r} {footnote!r}"
+
+    labels = [text.get_text() for text in texts if text.get_gid() not in ("title", "notes")]
+    shown = " | ".join(" ".join(label.split()) for label in labels)
+    for value, count in Counter(values).items():
+        whole = rf"(?<!\w)(?<!\d[.,]){re.escape(value)}(?!\w|[.,]\d)"
+        assert len(re.findall(whole, shown)) >= count, f"{value!r} is missing from {shown!r}"
