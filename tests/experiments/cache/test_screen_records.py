@@ -4,6 +4,7 @@ import ast
 import inspect
 import re
 import sys
+from annotationlib import Format, get_annotations
 from functools import cache, partial
 from importlib import import_module
 
@@ -30,7 +31,7 @@ def list_imports(module_name):
 
 def list_field_types(record):
     """Yield the classes that the annotations of a record name."""
-    words = re.findall(r"\w+", repr(record.__annotations__))
+    words = re.findall(r"\w+", repr(get_annotations(record, format=Format.STRING)))
     for name in set(words) - STRIPPED:
         module = import_module(list_imports(record.__module__).get(name, record.__module__))
         if isinstance(found := getattr(module, name, None), type):

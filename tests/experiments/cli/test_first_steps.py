@@ -10,7 +10,7 @@ import pytest
 
 from sengu.experiments.cli import main
 from sengu.experiments.cli.errors import report_os_error
-from sengu.experiments.commands.overview import simulation
+from sengu.experiments.commands.overview import answer
 from sengu.experiments.results.atomic_write import atomic_write
 
 DESIGN = """\
@@ -36,7 +36,7 @@ def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.fixture
 def first_look(monkeypatch: pytest.MonkeyPatch) -> Mock:
     """Record what would be simulated."""
-    monkeypatch.setattr(simulation, "FirstLook", recorder := Mock())
+    monkeypatch.setattr(answer, "FirstLook", recorder := Mock())
     return recorder
 
 

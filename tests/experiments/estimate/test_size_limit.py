@@ -6,6 +6,7 @@ from unittest.mock import PropertyMock
 import pytest
 
 from sengu import parse_design
+from sengu.experiments.api import designs
 from sengu.experiments.cli import main
 from sengu.experiments.estimate import size_limit
 from sengu.models.assembly.design.design import DesignSpec
@@ -34,7 +35,8 @@ def test_nothing_is_simulated(
 ) -> None:
     """If this fails, the refusal would come after hours, or name an option that does not help."""
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(size_limit, "MAX_HOSTS", 1)
+    for module in (designs, size_limit):
+        monkeypatch.setattr(module, "MAX_HOSTS", 1)
     monkeypatch.setattr(Kernel, "run_until", lambda *_, **__: pytest.fail("a world was simulated"))
     monkeypatch.setattr(ProcessTable, "make", lambda *_, **__: pytest.fail("a world was built"))
     assert main([*command.split(), "--workers", "1"]) == 2

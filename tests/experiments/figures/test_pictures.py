@@ -104,7 +104,7 @@ def test_a_font_installed_after_matplotlib_cached_its_list_is_found(
     installed = [font.fname for font in known if font.name == "STIXGeneral"]
     stale = [font for font in known if font.name == fonts.FONT]
     monkeypatch.setattr(font_manager.fontManager, "ttflist", stale)
-    monkeypatch.setattr(font_manager, "findSystemFonts", lambda: installed)
+    monkeypatch.setattr(fonts, "findSystemFonts", lambda: installed)
     assert fonts._find_covering_fonts(frozenset(letter), "normal") == (["STIXGeneral"], set())
 
 

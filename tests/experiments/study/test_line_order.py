@@ -5,6 +5,7 @@ from functools import partial
 import pytest
 
 import sengu
+from sengu.experiments.commands.base import studies
 from sengu.experiments.commands.base.planning import StudyRequest, build_varied_study
 from sengu.experiments.commands.review.differences import list_differences
 from sengu.experiments.estimate import annual_tables
@@ -98,7 +99,8 @@ def test_a_stored_shared_table_opens_whole_with_a_warning(tmp_path, monkeypatch)
     """A study of sengu 0.13.0 would be overwritten, or its wrong tie would be believed."""
     with monkeypatch.context() as patch:
         as_released = partial(annual_tables.group_points, ignore_order=True)
-        patch.setattr(annual_tables, "group_points", as_released)
+        for module in (studies, annual_tables):
+            patch.setattr(module, "group_points", as_released)
         saved = sengu.sweep(FAR_FIRST, CUTS, ORDERS, workers=1, out=tmp_path)
     (table,) = (tmp_path / "annual").iterdir()
     content = table.read_bytes()

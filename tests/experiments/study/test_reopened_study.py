@@ -13,11 +13,11 @@ from pandas.testing import assert_frame_equal
 import sengu
 from sengu.experiments.cli import main
 from sengu.experiments.commands.base import studies
+from sengu.experiments.commands.run import figures
 from sengu.experiments.commands.sweep.tables import choose_columns
 from sengu.experiments.estimate import annual_tables
 from sengu.experiments.estimate.annual import estimator
 from sengu.experiments.estimate.failover_outages import FailoverOutages
-from sengu.experiments.figures import tornado
 from sengu.experiments.study import execution
 from sengu.experiments.study.chunk_files import CHUNKS
 from sengu.experiments.study.spec_json import migrate
@@ -85,7 +85,7 @@ def test_a_reopened_sweep_equals_the_new_one(method, request, tmp_path) -> None:
 def test_a_reopened_tornado_has_the_same_data(options, tmp_path, monkeypatch) -> None:
     """A slide would have other bars than the table that was printed."""
     drawn = []
-    monkeypatch.setattr(tornado, "plot_tornado", lambda table, ax, **_: drawn.append(table) or ax)
+    monkeypatch.setattr(figures, "plot_tornado", lambda table, ax, **_: drawn.append(table) or ax)
     new = sengu.sensitivity(SHOP, PROFILE, VARY, workers=1, out=tmp_path, **options)
     new.figure()
     sengu.open_study(tmp_path).figure("tornado")

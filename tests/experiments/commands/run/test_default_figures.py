@@ -7,6 +7,7 @@ import pyarrow.parquet as pq
 import pytest
 
 import sengu
+from sengu.experiments.commands.run import figures
 from sengu.experiments.commands.sensitivity.answer import build_effects_table
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.analysis.one_at_a_time import Effect, End
@@ -168,7 +169,7 @@ def test_the_band_of_convergence_is_the_printed_interval(monkeypatch):
     )
     results = sengu.run(ALONE, rates, years=32, workers=1)
     plot = Mock(wraps=convergence.plot_convergence)
-    monkeypatch.setattr(convergence, "plot_convergence", plot)
+    monkeypatch.setattr(figures, "plot_convergence", plot)
     results.figure("convergence")
 
     printed = results.downtime
