@@ -34,7 +34,11 @@ from sengu.experiments.spec.contents import is_stream
 from sengu.experiments.spec.draft_location import suggest_directory
 from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.load import read_spec
-from sengu.experiments.spec.loose_ends import find_unpublished_names, find_unused_parts
+from sengu.experiments.spec.loose_ends import (
+    find_misplaced_names,
+    find_unpublished_names,
+    find_unused_parts,
+)
 from sengu.experiments.spec.overrides import is_replaced, read_override
 from sengu.experiments.spec.positions import Place, locate, root_place
 from sengu.experiments.spec.profile import ProfileSpec
@@ -674,8 +678,9 @@ def format_yaml_value(value: object, path: str = "") -> str:
 
 
 def _report_loose_ends(design: Design) -> None:
-    """Warn of unpublished names and, if sengu chose a client's path, print what is bypassed."""
-    for path, problem, instead in find_unpublished_names(design.spec):
+    """Warn of wrong names and, if sengu chose a client's path, print what is bypassed."""
+    wrong_names = *find_unpublished_names(design.spec), *find_misplaced_names(design.spec)
+    for path, problem, instead in wrong_names:
         warn_once(str(design.error_at(path, f"{problem}. Write {instead}")))
 
     assumed = {assumption.path for assumption in design.assumptions}

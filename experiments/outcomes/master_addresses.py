@@ -7,6 +7,7 @@ written in the design, and so must be rewritten when a placement changes the ini
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
+from sengu.experiments.spec.loose_ends import find_master_nodes
 from sengu.models.application.routes import Route, list_routes
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.override import format_names, quote_name
@@ -64,23 +65,16 @@ def move_addresses(move: MasterMove) -> Iterator[str]:
 def _move_consul_nodes(move: MasterMove) -> Iterator[str]:
     """Point the master's external nodes to the new master, and the replica's away from it."""
     design = move.design
-    if design.consul is None:
-        return
+    moved = dict.fromkeys(find_master_nodes(design, move.store), move.new)
 
-    questions = (route.question for route in move.routes)
-    master_names = {each.name for each in questions if each and each.kind == "node"}
-    replica_name = ""
-    if redis := design.redis.get(move.store):
-        master_names.add((redis.published or "").lower())
-    if (mysql := design.mysql.get(move.store)) and mysql.published:
-        master_names.add(mysql.published.master_name.lower())
-        replica_name = mysql.published.slave_name
+    mysql = design.mysql.get(move.store)
+    if design.consul and mysql and mysql.published:
+        replica_node = mysql.published.slave_name
+        if design.consul.external_nodes.get(replica_node) == move.new:
+            moved.setdefault(replica_node, move.old)
 
-    for node, host in design.consul.external_nodes.items():
-        if node == replica_name and host == move.new:
-            yield f"consul.external-nodes.{node}={quote_name(move.old)}"
-        elif node != replica_name and node.lower() in master_names:
-            yield f"consul.external-nodes.{node}={quote_name(move.new)}"
+    for node, host in moved.items():
+        yield f"consul.external-nodes.{node}={quote_name(host)}"
 
 
 def _move_host_lookups(move: MasterMove) -> Iterator[str]:

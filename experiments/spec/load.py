@@ -37,7 +37,7 @@ from sengu.experiments.spec.nodes import (
 from sengu.experiments.spec.overrides import apply_override, override_mark, read_override, set_value
 from sengu.experiments.spec.positions import Place, key_mark, locate, root_place
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.spec.publishing import REASON, TEMPLATE
+from sengu.experiments.spec.publishing import NODES, REASON, TEMPLATE
 from sengu.experiments.spec.ranges import expand_ranges
 from sengu.experiments.spec.short_forms import expand_short_forms
 from sengu.experiments.spec.yaml_document import parse_document
@@ -164,7 +164,8 @@ def override_value[M: StrictModel](
 
     If the override changes part of an assumed block, the rest of that block is preserved. If it
     changes a resolver, whatever published the client's name stays in the design. So does an assumed
-    consul-template, unless the client turns to Consul's DNS, whose cache it would empty.
+    consul-template, unless the client turns to Consul's DNS, whose cache it would empty. A value
+    that would be assumed again is not written, so that it still follows later changes.
     """
     expanded = expand_short_forms(expand_ranges(document, model), model)
     setting = parse_override(override)
@@ -173,14 +174,28 @@ def override_value[M: StrictModel](
     if not is_resolver and not is_in_names and _has_parents(expanded, override):
         return apply_override(expanded, model, override)  # No assumed block is affected.
 
+    mark = override_mark(override)
     keeps_template = is_in_names or (is_resolver and setting.value.strip() != "consul")
+    kept = []
     for path, value, reason in complete_document(document, model).assumptions:
-        is_parent = isinstance(value, dict) and override.startswith(f"{'.'.join(path)}.")
+        dotted = ".".join(path)
+        is_parent = isinstance(value, dict) and setting.path.startswith(f"{dotted}.")
+        is_node = path[:-1] == NODES and setting.path == dotted  # Its name may contain dots.
         publishes_name = reason == REASON and path[0] != "applications"
-        is_kept = keeps_template if path == TEMPLATE else is_resolver and publishes_name
-        if is_parent or is_kept:
-            expanded = set_value(expanded, model, path, to_node(value, override_mark(override)))
-    return apply_override(expanded, model, override)
+        if is_parent or is_node or (path == TEMPLATE and is_in_names):
+            expanded = set_value(expanded, model, path, to_node(value, mark))
+        elif keeps_template if path == TEMPLATE else is_resolver and publishes_name:
+            kept.append((path, value))
+
+    changed = apply_override(expanded, model, override)
+    if not kept:
+        return changed
+
+    assumed = {path: value for path, value, _ in complete_document(changed, model).assumptions}
+    for path, value in kept:
+        if assumed.get(path) != value:
+            changed = set_value(changed, model, path, to_node(value, mark))
+    return changed
 
 
 def _has_parents(document: MappingNode, override: str) -> bool:

@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple, get_args
 
+from sengu.experiments.spec.publishing import NODES
 from sengu.models.application.routes import Route, list_routes
 from sengu.models.application.spec import StoreUseSpec, VipProvider
 from sengu.models.base.spec.blocks import listed
@@ -120,6 +121,30 @@ def find_names_of_replicas(design: DesignSpec) -> Iterator[LooseEnd]:
         if is_ping and ("service", name) in asked and design.redis[service.of].replicas:
             path = "consul", "services", name, "check", "script"
             yield LooseEnd(path, f"the check of {name} only pings Redis", "script: role-only")
+
+
+def find_misplaced_names(design: DesignSpec) -> Iterator[LooseEnd]:
+    """Yield each external node that stands for a master, but points to one of its replicas."""
+    for server in design.programs():
+        is_replica = server.system.stores_data and server.copies
+        if not is_replica or server.group in design.galera:  # Every node of Galera accepts writes.
+            continue
+
+        for node, host in find_master_nodes(design, server.group).items():
+            if host == server.host:
+                problem = f"{node} points to {host}, a replica of {server.group}"
+                yield LooseEnd((*NODES, node), problem, f"{node}: {server.copies}")
+
+
+def find_master_nodes(design: DesignSpec, store: str) -> dict[str, str]:
+    """Return the host of each external node that is published or looked up as a store's master."""
+    if design.consul is None:
+        return {}
+
+    routes = [route for route in list_routes(design) if route.target == store]
+    names = {("node", _published_node(design, store).lower()), *_asked_names(routes)}
+    nodes = design.consul.external_nodes
+    return {node: host for node, host in nodes.items() if ("node", node.lower()) in names}
 
 
 def _asked_names(routes: Sequence[Route]) -> set[tuple[str, str]]:
@@ -269,6 +294,7 @@ def _unused_virtual_ips(design: DesignSpec, routes: Sequence[Route]) -> Iterator
 FINDERS: Final = {
     "unpublished": find_unpublished_names,
     "replicas": find_names_of_replicas,
+    "misplaced": find_misplaced_names,
     "unused": find_unused_parts,
 }
 """The kinds of loose end, each with the function that finds them."""

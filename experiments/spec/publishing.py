@@ -18,6 +18,7 @@ from sengu.models.consul.spec import DEREGISTER_SCRIPT, REGISTER_SCRIPT, HooksSp
 REASON: Final = "to publish the name that clients look up"
 
 TEMPLATE: Final = ("names", "consul-template")
+NODES: Final = ("consul", "external-nodes")
 
 Path = tuple[str, ...]
 Derived = Iterator[tuple[Path, Any]]
@@ -165,10 +166,10 @@ def _choose_names(client: BlockContext) -> dict[str, str]:
 
 def _register_nodes(client: BlockContext, names: list[str]) -> Derived:
     """Yield an external node for each name, on the master and then on the first replica."""
-    taken = {*client.block_at("consul", "external-nodes"), *client.block_at("hosts")}
+    taken = {*client.block_at(*NODES), *client.block_at("hosts")}
     for name, host in zip(names, client.store_hosts(client.name), strict=False):
         if name not in taken and host in client.block_at("hosts"):
-            yield ("consul", "external-nodes", name), host
+            yield (*NODES, name), host
 
 
 def _add_hooks(path: Path, monitor: Block) -> Derived:

@@ -9,6 +9,7 @@ from typing import Final
 from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.config_files.base.hosts import is_site_name
 from sengu.experiments.config_files.inputs.file_set import list_input_files
+from sengu.experiments.outcomes.placements import Placement
 from sengu.experiments.spec.shipped import shipped
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.encoding import decode_text
@@ -96,22 +97,23 @@ def _read_text(file: Path) -> str:
 
 
 def place_master(design: DesignSpec, host: str, store: str = "") -> list[str]:
-    """Return the overrides that move a data store's master to a host.
+    """Return the overrides that move a data store's master, and its addresses, to a host.
 
     Raises ArgumentError unless exactly one store matches.
     """
+    servers = [
+        server
+        for server in design.programs()
+        if server.system.stores_data and server.host == host and store in ("", server.group)
+    ]
+
     overrides = {}
-    for place, name, block in design.blocks():
-        keys = [*(getattr(block, "short_form", None) or ())]
-        if name in design.stores and store in ("", name) and len(keys) == 2:
-            first, others = keys
-            hosts = [getattr(block, first), *getattr(block, others)]
-            path, rest = (
-                ".".join(map(str, place)),
-                ", ".join(peer for peer in hosts if peer != host),
-            )
-            if host in hosts:
-                overrides[name] = [f"{path}.{first}={host}", f"{path}.{others}=[{rest}]"]
+    for server in servers:
+        # The files say where the Sentinels are, so those do not move.
+        moves = Placement(server.group, host, is_temporary=True).settings(design)
+        if moves or not server.copies:
+            overrides[server.group] = list(moves)
+
     if len(overrides) > 1:
         examples = " or ".join(f"{store_name}={host}" for store_name in overrides)
         raise ArgumentError("masters", f"{host} has several data stores; specify {examples}")

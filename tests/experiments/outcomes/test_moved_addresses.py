@@ -2,6 +2,7 @@
 
 import pytest
 
+import sengu
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.assessment.differences.variants import Scenario, Variants
 from sengu.experiments.assessment.differences.workers import Workers
@@ -10,6 +11,8 @@ from sengu.experiments.outcomes import placements
 from sengu.experiments.outcomes.placements import Placement
 from sengu.experiments.simulation.trials.trial import TrialConfig, run_trial
 from sengu.sim.clock import NS_PER_S
+from tests.support.generated_designs import generate_document, to_yaml
+from tests.support.parameters import seeds_by_tier
 from tests.support.single_faults import survey
 
 ON_B = Placement("shop", "b")
@@ -114,3 +117,57 @@ def test_a_client_that_is_left_behind_is_an_error(monkeypatch):
     monkeypatch.setattr(placements, "move_addresses", lambda move: ())
     with pytest.raises(StudyError, match=r"with b as master: .*web.* the master of shop"):
         move(WRITTEN_NAMES)
+
+
+def test_an_assumed_name_may_contain_dots():
+    """The override of the name would be refused, and no fault be tried after a failover."""
+    design = parse_design(MYSQL.text.replace("shop", "shop.eu"))
+    moved = move(design, Placement("shop.eu", "b"))
+    assert moved.consul.external_nodes == {"shop.eu-master": "b", "shop.eu-slave": "a"}
+
+
+def test_the_current_master_of_a_runbook_has_the_name():
+    """After `plan --master`, clients would reconnect to the replica in every rollout."""
+    plan = sengu.plan(WRITTEN_NAMES, hosts="web", masters="b", trials=1)
+    assert plan.design.spec.consul.external_nodes["shop-master"] == "b"
+
+
+def generate_short_design(seed, **options):
+    """Return a generated design that leaves the names of MySQL to be assumed."""
+    document = generate_document(seed, **options)
+    published = {
+        store: block.pop("published")
+        for store, block in document.get("mysql", {}).items()
+        if "published" in block
+    }
+    for store, names in published.items():
+        for name in names.values():
+            del document["consul"]["external-nodes"][name]
+        for application in document["applications"].values():
+            application.get("stores", {}).get(store, {}).pop("lookup", None)
+    return parse_design(to_yaml(document))
+
+
+@pytest.mark.parametrize("seed", seeds_by_tier(range(300), merge=12, nightly=60))
+@pytest.mark.parametrize("options", [{}, {"systems": ["mysqlfailover"]}], ids=["any", "mysql"])
+def test_a_design_and_its_resolved_form_have_the_same_placements(seed, options):
+    """The output of `sengu show` would have other rows after a failover than its design."""
+    design = generate_short_design(seed, **options)
+    resolved = parse_design(design.yaml)
+
+    replicas = [each for each in design.spec.programs() if each.system.stores_data and each.copies]
+    for replica in replicas:
+        placement = Placement(replica.group, replica.host)
+        assert move(resolved, placement) == move(design, placement)
+
+
+@pytest.mark.usefixtures("few_trials")
+@pytest.mark.parametrize("seed", seeds_by_tier(range(20), merge=1, nightly=5))
+def test_a_design_and_its_resolved_form_have_the_same_table(seed):
+    """Writing down what was assumed would change a result."""
+    design = generate_short_design(seed, stores=1, systems=["mysqlfailover"])
+    tables = [
+        sengu.faults(form, no_fixes=True, workers=1).frame.drop(columns="command")
+        for form in (design, parse_design(design.yaml))
+    ]
+    assert tables[0].equals(tables[1])

@@ -182,3 +182,21 @@ def test_each_proposed_change_means_the_same_as_for_the_long_form() -> None:
     for change in wiring:
         changed, expected = (Design.of(each, change.settings).spec for each in (short, long_form))
         assert changed.model_dump(exclude={"hosts"}) == expected.model_dump(exclude={"hosts"})
+
+
+def test_a_resolver_leaves_the_names_of_other_stores_assumed() -> None:
+    """If this fails, an unrelated change pins a master's name, which then misses a later move."""
+    design = sengu.parse_design("""
+        hosts: [a, b, c]
+        redis: {cache: [a, b]}
+        sentinel: {cache: [a, b, c]}
+        mysql: {db: [a, b]}
+        mysqlfailover: {monitor: c}
+        consul: {servers: [a, b, c], services: [cache]}
+        applications: {web: {instances: [c], stores: {cache: consul, db: consul}}}
+    """)
+    changed = design.set("applications.web.stores.cache.resolver", "sentinel")
+    assert changed.short_yaml == design.text.replace("cache: consul", "cache: sentinel")
+
+    swapped = changed.set({"mysql.db.master": "b", "mysql.db.slaves": ["a"]})
+    assert swapped.spec.consul.external_nodes == {"db-master": "b", "db-slave": "a"}

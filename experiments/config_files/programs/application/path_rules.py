@@ -95,6 +95,19 @@ def _check_registered(host: str, mark: Mark, registered: dict[str, set[str]]) ->
 
 @rule(
     "error",
+    "The name of a master points to a replica",
+    happens="New connections go to the replica, even when nothing has failed. It refuses every "
+    "write or, unless it is read-only, accepts writes that the master never gets.",
+    source=_CONSUL_DNS,
+    effect="simulated",
+)
+def master_name_on_replica(deployment: Deployment) -> Iterator[Breach]:
+    """Find the external nodes of a design that lead writes to a replica."""
+    yield from _find_in_design(deployment, "misplaced", "error")
+
+
+@rule(
+    "error",
     "dnsmasq forwards to an address, port or domain that Consul does not serve",
     happens="Lookups of Consul's names through this dnsmasq fail, so its clients find no server, "
     "even when nothing has failed.",
@@ -199,6 +212,7 @@ def _list_fronts(deployment: Deployment, kind: str, store: Group) -> Iterator[tu
 
 LOOSE_END_RULES: Final = (
     name_not_published.name,
+    master_name_on_replica.name,
     replicas_pass_the_check.name,
     no_client_uses_it.name,
     "site-spelled-twice",

@@ -225,6 +225,7 @@ ELSEWHERE = {
     "command-renamed",
     *("name-not-published", "no-client-uses-it"),  # test_loose_ends.py
     "servers-differ",  # test_config_drift.py
+    "master-name-on-replica",  # test_loose_ends.py
     "replicas-pass-the-check",  # test_drafted_mistakes.py
     # test_draft_agreement.py
     *("role-check-only-warns", "replica-deregistered"),

@@ -105,6 +105,7 @@ _SETTING = re.compile(r"(\s*(?!listen|requirepass)[\w.-]+[ :=]+)[^\s{}:,]+")
 def test_every_rule_is_tried() -> None:
     """If this fails, a rule could be added that never fires, or always does."""
     without_files = {"site-spelled-twice"}  # see test_site_names.py
+    without_files.add("master-name-on-replica")  # see test_loose_ends.py
     without_files.add("loopback-bound-first")  # needs --version; see sentinel/test_access.py
     assert {rule.name for rule in RULES} == {*CASES, *without_files}
 

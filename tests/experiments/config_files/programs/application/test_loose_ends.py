@@ -190,3 +190,29 @@ def test_a_sweep_says_that_nothing_reads_a_setting() -> None:
     )
     assert "Nothing reads interval: no client uses Consul." in " ".join(text.split())
     assert "Conclusion" not in text
+
+
+@pytest.mark.parametrize(
+    ("blocks", "use"),
+    [
+        (MYSQL + "consul: {servers: [b, c, w], external-nodes: {db-master: HOST}}\n", "consul"),
+        (
+            "redis: {db: {master: a, replicas: [b], published: db-master}}\n"
+            "sentinel: {db: [a, b, c]}\n"
+            "consul: {servers: [b, c, w], external-nodes: {db-master: HOST}}\n",
+            "{resolver: consul, lookup: db-master.node.consul}",
+        ),
+    ],
+)
+def test_a_master_name_on_a_replica_is_an_error(tmp_path: Path, blocks: str, use: str) -> None:
+    """If this fails, `check` accepts clients that write to a replica when they reconnect."""
+    assert find_loose_ends(write(blocks.replace("HOST", "a"), use)) == []
+
+    text = write(blocks.replace("HOST", "b"), use)
+    ((level, line, values),) = find_loose_ends(text)
+    assert (level, line) == ("error", text.count("\n") - 1)
+    assert values.endswith("points to b, a replica of db")
+
+    (file := tmp_path / "shop.yaml").write_text(text)
+    with pytest.warns(UserWarning, match="Write db-master: a"):
+        sengu.design(file)
