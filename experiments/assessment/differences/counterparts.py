@@ -46,6 +46,15 @@ class MatchedFault(NamedTuple):
         """The name of the fault."""
         return name_faults(self.faults)
 
+    def is_row_of(self, outcome: FaultOutcome) -> bool:
+        """Return whether this is an outcome's own row, not that of a fault which it only implies.
+
+        With two sites, the cut also stands for the partition of each. With three, those differ.
+        """
+        kinds = [(fault.kind, fault.sort) for fault in self.faults]
+        own_kinds = [(fault.kind, fault.sort) for fault in outcome.mode.faults]
+        return kinds == own_kinds and any(outcome is each for each in self.found)
+
 
 class _IndexedOutcomes(NamedTuple):
     """The outcomes of one design, by the first design's fault names.

@@ -37,10 +37,10 @@ def list_avoided_findings(review: Review) -> list[AvoidedFinding]:
 
     first_by_harm: dict[str, AvoidedFinding] = {}
     for finding, fault in product(unrated, faults):
-        outcomes = dict(zip(review.designs, fault.found, strict=True))
-        if outcomes[review.subject] is not finding.outcome:
+        if not fault.is_row_of(finding.outcome):
             continue
 
+        outcomes = dict(zip(review.designs, fault.found, strict=True))
         rivals = [
             QUOTED.format(name)
             for name, outcome in outcomes.items()

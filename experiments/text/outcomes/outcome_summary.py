@@ -49,7 +49,9 @@ def summarise_outcomes(
     """Return the death of each store's master and then the ``examples``, out of all ``rows``."""
     designs = list(columns.values())
     first = designs[0]
-    by_fault = {own: row for row in rows if (own := row.faults[0])}
+
+    # A row that the first design has only by an equivalent fault is about another one elsewhere.
+    by_fault = {row.fault: row for row in rows if row.faults[0] == row.fault}
 
     subjects = _list_master_deaths(first, by_fault)
     for fault, placement in examples:

@@ -237,3 +237,21 @@ def test_a_step_is_only_partly_for_a_loss_that_stays_fatal(after, reason):
     credits = {1: Credit(is_reduced=True, steps=(1,))}
     plan = replace(make_plan(verdict.survival), findings=[finding], credits=credits)
     assert f"Do it {reason}." in " ".join(" ".join(format_advice(plan, verdict)).split())
+
+
+@pytest.mark.parametrize(
+    ("setting", "fault", "wider_fault", "label"),
+    [
+        ("hosts.d=north", "cut east-west", "partition west", "east-west is cut"),
+        ("hosts.d=east", "down a", "down east", "shop's master dies"),
+    ],
+)
+def test_a_row_shows_the_fault_that_it_names(setting, fault, wider_fault, label):
+    """If this fails, a fault gets the outcome of a wider one, which it equals only today."""
+    today = TWO.set("hosts.d", "west")
+    changed = sengu.Design.of(today, [setting])
+    before = judge({fault: [DOWN]}, design=today)
+    after = judge({fault: [QUICK], wider_fault: [SPLIT]}, design=changed)
+
+    outlook, _ = summarise(before, after, examples=[(fault, INITIAL)], design=today)
+    assert {line.label: line.texts for line in outlook.table.lines} == {label: ("down", "20 s")}

@@ -25,6 +25,7 @@ from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.estimate.conclusion.judging import conclude
 from sengu.experiments.estimate.failover_outages import FailoverOutages
 from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.fault_row import NO_HARM
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.text.conclusion.text import WEIGHTS
@@ -203,12 +204,21 @@ def test_a_harm_without_a_rate_is_weighed(tmp_path: Path) -> None:
     assert "acknowledged writes are lost. Not so in “safe”." in page
 
 
-@pytest.mark.parametrize(("later_loss", "rivals"), [(0, [["“other”"]]), (900, [])])
-def test_a_rival_must_avoid_a_harm_after_a_failover_too(
-    later_loss: int, rivals: list[list[str]], monkeypatch: pytest.MonkeyPatch
+CUT = Fault("cut", "pair", ("east", "west"))
+
+
+@pytest.mark.parametrize(
+    ("row", "later_loss", "rivals"),
+    [(CUT, 0, [["“other”"]]), (CUT, 900, []), (Fault("partition", "group", ("west",)), 0, [])],
+)
+def test_a_rival_must_avoid_the_same_fault_and_after_a_failover_too(
+    row: Fault, later_loss: int, rivals: list[list[str]], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """If this fails, a design would be credited with avoiding a harm that it only postpones."""
-    loss, none, later = (SimpleNamespace(writes_lost=lost) for lost in (1000, 0, later_loss))
+    """If this fails, a design is credited with avoiding a harm that it postpones or keeps."""
+    mode = SimpleNamespace(faults=(CUT,))
+    loss, none, later = (
+        SimpleNamespace(writes_lost=lost, mode=mode) for lost in (1000, 0, later_loss)
+    )
     own, others = (
         SimpleNamespace(harm="lost writes", annual=None, is_flaw=True, settings=(), outcome=outcome)
         for outcome in (loss, later)
@@ -218,7 +228,7 @@ def test_a_rival_must_avoid_a_harm_after_a_failover_too(
         for name, finding in (("own", own), ("other", others))
     }
     monkeypatch.setattr(
-        avoided_findings, "match_faults", lambda _: [MatchedFault("cut", (loss, none))]
+        avoided_findings, "match_faults", lambda _: [MatchedFault((row,), (loss, none))]
     )
     monkeypatch.setattr(avoided_findings, "fault_row", lambda outcome: NO_HARM)
     # The harm counts even if the page has no room for its finding.
