@@ -14,6 +14,7 @@ import typer
 
 from docs.writers.markdown import ROOT, fenced, fill, table
 from sengu.experiments.cli import application
+from sengu.experiments.commands.run.figures import KINDS
 from sengu.experiments.config_files.assembly.lint import RULES
 from sengu.experiments.config_files.base.findings import LEVELS
 from sengu.experiments.results.schema import POINT, TABLES
@@ -68,6 +69,7 @@ def pages() -> dict[Path, str]:
         "stages": table(("stage", "meaning"), STAGES.items()),
         "columns": _render_columns(),
         "commands": _render_commands(),
+        "figures": _render_figures(),
         "faults": _render_faults(),
         "coverage": _render_coverage(),
         "rules": _render_rules(),
@@ -330,6 +332,18 @@ def _render_script_commands() -> str:
         for command in commands
     )
     return table(("target", "command", "returns"), rows)
+
+
+def _render_figures() -> str:
+    """Render each kind of figure with its own options."""
+    rows = []
+    for name, kind in KINDS.items():
+        options = [f"No `{option}`." for option in kind.lacks]
+        for option, (meaning, choices) in kind.options.items():
+            listed = f" ({', '.join(choices)})" if choices else ""
+            options.append(f"`{option}`: {meaning}{listed}.")
+        rows.append((f"`{name}`", kind.description, " ".join(options)))
+    return table(("kind", "shows", "options"), rows)
 
 
 def _render_commands() -> str:

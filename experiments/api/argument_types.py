@@ -53,8 +53,10 @@ Price = Annotated[float | str, Role.PRICE]
 Pairs = Annotated[str | Sequence[str] | Mapping[str, object], Role.PAIRS]
 """One ``"name=value"`` string, a list of them, or a dict."""
 
-Varied = Annotated[Mapping[str, Sequence[object]] | Sequence[str], Role.VARIATIONS]
-"""A mapping from paths to values, or strings such as ``"sentinel.foo.quorum=1,2"``."""
+Varied = Annotated[
+    Mapping[str, Sequence[object] | Mapping[str, object]] | Sequence[str], Role.VARIATIONS
+]
+"""The values of each path, which a dict may name; or strings such as ``"a.quorum=1,2"``."""
 
 _COLLECTIONS: Final = (Sequence, Iterable, Mapping)
 _SCALARS: Final = (int, float, bool, Path)

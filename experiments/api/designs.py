@@ -67,6 +67,7 @@ lazy from sengu.experiments.figures.drawings.drawing import draw
 lazy from sengu.experiments.figures.drawings.html import drawing_html
 lazy from sengu.experiments.figures.drawings.slide import plot_drawing
 lazy from sengu.experiments.figures.picture import Picture, make_target, to_picture
+lazy from sengu.experiments.figures.profile import plot_profile
 lazy from sengu.experiments.simulation.trials.quiet_minute import failure_without_faults
 lazy from sengu.experiments.simulation.trials.trial import list_targets
 lazy from sengu.experiments.spec.resolved import resolved_yaml
@@ -82,6 +83,7 @@ _VALUE_HINTS: Final = {
 }
 _DESIGN_HINTS: Final = {"plot draw show": "figure() draws the design"}
 _PROFILE_HINTS: Final = {
+    "plot draw show": "figure() draws the distributions",
     "frame df to_frame faults": "spec.faults has each fault, and Jupyter displays them as a table",
     "scale scaled multiply": "set('scale', 10) makes every fault ten times as frequent",
     "short_yaml": "yaml has every setting, with the changes; text is the file as it was read",
@@ -476,6 +478,23 @@ class Profile(Loaded[ProfileSpec]):
 
     kind = "profile"
     model = ProfileSpec
+
+    def figure(
+        self,
+        *,
+        ax: Axes | None = None,
+        size: str | tuple[float, float] = "slide",
+        title: str = "",
+        subtitle: str | None = None,
+        footnote: str | None = None,
+    ) -> Picture:
+        """Draw the distributions of the time between faults, and of their duration.
+
+        The arguments are as in :meth:`sengu.Results.figure`. Raises NotDrawable without faults.
+        """
+        target = make_target(ax, size, subtitle, footnote, title)
+        axes = plot_profile(self.spec, target.axes(), name=self.name, grow=target.is_resizable)
+        return to_picture(axes, f"the profile {self.name}")
 
     def _repr_html_(self) -> str:
         rows: list[tuple[str, ...]] = []

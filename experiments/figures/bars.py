@@ -59,12 +59,26 @@ Rows = Mapping[str, Sequence[Bar]]
 """The bars of each row, one for each design, keyed by the row's name."""
 
 
-def set_up_bar_axes(ax: Axes, rows: Iterable[str], heading: str) -> None:
-    """Name the rows and the panel. Every bar has its value, so there is no x-axis."""
+def name_rows(ax: Axes, rows: Iterable[str]) -> None:
+    """Name the rows of a figure, from the top. Each is 1 high, and its middle is its index."""
     names = [wrap_name(row, ax, 32) for row in rows]
-    ax.set(ylabel=heading, xticks=[], ylim=(len(names) - 0.5, -0.5))
+    ax.set_ylim(len(names) - 0.5, -0.5)
     ax.set_yticks(range(len(names)), names)
     ax.tick_params(axis="y", length=0, pad=8, labelsize=em(ax))
+
+
+def fit_rows(ax: Axes, row_ems: float) -> None:
+    """Enlarge the figure until each named row has this height, and room for its name."""
+    names = [label.get_text() for label in ax.get_yticklabels()]
+    name_ems = 1.4 * max(len(name.splitlines()) for name in names)
+    bottom, top = ax.get_ylim()
+    ensure_height(ax, max(row_ems, name_ems) * (bottom - top))
+
+
+def set_up_bar_axes(ax: Axes, rows: Iterable[str], heading: str) -> None:
+    """Name the rows and the panel. Every bar has its value, so there is no x-axis."""
+    name_rows(ax, rows)
+    ax.set(ylabel=heading, xticks=[])
     ax.spines[:].set_visible(False)
 
 
@@ -75,10 +89,7 @@ def draw_bars(ax: Axes, rows: Rows, *, grow: bool) -> None:
     """
     bars = [*row for row in rows.values()]
     if grow:
-        name_lines = max(label.get_text().count("\n") + 1 for label in ax.get_yticklabels())
-        bars_ems = _MIN_BAR_EMS * len(bars)
-        names_ems = 1.4 * name_lines * len(rows)
-        ensure_height(ax, max(bars_ems, names_ems))
+        fit_rows(ax, _MIN_BAR_EMS * len(bars) / len(rows))
     apply_layout(ax)
     _set_limits(ax, bars)
 

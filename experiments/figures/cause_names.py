@@ -8,6 +8,7 @@ from sengu.experiments.results import wording
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.experiments.spec.provenance import find_provenance
 from sengu.experiments.text.estimates.assumed_rates import TARGET_LABELS
+lazy from sengu.experiments.estimate.analysis.fault_costs import FaultCost
 
 _EVENTS: Final = {
     "kill": "crashes of",
@@ -41,9 +42,10 @@ _MAX_NAMED_TARGETS: Final = 2
 
 
 class CauseName(NamedTuple):
-    """A cause in words, and whether its rate is only a guess."""
+    """A cause in words, its key in the profile, and whether its rate is only a guess."""
 
     words: str
+    key: str
     is_guess: bool = False
 
 
@@ -57,7 +59,7 @@ def name_causes(profiles: Sequence[ProfileSpec]) -> dict[str, CauseName]:
     for profile in profiles:
         for cause, fault in profile.faults.items():
             words = f"{_EVENTS[fault.fault]} {_name_target(fault)}"
-            name = CauseName(words, is_guess=find_provenance(cause, fault).is_guess)
+            name = CauseName(words, key=cause, is_guess=find_provenance(cause, fault).is_guess)
             variants.setdefault(cause, []).append(name)
 
     return {
@@ -65,6 +67,21 @@ def name_causes(profiles: Sequence[ProfileSpec]) -> dict[str, CauseName]:
         for cause, names in variants.items()
         if len({name.words for name in names}) == 1
     }
+
+
+def name_faults(
+    profiles: Sequence[ProfileSpec], costs: Sequence[FaultCost]
+) -> dict[str, CauseName]:
+    """Name each cause with its target: ``outages of db2``."""
+    causes = name_causes(profiles)
+    faults = {cause: fault for profile in profiles for cause, fault in profile.faults.items()}
+
+    names = {}
+    for cost in costs:
+        if cost.cause in causes and cost.target:
+            words = f"{_EVENTS[faults[cost.cause].fault]} {cost.target}"
+            names[cost.name] = causes[cost.cause]._replace(words=words)
+    return names
 
 
 def _name_target(fault: FaultSpec) -> str:
@@ -93,7 +110,7 @@ def label_part(key: str, names: PartNames) -> str:
     if key not in names:
         return _name_briefly(key)
     remark = ", guessed rate" if names[key].is_guess else ""
-    return f"{names[key].words} ({key}{remark})"
+    return f"{names[key].words} ({names[key].key}{remark})"
 
 
 def list_part_names(keys: Sequence[str], names: PartNames) -> list[str]:
@@ -107,4 +124,4 @@ def list_part_names(keys: Sequence[str], names: PartNames) -> list[str]:
     words = [names[key].words for key in keys]
     if all(all_words.count(each) == 1 for each in words):
         return [join_words(words), brief]
-    return [join_words([f"{names[key].words} ({key})" for key in keys]), brief]
+    return [join_words([f"{names[key].words} ({names[key].key})" for key in keys]), brief]

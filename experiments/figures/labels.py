@@ -1,8 +1,8 @@
 """Titles, headings, legends and notes of figures.
 
-From top to bottom, a figure has a title, a subtitle, a heading above each panel, the panels, a
-legend and a footnote. Label the axes, then call `set_heading`, `add_legend_below` and
-`set_footnote` in that order. All text is horizontal: the y label of a panel is its heading.
+From top to bottom, a figure has a title, the user's subtitle if any, a heading above each panel,
+the panels, a legend and a footnote. Label the axes, then call `set_heading`, `add_legend_below` and
+`set_footnote` in that order. The y label of a panel is its heading.
 
 Lengths are in pixels (``_px``), in points (1/72 inch), or in ems (the font size of the labels).
 """
@@ -10,6 +10,7 @@ Lengths are in pixels (``_px``), in points (1/72 inch), or in ems (the font size
 import math
 import re
 from collections.abc import Sequence
+from itertools import product
 from typing import Any
 
 from rich.cells import cell_len
@@ -53,6 +54,9 @@ TITLE_LINES = 3
 
 TITLE_COLUMNS = 76
 """The number of characters of a title that fit on one line, in a document too."""
+
+MAX_WORDS = 65
+"""Heuristic: the words of title and footnote that an audience reads on one slide."""
 
 _LARGEST_TITLE = 1.5
 _SMALLEST_TITLE = 1.05
@@ -327,15 +331,23 @@ def _wrap_balanced(text: str, max_chars: int) -> list[str]:
     return full_lines
 
 
-def set_footnote(ax: Axes, note: str = "") -> None:
-    """Add a footnote of a line or two below the panels and legend. ``ax`` is the first panel."""
-    replacement = get_captions(ax).footnote
-    if replacement is not None:
-        note = replacement
+def set_footnote(ax: Axes, *legend: str, source: str = "") -> None:
+    """Add a footnote of at most two lines below the panels and legend.
 
+    Args:
+        ax: the first panel.
+        legend: sentences that explain the marks, the most important first. Those for which the two
+            lines or `MAX_WORDS` have no room are omitted, except the first.
+        source: the second line, which says what was simulated.
+    """
     apply_layout(ax)
     left_px, available_px = _text_column(ax)
-    lines = _wrap_paragraphs(note, available_px, ax, SMALL)
+
+    replacement = get_captions(ax).footnote
+    if replacement is None:
+        lines = _fit_footnote(ax, list(filter(None, legend)), source, available_px)
+    else:
+        lines = _wrap_paragraphs(replacement, available_px, ax, SMALL)
     if not lines:
         return
 
@@ -355,6 +367,18 @@ def set_footnote(ax: Axes, note: str = "") -> None:
 
     _reserve_space(lowest, _BOTTOM, -depth - _height_points(text, ax))
     apply_layout(ax)
+
+
+def _fit_footnote(ax: Axes, legend: Sequence[str], source: str, available_px: float) -> str:
+    """Return the longest footnote that has two lines; narrow axes may need more for any."""
+    max_words = MAX_WORDS - len(ax.get_title("left").split())
+    lengths = range(len(legend), 0, -1) or [0]
+    for count, separator in product(lengths, "\n "):
+        note = " ".join(legend[:count]) + separator + source
+        lines = _wrap_paragraphs(note.strip(), available_px, ax, SMALL)
+        if lines.count("\n") < 2 and len(note.split()) <= max_words:
+            break
+    return lines
 
 
 def add_legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> None:

@@ -52,10 +52,14 @@ class PanelUnit(NamedTuple):
         """The heading of a panel whose values all have a unit: ``Downtime a year``."""
         return self._replace(amounts=self.amounts._replace(unit="")).heading
 
+    @property
+    def word(self) -> str:
+        """The unit in words, such as ``minutes``; empty for a count."""
+        return _UNIT_WORDS.get(self.amounts.unit, self.amounts.unit)
+
     def add_unit(self, label: str) -> str:
         """Append the unit in words to a heading or to the label of an axis."""
-        unit = self.amounts.unit
-        return f"{label}, {_UNIT_WORDS.get(unit, unit)}" if unit else label
+        return f"{label}, {self.word}" if self.word else label
 
     def number(self, value: float) -> str:
         """Write a value without the unit: ``8.5``, ``106``, ``77,000``."""

@@ -1,5 +1,6 @@
 """Split axes into several panels, in a new figure or in a cell of the caller's own figure."""
 
+from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.experiments.figures.size import SMALL, em
@@ -25,7 +26,12 @@ class _Split(NamedTuple):
 
 
 def split_into_panels(
-    ax: Axes, count: int, *, stacked: bool = False, share_y: bool = False
+    ax: Axes,
+    count: int,
+    *,
+    stacked: bool = False,
+    share_y: bool = False,
+    widths: Sequence[float] = (),
 ) -> list[Axes]:
     """Return ``count`` panels side by side, or ``stacked`` on one x-axis; the first is ``ax``.
 
@@ -44,7 +50,9 @@ def split_into_panels(
         split.added.extend(figure.add_axes(box, **shared) for box in others)
     else:
         rows, columns = (count, 1) if stacked else (1, count)
-        grid = split.slot.subgridspec(rows, columns, hspace=0, wspace=0)
+        grid = split.slot.subgridspec(
+            rows, columns, hspace=0, wspace=0, width_ratios=widths or None
+        )
         ax.set_subplotspec(grid[0])
         split.added.extend(figure.add_subplot(grid[n], **shared) for n in range(1, count))
     setattr(ax, _ATTRIBUTE, split)

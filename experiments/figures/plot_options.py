@@ -11,16 +11,10 @@ class PlotOptions:
     Attributes:
         designs: the design names; empty selects all.
         profile: the profile name; None selects all.
-        by: "stage" or "cause" for a waterfall; the parameter on the x-axis for a curve.
-        metric: a key of `sengu.experiments.commands.run.figures.METRICS`; None selects downtime.
-        incident: the incident id for a timeline; None selects the worst.
+        by, metric, incident, rows, note, legend, x_ticks: see the ``options`` of each `FigureKind`.
         long_split_brain_s: the threshold of the split-brain risk; None selects the study's own.
-        rows: the maximum number of rows of a timeline; None means eight.
         title, x_label, y_labels: replacements for the generated texts; one y label for each panel.
-        note: a remark below the title of a curve.
         subtitle, footnote: see `Captions`.
-        legend: a label for each line of a curve; None keeps the legend, and no label removes it.
-        x_ticks: a label for each value on the x-axis of a curve.
     """
 
     designs: tuple[str, ...] = ()
@@ -39,14 +33,20 @@ class PlotOptions:
     legend: tuple[str, ...] | None = None
     x_ticks: tuple[str, ...] = ()
 
-    def list_curve_texts(self) -> list[str]:
-        """Name the given texts that only a curve takes."""
-        texts = {
-            "a note": self.note or None,
-            "legend labels": self.legend,
-            "tick labels": self.x_ticks or None,
+    def list_given(self) -> dict[str, object]:
+        """Return the options that not every kind takes, by their names in `Results.figure`."""
+        values = {
+            "designs": self.designs or None,
+            "by": self.by,
+            "metric": self.metric,
+            "incident": self.incident,
+            "rows": self.rows,
+            "xlabel": self.x_label or None,
+            "note": self.note or None,
+            "legend": self.legend,
+            "xticklabels": self.x_ticks or None,
         }
-        return [name for name, text in texts.items() if text is not None]
+        return {name: value for name, value in values.items() if value is not None}
 
 
 def join_metrics(metric: str | Sequence[str] | None) -> str | None:

@@ -3,11 +3,12 @@
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
+from sengu.experiments.estimate.analysis.sweep.grid import parse_numeric_values
 from sengu.experiments.estimate.analysis.sweep.labels import HYPOTHETICAL, label_name
 from sengu.experiments.estimate.analysis.sweep.metrics import STILL_DOWN
 from sengu.experiments.figures.labels import summary_names
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.text.parameter_names import name_value
+from sengu.experiments.text.parameter_names import name_failure_pattern, name_value
 lazy from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 lazy from sengu.experiments.estimate.analysis.sweep.record import SweepRecord
 
@@ -69,7 +70,8 @@ def name_sweep_points(
 ) -> list[NamedPoint]:
     """Label rows by their values, and mark the current point and any that leaves users down.
 
-    ``words`` names each parameter. The rows are grouped by their rates.
+    ``words`` names each parameter. The rows are grouped by their rates. A single parameter is named
+    once, as the group of all rows; only a number needs it in its name too.
     """
 
     def name_values(values: Mapping[str, str]) -> str:
@@ -92,5 +94,10 @@ def name_sweep_points(
             is_hypothetical=not record.hypothetical.isdisjoint(swept.values.items()),
             stays_down=record.leaves_users_down(swept),
         )
+        if len(swept.values) == 1:
+            ((key, value),) = swept.values.items()
+            pattern = name_failure_pattern(key, value)
+            name = point.name if parse_numeric_values([value]) else value
+            point = point._replace(name=pattern or name, short_name=value, group=words[key])
         points.append(point)
     return points

@@ -63,12 +63,12 @@ def wrap_name(name: str, ax: Axes, max_chars: int = 26) -> str:
     """Wrap a name into lines of about ``max_chars`` characters, preferably after a comma."""
     if is_narrow(ax):
         max_chars //= 2
-    if cell_len(name) > max_chars:
-        name = name.replace(", ", ",\n", 1)
 
     lines = []
     for line in name.splitlines():
-        lines += wrap(line, max_chars, break_long_words=False)
+        parts = line.replace(", ", ",\n", 1) if cell_len(line) > max_chars else line
+        for part in parts.splitlines():
+            lines += wrap(part, max_chars, break_long_words=cell_len(part) > 1.5 * max_chars)
     return "\n".join(lines)
 
 

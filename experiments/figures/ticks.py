@@ -5,8 +5,12 @@ import math
 lazy from matplotlib.axis import Axis
 
 from sengu.experiments.results.formatting import format_seconds, short_number
+from sengu.sim.clock import YEAR_S
 
-_DURATIONS_S = (0.01, 0.1, 1, 3, 10, 30, 60, 180, 600, 1800, 3600, 10_800, 36_000, 86_400, 864_000)
+_DURATIONS_S = (
+    *(0.01, 0.1, 1, 10, 60, 600, 3600, 36_000, 86_400, 864_000),
+    *(YEAR_S * years for years in (1, 10, 100, 1000)),
+)
 """Tick positions for a logarithmic time axis."""
 
 
@@ -49,10 +53,10 @@ def _thin_out(ticks: list[float], limit: int) -> list[float]:
     return ticks[::step]
 
 
-def set_log_ticks(axis: Axis, unit_s: float | None = None) -> None:
+def set_log_ticks(axis: Axis, unit_s: float | None = None, limit: int = 9) -> None:
     """Set the ticks of a logarithmic axis from its current limits."""
     low, high = axis.get_view_interval()
-    ticks = log_tick_values(low, high, unit_s)
+    ticks = log_tick_values(low, high, unit_s, limit)
     labels = [format_seconds(tick * unit_s) if unit_s else format_tick(tick) for tick in ticks]
 
     axis.set_ticks([], minor=True)

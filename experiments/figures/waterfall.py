@@ -1,6 +1,6 @@
-"""A harm by cause or stage: a waterfall for one design, stacked bars for several.
+"""A harm by cause, fault or stage: a waterfall for one design, stacked bars for several.
 
-A *part* is the harm of one cause or one stage, and its *key* is that in `Breakdown.parts`. The
+A *part* is the harm of one of those, and its *key* is that in `Breakdown.parts`. The
 small parts are drawn together, as the *rest*.
 """
 
@@ -11,13 +11,12 @@ lazy from matplotlib.axes import Axes
 lazy from matplotlib.patches import Patch
 
 from sengu.experiments.display.wrapping import wrap
-from sengu.experiments.figures.bars import Bar, choose_hatch, draw_bars, set_up_bar_axes
+from sengu.experiments.figures.bars import Bar, choose_hatch, draw_bars, fit_rows, set_up_bar_axes
 from sengu.experiments.figures.cause_names import PartNames, label_part
 from sengu.experiments.figures.labels import (
     SECONDARY_TEXT,
     add_legend_below,
     apply_layout,
-    ensure_height,
     set_footnote,
     set_heading,
 )
@@ -34,7 +33,7 @@ from sengu.experiments.results.metrics import DOWNTIME, Metric
 lazy from sengu.experiments.estimate.analysis.breakdown import Breakdown
 lazy from sengu.experiments.figures.point_names import NamedPoint
 
-By = Literal["stage", "cause"]
+By = Literal["stage", "cause", "fault"]
 
 TOTAL: Final = "total"
 
@@ -120,7 +119,7 @@ def plot_waterfall(
     title = compose_waterfall_title(breakdowns, keys, metric, by, names, fatal)
 
     title_keys_first = sorted(keys, key=lambda key: key not in title.keys)
-    if by == "cause":
+    if by != "stage":
         keys = title_keys_first  # Bars are easiest to compare where they start together.
     rest = f"other {by}s"
     drawn = {key: label_part(key, names) for key in keys}
@@ -166,7 +165,7 @@ def _select_parts(breakdowns: Mapping[str, Breakdown], by: By) -> list[str]:
     if len(ranked) == len(selected) + 1 and len(ranked) <= limit:
         selected = ranked  # A single remaining part is better named than called "other".
 
-    if by == "cause":
+    if by != "stage":
         return selected
     order = [*wording.STAGES, *selected]
     return sorted(selected, key=order.index)
@@ -286,8 +285,7 @@ def _draw_stacks(
     set_footnote(ax, footnote)
 
     if grow:
-        name_lines = max(label.get_text().count("\n") + 1 for label in ax.get_yticklabels())
-        ensure_height(ax, max(_ROW_EMS, 1.4 * name_lines) * len(stacks))
+        fit_rows(ax, _ROW_EMS)
     apply_layout(ax)
 
     row_ems = ax.bbox.height / em_px(ax) / len(stacks)

@@ -1,7 +1,7 @@
 """The names of settings in words, for titles, axes and legends."""
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final
 
 from sengu.experiments.estimate.analysis.sweep.grid import find_swept_paths, parse_numeric_values
@@ -98,9 +98,16 @@ def name_swept(document: Mapping[str, Any], keys: Iterable[str]) -> dict[str, st
     """Name the parameters of a sweep, given its ``spec.json`` and the ends of their paths."""
     paths = find_swept_paths(document, keys)
     for key, texts in collect_values(read_swept_values(document).values()).items():
-        if key in paths and varies_shape(texts):
+        if key in paths and (varies_shape(texts) or _names_distributions(key, texts)):
             paths[key] += ".distribution"
     return dict(zip(paths, name_distinctly(paths.values()), strict=True))
+
+
+def _names_distributions(key: str, texts: Sequence[str]) -> bool:
+    """Return whether the values of a fault's rate or duration are names, as a dict gives them."""
+    match = _FAULT_SETTING.fullmatch(key)
+    are_words = all(text[0].isalpha() for text in texts)
+    return bool(match and not match[3] and are_words)
 
 
 def name_failure_pattern(parameter: str, value: str) -> str:

@@ -20,7 +20,7 @@ from sengu.experiments.api.arguments import (
 )
 from sengu.experiments.api.design_types import DesignLike, ProfileLike
 from sengu.experiments.api.designs import Design, Profile, format_yaml_value, list_arguments
-from sengu.experiments.estimate.analysis.sweep.grid import Variation, name_values, read_variation
+from sengu.experiments.estimate.analysis.sweep.grid import GridPoint, Variation, read_variation
 from sengu.experiments.estimate.annual_goal import MODELLED_GOALS
 from sengu.experiments.estimate.frequent_faults import describe_frequent_faults
 from sengu.experiments.estimate.profile_targets import fit_profile
@@ -173,20 +173,29 @@ def build_varied_study(
     points: Iterable[tuple[str, Sequence[str]]],
     request: StudyRequest,
     note: Note = lambda text: None,
-    *,
-    is_sweep: bool = False,
 ) -> Study:
-    """Like `build_study` for one design, with a point for each ``(name, overrides)`` pair.
-
-    The points of a sweep record their overrides as their values.
-    """
+    """Like `build_study` for one design, with a point for each ``(name, overrides)`` pair."""
     named = []
     for name, changes in points:
         changed = replace(request, settings=[*request.settings, *changes])
         study = build_study(design, profile, changed, note)
-        values = name_values(changes) if is_sweep else {}
-        named.append(replace(study.points[0], design_name=name, values=values))
+        named.append(replace(study.points[0], design_name=name))
     return replace(study, points=tuple(named))
+
+
+def build_swept_study(
+    design: DesignLike,
+    profile: ProfileLike,
+    grid: Sequence[GridPoint],
+    request: StudyRequest,
+    note: Note,
+) -> Study:
+    """Like `build_varied_study` for a sweep, whose points record their values."""
+    changes = [(point.name, point.settings) for point in grid]
+    study = build_varied_study(design, profile, changes, request, note)
+    pairs = zip(study.points, grid, strict=True)
+    points = tuple(replace(point, values=swept.values) for point, swept in pairs)
+    return replace(study, points=points)
 
 
 def read_variations(vary: Varied, name: str = "vary") -> list[Variation]:
@@ -203,10 +212,20 @@ def read_variations(vary: Varied, name: str = "vary") -> list[Variation]:
             raise ArgumentError(
                 name, f"'{path[:60]}': a path cannot contain '='; pass values separately"
             )
-    return [
-        Variation(path, tuple(format_yaml_value(value, path) for value in as_list(values)))
-        for path, values in vary.items()
-    ]
+    return [_read_values(path, values, name) for path, values in vary.items()]
+
+
+def _read_values(path: str, values: object, argument: str) -> Variation:
+    """Read the values of one path: a list, or a dict that names them."""
+    names: tuple[str, ...] = ()
+    if isinstance(values, Mapping) and values.keys().isdisjoint(("distribution", "law")):
+        names = tuple(str(name).strip() for name in values)
+        if not names or not all(names) or len(set(names)) < len(names):
+            raise ArgumentError(argument, f"'{path[:60]}': each value needs a name of its own")
+        values = list(values.values())
+
+    texts = tuple(format_yaml_value(value, path) for value in as_list(values))
+    return Variation(path, texts, names)
 
 
 def _read_precision(error_share: float, metrics: Sequence[str], years: int) -> Precision:

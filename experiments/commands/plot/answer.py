@@ -40,7 +40,7 @@ def plot_study(
     if kind not in KINDS:
         hint = did_you_mean(kind, list(KINDS)) or f"; choose from {', '.join(KINDS)}"
         raise NotDrawable(f"unknown figure '{kind[:60]}'{hint}")
-    check_options(kind, options)  # Before the study is read, which may simulate.
+    check_options(KINDS, kind, options)  # Before the study is read, which may simulate.
     try:
         target = make_target(None, size)
     except ValueError as error:

@@ -57,7 +57,8 @@ def plot(
     * `nines`: downtime, split-brain risk and lost writes of each design or point
     * `differences`: each design's paired difference from the lowest, in one metric
     * `ccdf`: the distribution of yearly downtime
-    * `waterfall`: downtime by stage or by cause; split brain, its risk or lost writes by cause
+    * `distributions`: each swept distribution, beside the range of its years
+    * `waterfall`: a harm, split into its largest parts
     * `timeline`: one incident, second by second; by default the worst
     * `tornado`: the effect of each parameter; needs a sensitivity study
     * `curve`: a metric against a parameter of a sweep, with intervals
@@ -78,14 +79,14 @@ def plot(
         size: the figure size: slide, document (160 mm wide, small font), or one such as 120x80mm.
         designs: draw only this design.
         profile: draw only this profile.
-        by: for waterfall, stage or cause. For curve, the parameter on the x-axis.
-        metric: downtime, split-brain or writes-lost. waterfall adds split-brain-risk.
-            heat adds worst-year, pages, false-failovers,
-            missed-failovers, needless-failovers; convergence adds failed-requests, recovery-debt.
-            curve takes those of heat, split-brain-risk, overload, true-failovers, false-removals,
-            detection-time, failover-outage, busiest-share, peak-load or a JSON key; A,B draws two.
-            nines takes up to four of the named ones, a panel for each; pareto takes one.
-        rows: for timeline, the maximum number of rows. Default: 8.
+        by: for waterfall, cause, fault or stage. For curve, the parameter on the x-axis.
+        metric: for differences and paired, downtime, split-brain or writes-lost. waterfall adds
+            split-brain-risk; convergence adds failed-requests and recovery-debt. curve takes those
+            of waterfall, worst-year, pages, false-failovers, missed-failovers, needless-failovers,
+            true-failovers, false-removals, detection-time, failover-outage, overload,
+            busiest-share, peak-load or a JSON key; A,B draws two. Of the named ones, nines takes
+            up to four, and heat and pareto one.
+        rows: for timeline and names, the maximum number of rows. Default: 8.
         title: replace the generated title.
         xlabel: replace the label of the x-axis.
         ylabel: replace the heading above a panel, once for each panel.

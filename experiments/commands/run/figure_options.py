@@ -1,61 +1,55 @@
-"""Which options each kind of figure takes; it refuses the others."""
+"""A kind of figure with the options that it takes; it refuses the others."""
 
-from typing import Final
+from collections.abc import Callable, Mapping, Sequence
+from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.api.arguments import ArgumentError
-from sengu.experiments.figures.picture import NotDrawable
+from sengu.experiments.api.arguments import ArgumentError, read_choice
+from sengu.experiments.figures.picture import NotDrawable, PlotTarget
 from sengu.experiments.figures.plot_options import PlotOptions
+from sengu.experiments.figures.stored_study import StoredStudy
 from sengu.experiments.phrases import join_words
-from sengu.experiments.results.metrics import DOWNTIME, HARM, SPLIT_BRAIN_RISK, to_word
+from sengu.experiments.results.metrics import to_word
 
-OPTION_KINDS: Final = {
-    "incident": ("timeline", "names"),
-    "rows": ("timeline", "names"),
-    "by": ("waterfall", "curve"),
-    "metric": (
-        "nines",
-        "differences",
-        "waterfall",
-        "curve",
-        "heat",
-        "pareto",
-        "paired",
-        "convergence",
-    ),
-}
-"""The kinds that take each of these fields of `PlotOptions`."""
-
-WATERFALL_METRICS: Final = (*HARM, SPLIT_BRAIN_RISK)
+if TYPE_CHECKING:
+    from matplotlib.axes import Axes
 
 
-def check_options(kind: str, options: PlotOptions) -> None:
-    """Raise ArgumentError or NotDrawable for an option that a kind of figure cannot use."""
-    for name, kinds in OPTION_KINDS.items():
-        if getattr(options, name) is not None and kind not in kinds:
-            problem = f"applies only to {join_words(kinds)}, not to {kind}"
-            if name == "incident":  # The command line takes it as an argument.
+class Option(NamedTuple):
+    """What an option means to one kind of figure, and its values if they are fixed."""
+
+    meaning: str
+    choices: Sequence[str] = ()
+
+
+class FigureKind(NamedTuple):
+    """A kind of figure.
+
+    Attributes:
+        description: what it shows, in one line.
+        draw: the function that draws it.
+        options: the options that only some kinds take, by their names in `Results.figure`.
+        lacks: the options that all other kinds take, each with the reason why this one does not.
+    """
+
+    description: str
+    draw: Callable[[StoredStudy, PlotTarget], Axes]
+    options: Mapping[str, Option] = frozendict()
+    lacks: Mapping[str, str] = frozendict()
+
+
+def check_options(kinds: Mapping[str, FigureKind], name: str, options: PlotOptions) -> None:
+    """Raise ArgumentError or NotDrawable for an option that the named kind cannot use."""
+    kind = kinds[name]
+    for option, value in options.list_given().items():
+        takers = [other for other, each in kinds.items() if option in each.options]
+        if option in kind.lacks:
+            raise ArgumentError(option, f"{name} {kind.lacks[option]}")
+
+        if takers and name not in takers:
+            problem = f"applies only to {join_words(takers)}, not to {name}"
+            if option == "incident":  # The command line takes it as an argument.
                 raise NotDrawable(f"an incident {problem}")
-            raise ArgumentError(name, problem)
+            raise ArgumentError(option, problem)
 
-    curve_texts = options.list_curve_texts()
-    if curve_texts and kind != "curve":
-        raise NotDrawable(f"only a curve takes {join_words(curve_texts)}")
-    if kind == "nines" and options.x_label:
-        raise NotDrawable("nines has no x-axis to label")
-    if kind == "names" and options.rows is not None and options.incident is None:
-        raise ArgumentError("rows", "names takes it only with an incident")
-    if kind == "tornado" and options.designs:
-        raise ArgumentError("designs", "a tornado draws every parameter")
-    if kind == "waterfall":
-        _check_waterfall_metric(options)
-
-
-def _check_waterfall_metric(options: PlotOptions) -> None:
-    word = to_word(options.metric or DOWNTIME.word).replace("_", "-")
-    words = [metric.word for metric in WATERFALL_METRICS]
-    if word not in words:
-        raise ArgumentError("metric", f"a waterfall draws one of {join_words(words, 'or')}")
-    if options.by == "stage" and word != DOWNTIME.word:
-        raise ArgumentError(
-            "metric", "only downtime has stages; the other harms are drawn by cause"
-        )
+        if takers and (choices := kind.options[option].choices):
+            read_choice(option, to_word(str(value)), choices)

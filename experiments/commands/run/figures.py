@@ -3,17 +3,15 @@
 Each function reads the data that its figure needs, and delegates the drawing to `figures`.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final, NamedTuple, cast
+from typing import TYPE_CHECKING, Final, cast
 
 lazy from matplotlib.figure import Figure
 
 from sengu.experiments.api.arguments import ArgumentError, read_choice
 from sengu.experiments.commands.incidents.figure import plot_incident_timeline, plot_names_timeline
-from sengu.experiments.commands.run.figure_options import (
-    WATERFALL_METRICS,
-)
+from sengu.experiments.commands.run.figure_options import FigureKind, Option
 from sengu.experiments.commands.run.metric_names import (
     find_swept_metric,
     require_stores,
@@ -28,14 +26,13 @@ from sengu.experiments.estimate.analysis.sweep.labels import collect_values
 from sengu.experiments.estimate.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     LOAD_METRICS,
-    SWEPT,
     WRITE_OUTAGE,
     define_metrics,
 )
 from sengu.experiments.estimate.failover_outages import measure_failover_outages
 from sengu.experiments.figures.alternatives import Alternatives, select_points
 from sengu.experiments.figures.captions import Captions
-from sengu.experiments.figures.cause_names import name_causes
+from sengu.experiments.figures.cause_names import PartNames, name_causes, name_faults
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
 from sengu.experiments.figures.plot_options import PlotOptions
 from sengu.experiments.figures.stored_study import StoredStudy
@@ -44,12 +41,7 @@ from sengu.experiments.results.estimates import NUMBERS
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     FAILED_REQUESTS,
-    FAILOVERS_FALSE,
-    FAILOVERS_MISSED,
-    FAILOVERS_NEEDLESS,
     HARM,
-    HARM_COLUMNS,
-    PAGES,
     REQUEST_SUCCESS,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
@@ -74,6 +66,11 @@ lazy from sengu.experiments.figures.ccdf import collect_downtime, plot_exceedanc
 lazy from sengu.experiments.figures.convergence import convergence_table, plot_convergence
 lazy from sengu.experiments.figures.curve import CurveText, plot_curve
 lazy from sengu.experiments.figures.differences import plot_differences
+lazy from sengu.experiments.figures.distributions import (
+    MAX_SHAPES,
+    DistributionRow,
+    plot_distributions,
+)
 lazy from sengu.experiments.figures.dns_names import plot_name_states
 lazy from sengu.experiments.figures.heat import plot_heat
 lazy from sengu.experiments.figures.labels import summary_names
@@ -89,23 +86,6 @@ lazy from sengu.experiments.results.sample import NEEDED
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
-METRICS: Final[Mapping[str, Mapping[str, str]]] = {
-    "curve": {metric.word: metric.number for metric in SWEPT},
-    "heat": {
-        **{metric.word: metric.number for metric in (*HARM, PAGES)},
-        WORST_YEAR.word: WORST_YEAR.number,
-        FAILOVERS_FALSE.word: FAILOVERS_FALSE.number,
-        FAILOVERS_MISSED.word: FAILOVERS_MISSED.number,
-        FAILOVERS_NEEDLESS.word: FAILOVERS_NEEDLESS.number,
-    },
-    "differences": HARM_COLUMNS,
-    "paired": HARM_COLUMNS,
-    "waterfall": {metric.word: metric.column for metric in WATERFALL_METRICS},
-    "convergence": {word: word for word in PRECISION_ESTIMATORS},
-}
-"""The accepted values of ``metric`` for each figure, and the column or metric behind each."""
-
-
 OF_CHOICES: Final = ("nines", "differences", "pareto", "ccdf")
 """The figures whose titles favour one of several designs, and so need `add_outages`."""
 
@@ -114,13 +94,6 @@ OF_WHOLE_YEARS: Final = ("timeline", "paired", "convergence", "names", "load")
 
 _MAX_BARS: Final = 24
 """Heuristic: a sweep with more points would be too tall as bars."""
-
-
-class FigureKind(NamedTuple):
-    """A kind of figure: its one-line description, and the function that draws it."""
-
-    description: str
-    draw: Callable[[StoredStudy, PlotTarget], Axes]
 
 
 def draw_figure(kind: str, result: StudyResult, options: PlotOptions, target: PlotTarget) -> Figure:
@@ -147,17 +120,9 @@ def draw_figure(kind: str, result: StudyResult, options: PlotOptions, target: Pl
     return cast("Figure", ax.get_figure(root=True))
 
 
-def _resolve_metric(study: StoredStudy, kind: str) -> str:
-    """Return the entry of `METRICS` for the chosen metric; by default for downtime."""
-    known = METRICS[kind]
-    name = to_word(study.choice.metric or DOWNTIME.word)
-    return known[read_choice("metric", name, list(known))]
-
-
-def _resolve_harm(study: StoredStudy, kind: str) -> Metric:
-    """Return the chosen metric of a figure that draws one harm."""
-    by_column = {harm.column: harm for harm in WATERFALL_METRICS}
-    return by_column[_resolve_metric(study, kind)]
+def _resolve_metric(study: StoredStudy) -> Metric:
+    """Return the chosen metric of a figure that draws one; by default downtime."""
+    return find_swept_metric(study.choice.metric or DOWNTIME.word)
 
 
 def _select_finished(study: StoredStudy) -> SweptPoints:
@@ -176,6 +141,8 @@ def choose_sweep_figure(result: StudyResult, options: PlotOptions) -> tuple[str,
         return "curve", options
 
     sweep = SweptPoints.of(result)
+    if sweep.varies_distribution and (len(sweep.names) == 1 or not sweep.settings):
+        return "distributions", options
     if len(sweep.groups) > 1 and len(sweep.summaries) <= _MAX_BARS:
         return "nines", options
 
@@ -231,7 +198,7 @@ def _measure_panels(study: StoredStudy, names: str) -> tuple[StoredStudy, list[M
 
 
 def _draw_differences(study: StoredStudy, target: PlotTarget) -> Axes:
-    metric = _resolve_harm(study, "differences")
+    metric = _resolve_metric(study)
     points = _select_finished(study)
     designs = dict.fromkeys(summary.design for summary in points.summaries)
     if len(designs) < 2:
@@ -292,9 +259,37 @@ def _draw_ccdf(study: StoredStudy, target: PlotTarget) -> Axes:
     return plot_exceedance(downtime, target.axes(), sample, target.is_resizable)
 
 
+def _draw_distributions(study: StoredStudy, target: PlotTarget) -> Axes:
+    points = _select_finished(study)
+    by_path = list((points.reshaped or points.distributions).items())[:MAX_SHAPES]
+    if not by_path or not points.names:
+        raise NotDrawable("distributions needs a sweep of a distribution, or of its shape")
+
+    shown = Alternatives(study, points, [WORST_YEAR, DOWNTIME])
+    rows = []
+    for point in shown.named:
+        summary = point.summary
+        own = {path: each[summary.design] for path, each in by_path if summary.design in each}
+        minutes = study.result.estimates.sample_downtime(summary.point)
+        rows.append(DistributionRow(point, own, minutes))
+
+    return plot_distributions(
+        rows,
+        target.axes(),
+        title=shown.title.text,
+        source=_describe_swept_sample(study),
+        grow=target.is_resizable,
+    )
+
+
 def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
-    by = cast("By", read_choice("by", study.choice.by or "cause", ("stage", "cause")))
-    metric = _resolve_harm(study, "waterfall")
+    by = cast("By", study.choice.by or "cause")
+    metric = _resolve_metric(study)
+    if by == "stage" and metric != DOWNTIME:
+        raise ArgumentError("metric", "only downtime has stages; other harms are drawn by cause")
+    if by == "fault" and metric == SPLIT_BRAIN_RISK:
+        raise ArgumentError("metric", "the risk is split by cause, not by fault")
+
     try:
         by_point = split_metric(study.result.estimates, metric, by)
     except ResultsError as error:
@@ -315,12 +310,18 @@ def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
         target.axes(),
         metric=metric,
         by=by,
-        names=name_causes([point.profile for point in study.result.points])
-        if by == "cause"
-        else {},
+        names=_name_parts(study, by),
         sample=shown.add_cautions(study.sample),
         grow=target.is_resizable,
     )
+
+
+def _name_parts(study: StoredStudy, by: By) -> PartNames:
+    profiles = [point.profile for point in study.result.points]
+    if by == "fault":
+        costs = study.result.estimates.list_fault_costs().values()
+        return name_faults(profiles, [*each for each in costs])
+    return name_causes(profiles) if by == "cause" else {}
 
 
 def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
@@ -352,6 +353,12 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
         zero="0" if choice.y_labels else NONE_SEEN,  # The labels may not be English.
     )
     return plot_curve(record, target.axes(), metrics, x_parameter, text)
+
+
+def _choose_varying(shown: Alternatives, limit: int) -> list[Metric]:
+    """Return the default panels of a sweep that differ most."""
+    record = shown.record or judge_sweep(shown.points)
+    return record.select_varying(shown.metrics, limit)
 
 
 def _name_curve_metrics(study: StoredStudy) -> list[str]:
@@ -420,8 +427,11 @@ def _find_shared_parameters(summaries: Sequence[DesignSummary]) -> tuple[str, ..
 
 
 def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
+    study, asked = _choose_panels(study, default=[])
+    if len(asked) > 1:
+        raise ArgumentError("metric", "a heat map draws one metric")
+
     summaries = study.finished_summaries
-    number = _resolve_metric(study, "heat")
     if len({summary.profile for summary in summaries}) > 1:
         raise NotDrawable("a heat map needs a single profile; select one with --profile")
 
@@ -430,8 +440,9 @@ def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
         present = join_words(parameters) if parameters else "none"
         raise NotDrawable(f"a heat map needs a sweep over two parameters (swept here: {present})")
 
-    metric = find_swept_metric(number, [number])
-    shown = Alternatives(study, _select_finished(study), [metric])
+    points = _select_finished(study)
+    (metric,) = asked or _choose_varying(Alternatives(study, points), limit=1)
+    shown = Alternatives(study, points, [metric])
     title = shown.title
     return plot_heat(
         shown.record or judge_sweep(shown.points, [metric]),
@@ -490,7 +501,7 @@ def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
 
 
 def _draw_paired(study: StoredStudy, target: PlotTarget) -> Axes:
-    metric = _resolve_harm(study, "paired")
+    metric = _resolve_metric(study)
     study.require_single_profile()
     runs = study.runs(metric.column)
     names = list(dict.fromkeys(runs["design"]))
@@ -511,7 +522,7 @@ def _draw_paired(study: StoredStudy, target: PlotTarget) -> Axes:
 def _draw_convergence(study: StoredStudy, target: PlotTarget) -> Axes:
     stopping = study.stopping
     goal = None if stopping is None else stopping.precision
-    metric = _resolve_metric(study, "convergence")
+    metric = to_word(study.choice.metric or DOWNTIME.word).replace("_", "-")
     if study.choice.metric is None and isinstance(goal, Decision):
         metric = goal.metric
 
@@ -556,6 +567,8 @@ def _estimate_years_needed(study: StoredStudy, metric_name: str) -> dict[tuple[s
 def _draw_names(study: StoredStudy, target: PlotTarget) -> Axes:
     if study.choice.incident is not None:
         return plot_names_timeline(study, target)
+    if study.choice.rows is not None:
+        raise ArgumentError("rows", "names takes it only with an incident")
     return plot_name_states(
         study.finished_summaries, target.axes(), seed=study.seed, grow=target.is_resizable
     )
@@ -577,29 +590,78 @@ def _draw_tornado(study: StoredStudy, target: PlotTarget) -> Axes:
     return plot_tornado(table, target.axes(), sample=study.sample, grow=target.is_resizable)
 
 
+def _offer(*metrics: Metric, meaning: str = "the metric") -> Option:
+    return Option(meaning, [metric.word for metric in metrics])
+
+
+_INCIDENT: Final = {
+    "incident": Option("the incident to draw"),
+    "rows": Option("the maximum number of rows; by default eight"),
+}
+
 KINDS: Final[Mapping[str, FigureKind]] = {
     "nines": FigureKind(
-        "downtime, split-brain risk and lost writes of each design or point", _draw_nines
+        "downtime, split-brain risk and lost writes of each design or point",
+        _draw_nines,
+        {"metric": Option("up to four of a curve's metrics, a panel for each")},
+        lacks={"xlabel": "has no x-axis to label"},
     ),
     "differences": FigureKind(
-        "each design's paired difference from the lowest, in one metric", _draw_differences
+        "each design's paired difference from the lowest, in one metric",
+        _draw_differences,
+        {"metric": _offer(*HARM)},
     ),
     "ccdf": FigureKind("the distribution of yearly downtime", _draw_ccdf),
+    "distributions": FigureKind(
+        "each swept distribution, beside the range of its years", _draw_distributions
+    ),
     "waterfall": FigureKind(
-        "downtime by stage or by cause; split brain, its risk or lost writes by cause",
+        "a harm, split into its largest parts",
         _draw_waterfall,
+        {
+            "by": Option("the parts; only downtime has stages", ("cause", "fault", "stage")),
+            "metric": _offer(*HARM, SPLIT_BRAIN_RISK, meaning="the harm"),
+        },
     ),
     "timeline": FigureKind(
-        "one incident, second by second; by default the worst", plot_incident_timeline
+        "one incident, second by second; by default the worst", plot_incident_timeline, _INCIDENT
     ),
-    "tornado": FigureKind("the effect of each parameter; needs a sensitivity study", _draw_tornado),
-    "curve": FigureKind("a metric against a parameter of a sweep, with intervals", _draw_curve),
-    "heat": FigureKind("a metric over two parameters of a sweep", _draw_heat),
-    "pareto": FigureKind("downtime against split brain, its risk or another metric", _draw_pareto),
-    "paired": FigureKind("one design against another, year by year", _draw_paired),
-    "convergence": FigureKind("the running mean as years are added", _draw_convergence),
+    "tornado": FigureKind(
+        "the effect of each parameter; needs a sensitivity study",
+        _draw_tornado,
+        lacks={"designs": "draws every parameter"},
+    ),
+    "curve": FigureKind(
+        "a metric against a parameter of a sweep, with intervals",
+        _draw_curve,
+        {
+            "by": Option("the parameter on the x-axis"),
+            "metric": Option("one metric, or two as A,B; by default those that differ most"),
+            "note": Option("a remark below the title"),
+            "legend": Option("a label for each line; False removes the legend"),
+            "xticklabels": Option("a label for each swept value, in the order of the sweep"),
+        },
+    ),
+    "heat": FigureKind(
+        "a metric over two parameters of a sweep",
+        _draw_heat,
+        {"metric": Option("one of a curve's metrics; by default the one that differs most")},
+    ),
+    "pareto": FigureKind(
+        "downtime against split brain, its risk or another metric",
+        _draw_pareto,
+        {"metric": Option("one of a curve's metrics, for the y-axis")},
+    ),
+    "paired": FigureKind(
+        "one design against another, year by year", _draw_paired, {"metric": _offer(*HARM)}
+    ),
+    "convergence": FigureKind(
+        "the running mean as years are added",
+        _draw_convergence,
+        {"metric": Option("the metric", list(PRECISION_ESTIMATORS))},
+    ),
     "names": FigureKind(
-        "how long each name resolved to no address, a wrong one, or two", _draw_names
+        "how long each name resolved to no address, a wrong one, or two", _draw_names, _INCIDENT
     ),
     "load": FigureKind("the share of requests that each instance receives", _draw_load),
 }

@@ -11,7 +11,7 @@ from sengu.experiments.api.design_types import DesignLike, ProfileLike
 from sengu.experiments.api.designs import Design, Profile, caption_design
 from sengu.experiments.commands.base.planning import (
     StudyRequest,
-    build_varied_study,
+    build_swept_study,
     read_variations,
 )
 from sengu.experiments.commands.base.studies import simulate_study
@@ -38,8 +38,7 @@ from sengu.experiments.estimate.analysis.loads import (
 )
 from sengu.experiments.estimate.analysis.stages import describe_stuck_clients
 from sengu.experiments.estimate.analysis.sweep.grid import (
-    combinations,
-    label,
+    list_points,
     name_parameters,
 )
 from sengu.experiments.estimate.analysis.sweep.metrics import (
@@ -92,11 +91,11 @@ def run_sweep(
         profile, profile_notes = guess_profile(design, request.settings)
 
     try:
-        points = [(label(point), point) for point in combinations(variations)]
+        grid = list_points(variations)
     except ValueError as error:
         raise ArgumentError("vary", str(error)) from None
     with attribute_errors_to("--vary", paths):
-        study = build_varied_study(design, profile, points, request, notes.add, is_sweep=True)
+        study = build_swept_study(design, profile, grid, request, notes.add)
     stores = (store for point in study.points for store in point.design.stores)
     require_stores(metrics, stores, has_model=study.estimator == "annual")
 

@@ -21,7 +21,7 @@ type _Inputs = tuple[DesignSpec, ProfileSpec]
 def find_current(
     design: Design, profile: Profile, variations: Sequence[Variation], settings: Sequence[str]
 ) -> dict[str, str]:
-    """Return, by path, the first value that changes neither the design nor the profile.
+    """Return, by path, the first value or its name that changes neither design nor profile.
 
     If there is none, an MTBF counts that is the profile's as printed: ``10y`` for 3650 days.
     """
@@ -46,7 +46,7 @@ def find_current(
             value for value, inputs in loaded.items() if inputs and _is_rounded(inputs, unchanged)
         ]
         if matches := equal or rounded:
-            current[variation.path] = matches[0]
+            current[variation.path] = variation.name_value(matches[0])
     return current
 
 

@@ -58,7 +58,8 @@ def sweep(
         design: a name from ``sengu list``, or a YAML file.
         profile: the failure profile; by default the one that matches the design's sites.
         vary: a setting and its values: ``sentinel.foo.quorum=1,2,3``. For a setting of the
-            profile, add a prefix: ``profile.people.crew=1,2``.
+            profile, add a prefix: ``profile.people.crew=1,2``. In Python, a dict may name the
+            values.
         metric: the metric to draw, or two as A,B, named as for ``sengu plot curve``. The tables
             then include them. Default: downtime, split-brain risk and lost writes, and the outage
             per failover if it differs clearly. For one data store, add its name to

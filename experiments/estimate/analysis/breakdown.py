@@ -1,12 +1,13 @@
-"""Each point's downtime, split brain, risk or lost writes, split into causes or stages."""
+"""Each point's downtime, split brain, risk or lost writes, split into causes, faults or stages."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
 from sengu.experiments.results.downtime_breakdown import leads_all_others
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.statistics.interval import Interval
 lazy from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
+lazy from sengu.experiments.estimate.analysis.fault_costs import FaultCost
 lazy from sengu.experiments.results.summary import DesignSummary, Point
 
 UNATTRIBUTED: Final = "unattributed"
@@ -35,16 +36,26 @@ class Breakdown(NamedTuple):
 
 
 def split_metric(estimates: AnnualEstimates, metric: Metric, by: str) -> dict[Point, Breakdown]:
-    """Split one of `HARM` or the risk by "cause", or the downtime by "stage", at each point.
+    """Split one of `HARM` or the risk by "cause", a harm by "fault", or the downtime by "stage".
 
     A point is omitted if it lacks the metric, or did not record the causes of its risk.
     Raises ResultsError if the study lacks the table.
     """
     summaries = [summary for summary in estimates.summaries if metric.number in summary.numbers]
+    if by == "fault":
+        costs = estimates.list_fault_costs()
+        return {
+            summary.point: _split_total(summary, metric, _read_means(costs[summary.point], metric))
+            for summary in summaries
+        }
+
     if metric == SPLIT_BRAIN_RISK:
         summaries = [summary for summary in summaries if _explains_risk(summary)]
     if metric != DOWNTIME:
-        return {summary.point: _split_data_harm(summary, metric) for summary in summaries}
+        return {
+            summary.point: _split_total(summary, metric, summary.by_origin(metric))
+            for summary in summaries
+        }
 
     parts: dict[Point, dict[str, Part]] = {summary.point: {} for summary in summaries}
     for row in estimates.split_downtime(by).to_dict("records"):
@@ -64,9 +75,14 @@ def _explains_risk(summary: DesignSummary) -> bool:
     return bool(summary.risk_by_cause) or not summary.numbers[SPLIT_BRAIN_RISK.number].estimate
 
 
-def _split_data_harm(summary: DesignSummary, metric: Metric) -> Breakdown:
-    """Split a harm other than downtime by cause; any remainder is `UNATTRIBUTED`."""
-    means = summary.by_origin(metric)
+def _read_means(costs: Sequence[FaultCost], metric: Metric) -> dict[str, Interval]:
+    return {cost.name: cost.harms[metric] for cost in costs}
+
+
+def _split_total(
+    summary: DesignSummary, metric: Metric, means: Mapping[str, Interval]
+) -> Breakdown:
+    """Split a harm into the parts with these means; any remainder is `UNATTRIBUTED`."""
     parts = {
         cause: Part(mean.estimate, is_rough=mean.thin, is_largest=leads_all_others(cause, means))
         for cause, mean in means.items()

@@ -1,16 +1,20 @@
 """``sengu plot`` draws every kind of figure from a stored study, or gives a one-line error."""
 
+import re
 import shutil
 from pathlib import Path
 
 import pytest
 
 from sengu.experiments.cli import main
-from sengu.experiments.commands.run.figures import KINDS, METRICS
+from sengu.experiments.commands.plot.question import plot
+from sengu.experiments.commands.run.figures import KINDS
+from sengu.experiments.estimate.analysis.sweep.metrics import SWEPT
 from sengu.experiments.results.parquet import read_tables
 from tests.support.parameters import one_in
 
 SHORT = ["--profile", "cloud-2015", "--horizon", "60d", "--workers", "1"]
+TESTED_APART = {"curve", "heat", "distributions", "tornado", "timeline"}
 PNG = b"\x89PNG"
 
 
@@ -33,9 +37,7 @@ def sweep(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return out
 
 
-@pytest.mark.parametrize(
-    "kind", one_in(len(KINDS), sorted(set(KINDS) - {"curve", "heat", "tornado", "timeline"}))
-)
+@pytest.mark.parametrize("kind", one_in(len(KINDS), sorted(set(KINDS) - TESTED_APART)))
 def test_every_kind_is_drawn(kind: str, study: Path, tmp_path: Path) -> None:
     """If this fails, a kind would be listed in the help and end in a traceback."""
     file = tmp_path / f"{kind}.svg"
@@ -131,7 +133,7 @@ def test_the_default_file_is_named_after_the_kind(
         ),
         (
             ["waterfall", "STUDY", "--by", "colour"],
-            "--by: expected one of stage, cause",
+            "--by: expected one of cause, fault, stage",
         ),
         (["paired", "STUDY", "--metric", "joy"], "--metric: expected one of downtime, split-brain"),
         (["ccdf", "STUDY", "--out", "x.jpeg"], "figures are written as .png or .svg"),
@@ -174,6 +176,19 @@ def test_the_help_lists_every_kind_and_metric(capsys: pytest.CaptureFixture[str]
     text = " ".join(capsys.readouterr().out.replace("│", " ").split())
     for name, kind in KINDS.items():
         assert f"{name}: {kind.description}" in text
-    for words in METRICS.values():
-        for word in words:
-            assert word in text or "-".join(reversed(word.split("-"))) in text
+    for metric in SWEPT:
+        assert metric.word in text
+
+
+@pytest.mark.parametrize("option", ["by", "metric", "incident", "rows"])
+def test_the_help_of_an_option_names_its_kinds_and_their_choices(option: str) -> None:
+    """If this fails, the help promises an option that a kind refuses, or omits one."""
+    arguments = str(plot.__doc__).partition("Args:")[2]
+    entry = re.search(rf"^( +){option}: .*(\n\1 +.*)*", arguments, re.MULTILINE)
+    assert entry
+    words = set(re.findall(r"[\w-]+", entry[0]))
+
+    takers = {name: kind for name, kind in KINDS.items() if option in kind.options}
+    assert words & KINDS.keys() == takers.keys()
+    for kind in takers.values():
+        assert set(kind.options[option].choices) <= words

@@ -97,9 +97,7 @@ def test_a_sweep_marks_its_current_point_and_one_that_stays_down() -> None:
     means = {DOWNTIME: [40.0, 38.0, 27.0]}
     sweep = given_sweep(names, means, staying_down=names[2:], current={"quorum": "2"})
     figure = draw(name_points(sweep), [DOWNTIME])
-    assert {"quorum 1", "quorum 2 (current)", "quorum 3 (still down after 30 min)"} <= set(
-        read_texts(figure)
-    )
+    assert {"quorum", "1", "2 (current)", "3 (still down after 30 min)"} <= set(read_texts(figure))
     assert read_colours(figure) == [[palette.DOWN, palette.BASELINE, palette.DOWN]]
 
     all_down = given_sweep(names, means, staying_down=names)

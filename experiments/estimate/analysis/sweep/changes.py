@@ -143,25 +143,35 @@ class SweptPoints:
         )
 
     @cached_property
-    def _reshaped(self) -> list[list[Distribution]]:
-        """The values of each distribution whose shape differs between the points."""
-        by_path = defaultdict[tuple[str, ...], list[Distribution]](list)
-        for point in self.inputs.values():
-            for path, block in (*iter_blocks(point.design), *iter_blocks(point.profile)):
+    def distributions(self) -> dict[tuple[str, ...], dict[str, Distribution]]:
+        """Each distribution that differs between the points, by its path and the point's name."""
+        by_path = defaultdict[tuple[str, ...], dict[str, Distribution]](dict)
+        for design, point in self.inputs.items():
+            profile = point.profile.model_copy(update={"faults": point.profile.scaled_faults})
+            for path, block in (*iter_blocks(point.design), *iter_blocks(profile)):
                 for name, value in block:
                     if isinstance(value, Distribution):
-                        by_path[*path, name].append(value)
-        return [values for values in by_path.values() if len({*map(_describe_tail, values)}) > 1]
+                        by_path[*path, name][design] = value
+        return {path: values for path, values in by_path.items() if len({*values.values()}) > 1}
+
+    @cached_property
+    def reshaped(self) -> dict[tuple[str, ...], dict[str, Distribution]]:
+        """Those of the `distributions` whose shape differs."""
+        return {
+            path: values
+            for path, values in self.distributions.items()
+            if len({*map(_describe_tail, values.values())}) > 1
+        }
 
     @property
     def varies_distribution(self) -> bool:
         """Whether the points differ in the shape of a distribution, and not only in its mean."""
-        return bool(self._reshaped)
+        return bool(self.reshaped)
 
     @property
     def varies_only_shape(self) -> bool:
         """Whether the only parameter is a distribution, whose mean stays the same."""
-        has_one_mean = all(map(have_same_mean, self._reshaped))
+        has_one_mean = all(have_same_mean(each.values()) for each in self.reshaped.values())
         return len(self.names) == 1 and self.varies_distribution and has_one_mean
 
     @property

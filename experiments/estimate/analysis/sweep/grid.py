@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import product
 from math import prod
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from sengu.experiments.results.summary import DesignSummary
 from sengu.sim.clock import NS_PER_S, parse_duration
@@ -25,10 +25,15 @@ _CLOSING: Final = "}])"
 
 @dataclass(frozen=True)
 class Variation:
-    """A parameter's path and the values that it takes, as text."""
+    """A parameter's path, the values that it takes as text, and the user's names for those."""
 
     path: str
     values: tuple[str, ...]
+    names: tuple[str, ...] = ()
+
+    def name_value(self, value: str) -> str:
+        """Return the name of a value, or the value itself if it has none."""
+        return self.names[self.values.index(value)] if self.names else value
 
 
 def read_variation(text: str) -> Variation:
@@ -80,6 +85,28 @@ def combinations(variations: Sequence[Variation]) -> list[tuple[str, ...]]:
         [f"{variation.path}={value}" for value in variation.values] for variation in variations
     ]
     return [*product(*settings)]
+
+
+class GridPoint(NamedTuple):
+    """A point of a sweep: its name, its ``--set`` arguments, and its values as tables show them."""
+
+    name: str
+    settings: Sequence[str]
+    values: Mapping[str, str]
+
+
+def list_points(variations: Sequence[Variation]) -> list[GridPoint]:
+    """Return each of the `combinations`. If one parameter varies, a value's name is the point's."""
+    named = [Variation(each.path, each.names or each.values) for each in variations]
+    shown = combinations(named)
+    names = [label(settings) for settings in shown]
+    if len(variations) == 1 and variations[0].names:
+        names = list(variations[0].names)
+
+    return [
+        GridPoint(name=name, settings=settings, values=name_values(texts))
+        for name, settings, texts in zip(names, combinations(variations), shown, strict=True)
+    ]
 
 
 def name_values(settings: Sequence[str]) -> dict[str, str]:

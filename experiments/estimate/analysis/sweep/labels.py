@@ -1,6 +1,7 @@
 """Labels for swept lists, mappings and distributions: ``db2, db1``, ``Weibull, shape 3``.
 
 The names of the points, and the columns of data frames, keep the values as they were written.
+A value that the user named is that name everywhere.
 """
 
 import re

@@ -245,6 +245,20 @@ class SweepRecord:
         """Return whether a metric differs clearly in any pair."""
         return any(pair.direction_of(metric) != "unclear" for pair in self.pairs)
 
+    def select_varying(self, metrics: Sequence[Metric], limit: int) -> list[Metric]:
+        """Return up to ``limit`` of some metrics, in their order: those that differ most.
+
+        One that does not differ clearly is omitted, unless none does and it is the first.
+        """
+        shares = dict.fromkeys(filter(self.varies, metrics), 0.0)
+        for pair in self.pairs:
+            for shift in pair.clear:
+                if shift.metric in shares:
+                    shares[shift.metric] = max(shares[shift.metric], shift.share)
+
+        largest = sorted(shares, key=lambda metric: -shares[metric])[:limit]
+        return [metric for metric in metrics if metric in largest] or [metrics[0]]
+
     def format_of(self, metric: Metric) -> AmountFormat:
         """Return the format of a metric's values, in which clear differences are visible."""
         values = {

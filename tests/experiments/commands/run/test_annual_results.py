@@ -232,7 +232,7 @@ def test_a_curve_shows_a_note_as_text(sweep: Any) -> None:
     picture = sweep.figure(note=note)
     assert picture.png()
     assert any(note in " ".join(text.get_text().split()) for text in picture.figure.axes[0].texts)
-    with pytest.raises(ValueError, match="only a curve takes a note"):
+    with pytest.raises(ValueError, match="note: applies only to curve"):
         sweep.figure("ccdf", note=note)
 
 

@@ -72,6 +72,20 @@ def test_each_harm_is_split_by_cause(study: Any, metric: str, column: str) -> No
     assert sum(bar.get_width() for bar in ax.patches) == pytest.approx(totals.sum())
 
 
+@pytest.mark.parametrize("metric", ["downtime_min_per_year", "writes_lost_per_year"])
+def test_a_waterfall_by_fault_has_the_figures_of_the_breakdown(study: Any, metric: str) -> None:
+    """If this fails, a slide cannot say which host or link causes the harm."""
+    faults = study.breakdown("fault")
+    design, cause, target, amount = faults.loc[
+        faults[metric].idxmax(), ["design", "cause", "target", metric]
+    ]
+    ax = study.figure("waterfall", by="fault", metric=metric, designs=design).figure.axes[0]
+    largest, *_, total = ax.patches
+    assert f" {target} ({cause}" in largest.get_gid()
+    assert largest.get_width() == pytest.approx(amount)
+    assert total.get_width() == pytest.approx(study.frame.set_index("design")[metric][design])
+
+
 @pytest.mark.parametrize(
     ("kind", "options", "message"),
     [
@@ -85,7 +99,11 @@ def test_each_harm_is_split_by_cause(study: Any, metric: str, column: str) -> No
         ("nines", {"rows": 3}, "rows: applies only"),
         ("ccdf", {"incident": "a/b/1/2"}, "an incident applies only"),
         ("names", {"rows": 3}, "only with an incident"),
-        ("waterfall", {"metric": "pages"}, "a waterfall draws one of"),
+        ("waterfall", {"metric": "pages"}, "metric: expected one of downtime"),
+        ("waterfall", {"metric": "split-brain-risk", "by": "fault"}, "not by fault"),
+        ("heat", {"metric": "downtime,split-brain"}, "draws one metric"),
+        ("distributions", {}, "needs a sweep of a distribution"),
+        ("tornado", {"designs": "a"}, "draws every parameter"),
         ("waterfall", {"metric": "split-brain", "by": "stage"}, "only downtime has stages"),
     ],
 )
