@@ -4,7 +4,7 @@ All variants get the same seeds, so a fault that a change does not affect has th
 It is not simulated again if it touches only other data stores.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Container, Iterable, Sequence
 from contextlib import suppress
 from copy import copy
 from dataclasses import replace
@@ -103,7 +103,7 @@ class TrialCache:
 
         # A change is compared with the same placement, and a placement with the baseline.
         origin = Scenario(placement=scenario.placement) if scenario.settings else BASELINE
-        untouched = self.list_untouched(scenario, origin)
+        untouched = self.list_untouched(scenario, origin, {*mode.faults for mode in modes})
         unaffected = [mode for mode in modes if untouched.issuperset(mode.faults)]
         inherited = self.replay(origin, unaffected, seeds)
 
@@ -146,7 +146,9 @@ class TrialCache:
             self._adapted[scenario, mode] = mode
             self._prefetched[scenario, (mode,), seeds] = outcome
 
-    def list_untouched(self, scenario: Scenario, origin: Scenario) -> set[Fault]:
+    def list_untouched(
+        self, scenario: Scenario, origin: Scenario, among: Container[Fault] | None = None
+    ) -> set[Fault]:
         """Return the faults that touch only data stores in which two scenarios do not differ."""
         design = self.variants.build(scenario)
         original = self.variants.build(origin)
@@ -158,7 +160,8 @@ class TrialCache:
         candidates = []
         for mode in self.variants.faults(origin).values():
             touched = (parts.touched_by(command.target) for command in mode.script)
-            if changed_parts.isdisjoint(chain.from_iterable(touched)):
+            is_asked = among is None or mode.fault in among
+            if is_asked and changed_parts.isdisjoint(chain.from_iterable(touched)):
                 candidates.append(mode)
 
         # Fencing and watchdogs reach further than the fault itself.
