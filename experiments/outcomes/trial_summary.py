@@ -1,6 +1,7 @@
 """The trials of one fault, summarised by a few fixed harms: their usual outcome, and worse ones."""
 
 from collections import defaultdict
+from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import Enum
 from statistics import median
@@ -15,6 +16,7 @@ from sengu.experiments.results.margins import (
     NOTABLE_S,
     NOTEWORTHY,
     SERIOUS_WRITES,
+    Margin,
     judge_trials,
 )
 from sengu.experiments.results.metrics import WRITES_LOST
@@ -26,6 +28,10 @@ NEW_SHARE: Final = 0.05
 
 _NEARLY_ALL: Final = 0.9
 """Heuristic: from this share of the trials on, a harm is named without its share."""
+
+
+_GAP_S: Final = Margin(share=2 / 3, amount=20.0)
+"""Heuristic: a gap this wide between the sorted outages of a fault separates two outcomes."""
 
 
 class Harm(Enum):
@@ -46,8 +52,10 @@ class TrialSummary:
     """The trials of one fault in one placement of the masters, by their harms.
 
     Attributes:
-        wait_s: the median outage of the trials that recover; 0 if none does.
-        longest_wait_s: the longest of those outages.
+        waits_s: the outages of the trials that recover, in groups that a wide gap separates; the
+            largest group comes first.
+        wait_s: the median of that group; 0 if no trial recovers. That of all could lie in a gap.
+        longest_wait_s: the longest of all those outages.
     """
 
     outcome: FaultOutcome
@@ -62,11 +70,12 @@ class TrialSummary:
                 self._trials_by_harm[harm].append(trial)
 
         recovering = [trial for trial in outcome.trials if trial.serving not in LASTING_RETURNS]
-        waits_s = [self._measure_wait_s(trial) for trial in recovering] or [0.0]
-        self.wait_s = median(waits_s)
+        waits_s = [self.measure_wait_s(trial) for trial in recovering] or [0.0]
+        self.waits_s = sorted(_split_at_gaps(waits_s), key=lambda group: (-len(group), -group[0]))
+        self.wait_s = median(self.waits_s[0])
         self.longest_wait_s = max(waits_s)
 
-    def _measure_wait_s(self, trial: Consequences) -> float:
+    def measure_wait_s(self, trial: Consequences) -> float:
         """Return the outage of a trial, without a brief second one when a lost host returns."""
         is_failover = self._is_loss and trial.late_outage_s <= SLOW_S
         return trial.before_repair_s if is_failover else trial.total_downtime_s
@@ -79,7 +88,7 @@ class TrialSummary:
             harms.append(Harm.TWO_MASTERS)
         if trial.serving in LASTING_RETURNS:
             harms.append(Harm.DOWN)
-        elif self._measure_wait_s(trial) > SLOW_S:
+        elif self.measure_wait_s(trial) > SLOW_S:
             harms.append(Harm.SLOW)
         return harms
 
@@ -214,3 +223,13 @@ class TrialSummary:
         lowest = proportion(count, trials).low or 0.0
         other_highest = proportion(other_count, len(other.outcome.trials)).high or 1.0
         return lowest > other_highest
+
+
+def _split_at_gaps(waits_s: Iterable[float]) -> list[list[float]]:
+    shortest_s, *longer_s = sorted(waits_s)
+    groups = [[shortest_s]]
+    for wait_s in longer_s:
+        if _GAP_S.is_exceeded(wait_s - groups[-1][-1], wait_s):
+            groups.append([])
+        groups[-1].append(wait_s)
+    return groups
