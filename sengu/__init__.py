@@ -74,6 +74,7 @@ lazy from sengu.experiments.commands.tune.question import tune
 lazy from sengu.experiments.errors import StudyError, StudyRefused
 lazy from sengu.experiments.figures.picture import Picture
 lazy from sengu.experiments.results.statistics.interval import Interval
+lazy from sengu.experiments.scorecard.scorecard import Scorecard
 lazy from sengu.experiments.spec.errors import SpecError
 lazy from sengu.experiments.version import program_version as _program_version
 lazy from sengu.models.base.errors import SenguError
@@ -97,6 +98,7 @@ __all__ = [
     "Profile",
     "Replay",
     "Results",
+    "Scorecard",
     "SenguError",
     "Sensitivity",
     "Shrunk",

@@ -436,6 +436,15 @@ def get_display_title(design: Design) -> str:
     return design.name if _is_untitled(design) else _append_changes(design.title, design._changes)
 
 
+def list_titles(designs: Mapping[str, Design]) -> dict[str, str]:
+    """Return the titles that files give some designs, except those that were changed or renamed."""
+    return {
+        name: design.title
+        for name, design in designs.items()
+        if name == design._document.name and not (_is_untitled(design) or design._changes)
+    }
+
+
 def caption_design(design: Design, settings: Sequence[str]) -> str:
     """Return a caption for a changed or untitled design; empty if the title in its file will do."""
     titles = [setting for setting in settings if setting.startswith("title=")]

@@ -2,7 +2,7 @@
 
 rendering.py      tables for a terminal, and as HTML for Jupyter
 number_table.py   tables of estimates; wrapping.py: lines that keep a number with its unit
-compact_table.py  a table without rules; block_table.py splits a wide one
+compact_table.py  a table without rules
 fields.py         labelled fields; markdown.py: escaping for Markdown
 hints.py          rewords command-line hints for Python
 progress.py       progress bars, time estimates and early output

@@ -260,7 +260,9 @@ def _measure_width(texts: Iterable[str]) -> int:
 def _render_part(part: Table | str) -> str:
     if isinstance(part, Labelled):
         return _render_labelled(part)
-    return f"<p>{_escape_lines(part)}</p>" if isinstance(part, str) else render_html(part)
+    if isinstance(part, str):
+        return f"<p>{_escape_lines(part)}</p>"
+    return part._repr_html_() if hasattr(part, "_repr_html_") else render_html(part)
 
 
 def _render_labelled(part: Labelled) -> str:

@@ -4,8 +4,8 @@ annual_tables.py     `estimate_study`, the source of all annual estimates; start
 annual_study.py      `estimate_year`: the same for one design
 annual_goal.py       enlarges the sample until it reaches a precision or a decision
 result.py            `StudyResult`; context.py: what an answer needs beyond the tables
-failover_outages.py  trials of a master's loss; swept_parts.py: the stores that a sweep touches
-losses.py            the hosts and sites whose loss a design survives
+fault_trials.py      the saved single faults; failover_outages.py: of a master's loss
+swept_parts.py       the stores that a sweep touches
 profile_targets.py   fits one profile to designs with different sites and hosts
 frequent_faults.py   detects faults that are too frequent to simulate
 size_limit.py        refuses a design that is too large

@@ -4,7 +4,7 @@ With this file, a reopened study says what the new one said. A study without it 
 """
 
 import json
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 from typing import Any
@@ -15,7 +15,7 @@ from sengu.experiments.errors import StudyRefused
 from sengu.experiments.estimate.analysis.loads import Balance
 from sengu.experiments.estimate.annual.harm import Floats
 from sengu.experiments.estimate.failover_outages import FailoverOutages
-from sengu.experiments.estimate.losses import Losses
+from sengu.experiments.estimate.fault_trials import FaultTrials, Incident, IncidentRow, Losses
 from sengu.experiments.results.atomic_write import atomic_replace
 from sengu.experiments.results.checksums import digest
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
@@ -33,11 +33,11 @@ class StudyContext:
         long_split_brain_s: the threshold of the split-brain risk.
         current: for a sweep, each parameter's unchanged value, if that is among the swept values.
         metrics: for a sweep, the requested metrics, as ``--metric`` names them.
-        needs_outages: whether ``outages`` are still to be measured.
-        outages: for a sweep or a comparison, the outage per failover at each point.
-        losses: for a comparison, what the loss of each host and site does to each design.
+        needs_outages: whether the single faults are still to be tried.
+        outages, losses, incidents: for a sweep or a comparison, the `FaultTrials`.
         needs_loads: whether ``loads`` are still to be measured.
         loads: for a sweep of the annual model, the load on the instances at each point.
+        titles: for several designs, the title of each one that has its own.
         base: for a sweep, the name of its design.
         paths: for a sweep, the varied keys.
         caption: for a sweep of a changed or untitled design, the text that replaces its title.
@@ -49,11 +49,17 @@ class StudyContext:
     needs_outages: bool = False
     outages: FailoverOutages | None = None
     losses: Mapping[str, Losses] = field(default_factory=dict)
+    incidents: Sequence[IncidentRow] = ()
     needs_loads: bool = False
     loads: tuple[Balance, ...] = ()
+    titles: Mapping[str, str] = field(default_factory=dict)
     base: str = ""
     paths: tuple[str, ...] = ()
     caption: str = ""
+
+    def with_trials(self, trials: FaultTrials) -> StudyContext:
+        """Return the context with the results of the single faults."""
+        return replace(self, needs_outages=False, **trials._asdict())
 
     def with_threshold(self, long_split_brain_s: float | None) -> StudyContext:
         """Return the context with another threshold of the risk; None changes nothing."""
@@ -71,8 +77,9 @@ def save_context(directory: Path, context: StudyContext) -> None:
         values = asdict(context)
         if context.outages is not None:
             values["outages"] = _write_outages(context.outages)
-        if not context.losses:
-            del values["losses"]
+        for key in ("losses", "incidents", "titles"):
+            if not values[key]:
+                del values[key]
         values["checksum"] = _compute_checksum(directory, values)
         with atomic_replace(directory / CONTEXT, synced=True) as path:
             path.write_text(json.dumps(values) + "\n")
@@ -98,8 +105,10 @@ def read_context(directory: Path) -> StudyContext:
         needs_outages=values["needs_outages"],
         outages=_read_outages(values["outages"]),
         losses={name: Losses(*lists) for name, lists in values.get("losses", {}).items()},
+        incidents=tuple(_read_incident_row(*row) for row in values.get("incidents", ())),
         needs_loads=values.get("needs_loads", False),
         loads=tuple(map(_read_balance, values.get("loads", ()))),
+        titles=values.get("titles", {}),
         base=values.get("base", ""),
         paths=tuple(values.get("paths", ())),
         caption=values.get("caption", ""),
@@ -132,8 +141,14 @@ def _read_outages(stored: Mapping[str, Any] | None) -> FailoverOutages | None:
         other_fatal_hosts=stored.get("other_fatal_hosts", {}),
         store=stored.get("store", ""),
         write_seconds=read_trials("write_seconds"),
-        worst_first_s=stored.get("worst_first_s", {}),
     )
+
+
+def _read_incident_row(
+    label: str, fault: str, placement: str, incidents: Mapping[str, list[Any]], is_failover: bool
+) -> IncidentRow:
+    by_design = {name: Incident(*values) for name, values in incidents.items()}
+    return IncidentRow(label, fault, placement, by_design, is_failover)
 
 
 def _read_balance(stored: Mapping[str, Any]) -> Balance:

@@ -1,4 +1,4 @@
-"""The parts of a design that a sweep touches: its data stores, and the first hosts of its names."""
+"""The data stores of a design that a sweep touches."""
 
 from collections.abc import Sequence
 from typing import Final
@@ -54,17 +54,3 @@ def _list_settings(design: DesignSpec, store: str) -> list[object]:
 
     clients = [group for group in design.applications.values() if store in group.stores]
     return settings + [group.stores[store] for group in clients]
-
-
-def find_first_hosts(design: DesignSpec) -> set[str]:
-    """Return the hosts that come first in a name of the hosts files, and so get its requests.
-
-    In a shuffled file any host may come first; the first by name stands for them.
-    """
-    lines: list[Sequence[str]] = []
-    if design.hosts_file:
-        lines += design.hosts_file.entries.values()
-    if design.generates_hosts_file:
-        for service, hosts in design.hosts_by_service.items():
-            lines.append(design.line_order.get(service) or sorted(hosts))
-    return {hosts[0] for hosts in lines}

@@ -1,7 +1,7 @@
 """Figures: one module for each kind, with a ``plot_*`` function that takes data and an `ax`.
 
-The kinds are nines, ccdf, waterfall, timeline, tornado, curve, heat, pareto, paired, convergence,
-differences, dns_names and load. These modules are shared:
+The kinds are scorecard, nines, ccdf, waterfall, timeline, tornado, curve, heat, pareto, paired,
+convergence, differences, dns_names and load. These modules are shared:
 
     palette          the colours, each with one meaning; also used by the review page and the board
     style            the matplotlib style, and how each state is drawn
@@ -19,7 +19,6 @@ differences, dns_names and load. These modules are shared:
     panel_unit       the one unit of a panel, and its numbers
     point_names      the names of designs and of a sweep's points
     alternatives     the designs or points of a figure, and its default panels
-    choice_title     the title of a comparison or a sweep
     metrics_table    the metrics of summaries, as a data frame
     plot_options     the selection and the labels of a plot
     stored_study     reading the selected part of a study from disk

@@ -20,6 +20,7 @@ from sengu.experiments.figures.labels import (
 )
 from sengu.experiments.figures.palette import DOWN, MUTED
 from sengu.experiments.figures.panel_unit import PanelUnit
+from sengu.experiments.figures.point_names import add_warning
 from sengu.experiments.figures.sample_text import NO_SAMPLE, SampleText
 from sengu.experiments.figures.size import em, is_narrow
 from sengu.experiments.figures.style import figure_style, series_style
@@ -31,7 +32,6 @@ from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.quantiles import quantile
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.text.conclusion.facts import add_warning
 from sengu.sim.clock import YEAR_S
 lazy from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
 

@@ -9,10 +9,10 @@ from sengu.experiments.figures.bars import Bar, draw_bars, set_up_bar_axes
 from sengu.experiments.figures.labels import choose_title, set_footnote, set_heading
 from sengu.experiments.figures.palette import BASELINE, INK
 from sengu.experiments.figures.panel_unit import PanelUnit
+from sengu.experiments.figures.point_names import add_warning
 from sengu.experiments.figures.sample_text import NO_SAMPLE, SampleText
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour
-from sengu.experiments.text.conclusion.facts import add_warning
 lazy from sengu.experiments.estimate.analysis.paired_comparison import Ranking
 
 

@@ -19,6 +19,7 @@ from sengu.experiments.figures.labels import (
 from sengu.experiments.figures.palette import INK, MUTED
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
+from sengu.experiments.figures.point_names import add_warning
 from sengu.experiments.figures.sample_text import describe_sample, infer_period_name
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, series_style
@@ -26,7 +27,6 @@ from sengu.experiments.figures.ticks import log_tick_values
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.metrics import Metric
 from sengu.experiments.results.statistics.differences import subtract_paired
-from sengu.experiments.text.conclusion.facts import add_warning
 
 Floats = NDArray[np.float64]
 

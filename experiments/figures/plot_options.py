@@ -2,6 +2,10 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from sengu.experiments.estimate.analysis.promise import Promise
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -32,6 +36,7 @@ class PlotOptions:
     footnote: str | None = None
     legend: tuple[str, ...] | None = None
     x_ticks: tuple[str, ...] = ()
+    slo: Sequence[Promise] = ()
 
     def list_given(self) -> dict[str, object]:
         """Return the options that not every kind takes, by their names in `Results.figure`."""
@@ -42,6 +47,7 @@ class PlotOptions:
             "incident": self.incident,
             "rows": self.rows,
             "xlabel": self.x_label or None,
+            "ylabel": self.y_labels or None,
             "note": self.note or None,
             "legend": self.legend,
             "xticklabels": self.x_ticks or None,

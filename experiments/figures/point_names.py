@@ -1,12 +1,13 @@
 """The names of a study's points in a figure: designs, profiles, or the values of a sweep."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
 
 from sengu.experiments.estimate.analysis.sweep.grid import parse_numeric_values
 from sengu.experiments.estimate.analysis.sweep.labels import HYPOTHETICAL, label_name
 from sengu.experiments.estimate.analysis.sweep.metrics import STILL_DOWN
 from sengu.experiments.figures.labels import summary_names
+from sengu.experiments.phrases import join_words
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.text.parameter_names import name_failure_pattern, name_value
 lazy from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
@@ -101,3 +102,13 @@ def name_sweep_points(
             point = point._replace(name=pattern or name, short_name=value, group=words[key])
         points.append(point)
     return points
+
+
+def add_warning(title: str, named: Sequence[str], fatal: Collection[str]) -> str:
+    """Return a title with the warning on those of its ``named`` designs that leave users down."""
+    warned = [name for name in named if name in fatal]
+    if not warned:
+        return title
+    if len(named) == 1:
+        return f"{title}; it can leave users down"
+    return f"{title}; {join_words(warned)} can leave users down"

@@ -124,15 +124,6 @@ class StoredStudy:
             raise NotDrawable(f"the study has several profiles; choose {' or '.join(names)}")
 
 
-def describe_subject(result: StudyResult) -> str:
-    """Return the title of a sweep's design and its changes, for a subtitle; it may be empty."""
-    if result.context.caption:
-        return f"Design: {result.context.caption}"
-
-    title, *other_titles = {spec.get("title") for spec in result.document["designs"].values()}
-    return f"Design: {title}" if title and not other_titles else ""
-
-
 def count_hosts(document: Mapping[str, Any]) -> dict[str, int]:
     """Return the number of hosts of each design, from a study's ``spec.json``."""
     designs = document["designs"]

@@ -9,10 +9,10 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.figures.cause_names import PartNames, list_part_names
 from sengu.experiments.figures.labels import choose_title
+from sengu.experiments.figures.point_names import add_warning
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import Metric
-from sengu.experiments.text.conclusion.facts import add_warning
 lazy from sengu.experiments.estimate.analysis.breakdown import Breakdown
 
 _CONTRAST_FACTOR: Final = 2.0

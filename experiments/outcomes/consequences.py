@@ -20,6 +20,7 @@ from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.models.base.stores.stages import Stage
 from sengu.sim.clock import to_seconds
 from sengu.sim.metering import StateMeter
+lazy from sengu.experiments.simulation.world.world import World
 
 Return = Literal["never gone", "by itself", "after repair", "by a person"]
 
@@ -102,6 +103,7 @@ class Consequences:
         first_outage_s: the downtime until service returned by itself, if it failed again only
             after the repair; otherwise 0.
         late_outage_s: all downtime after the repair, such as that when an old master returns.
+        write_outage_s_of: how long no client could write to each data store, before the repair.
         still_split: the data stores that have two masters at the end.
         erased: the data stores that report a total loss.
         is_decided: False if the trial had weighted hosts, and they failed their check.
@@ -128,6 +130,9 @@ class Consequences:
     side_effects: SideEffects = field(default_factory=SideEffects, compare=False, repr=False)
     first_outage_s: float = field(default=0.0, compare=False, kw_only=True)
     late_outage_s: float = field(default=0.0, compare=False, repr=False, kw_only=True)
+    write_outage_s_of: Mapping[str, float] = field(
+        default_factory=dict, compare=False, repr=False, kw_only=True
+    )
     still_split: tuple[str, ...] = field(default=(), compare=False, repr=False, kw_only=True)
     erased: tuple[str, ...] = field(default=(), compare=False, repr=False, kw_only=True)
     is_decided: bool = field(default=True, compare=False, repr=False, kw_only=True)
@@ -225,6 +230,12 @@ class ConsequenceRecorder:
 
         self._split = _ConditionMeter(trial, "split-brain", is_split)
         self._unprotected = _ConditionMeter(trial, "unprotected", is_unprotected)
+        self._unwritable = {
+            store: _ConditionMeter(
+                trial, f"unwritable/{store}", partial(_is_unwritable, world, store)
+            )
+            for store in world.stores
+        }
         self._causes = CauseRecorder(trial)
         self._stages = trial.recorder.stages.record_intervals()
 
@@ -256,6 +267,10 @@ class ConsequenceRecorder:
             after_repair_s=recovery.seconds_after_repair(outages),
             first_outage_s=recovery.seconds_before_relapse(outages),
             late_outage_s=recovery.seconds_since_repair(outages),
+            write_outage_s_of={
+                store: recovery.seconds_before_repair(meter.finish(trial))
+                for store, meter in self._unwritable.items()
+            },
             masterless_s=self._seconds_in(MASTERLESS),
             unserved=_find_longest_unserved(history),
             two_masters_s_of={
@@ -346,6 +361,10 @@ class _Recovery:
         late = [outage for outage in outages if outage.end_ns > self._repair_ns]
         return _total_seconds(_Period(max(start, self._repair_ns), end) for start, end in late)
 
+    def seconds_before_repair(self, outages: Sequence[_Period]) -> float:
+        """Return the downtime before the repair, in all outages."""
+        return _total_seconds(outages) - self.seconds_since_repair(outages)
+
     def seconds_before_relapse(self, outages: Sequence[_Period]) -> float:
         """Return the downtime before the repair, if service was up then and failed later; or 0."""
         early = [outage for outage in outages if outage.start_ns < self._repair_ns]
@@ -374,6 +393,17 @@ def _find_longest_unserved(history: Iterable[_UnservedPeriod]) -> UnservedUsers:
         if users is not None:
             totals_ns[users] += end_ns - start_ns
     return max(totals_ns, key=lambda users: totals_ns[users], default=EVERYBODY)
+
+
+def _is_unwritable(world: World, store: str) -> bool:
+    """Return whether no client can write to a store; if none runs, whether it refuses writes."""
+    has_client = False
+    for pool in world.service.pools.get(store, ()):
+        if pool.process.running:
+            if not pool.is_failing:
+                return False
+            has_client = True
+    return has_client or not world.stores[store].writable_masters
 
 
 def _find_unserved_users(service: ServiceState) -> UnservedUsers | None:

@@ -381,6 +381,7 @@ def _translate(
         unserved=trial.unserved._replace(hosts=tuple(unserved_hosts)),
         two_masters_s_of=rename_keys(trial.two_masters_s_of),
         writes_lost_of=rename_keys(trial.writes_lost_of),
+        write_outage_s_of=rename_keys(trial.write_outage_s_of),
         blocking_stores=rename(trial.blocking_stores),
         erased=rename(trial.erased),
         reasons={harm: cause.rename(new_names) for harm, cause in trial.reasons.items()},

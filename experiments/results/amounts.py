@@ -32,12 +32,13 @@ class Amount(NamedTuple):
 class AmountFormat(NamedTuple):
     """The unit and the significant digits for all values of a metric.
 
-    A time of less than one such unit is written in a smaller one.
+    A time of less than one such unit is written in a smaller one, unless ``has_one_unit``.
     """
 
     metric: Metric
     unit: str
     digits: int = 2
+    has_one_unit: bool = False
 
     @classmethod
     def fit(cls, metric: Metric, values: Iterable[float]) -> AmountFormat:
@@ -78,7 +79,7 @@ class AmountFormat(NamedTuple):
         return Amount(short_number(self.factor * value, self.digits), self.unit)
 
     def _round_time(self, seconds: float) -> Amount:
-        if seconds < 1:
+        if seconds < 1 and not self.has_one_unit:
             return Amount(*format_seconds(seconds).split(" "))
 
         unit = next(name for name, unit_s in _UNITS_S.items() if self._suits(unit_s, seconds))
@@ -87,7 +88,8 @@ class AmountFormat(NamedTuple):
         return Amount(short_number(number, digits), unit)
 
     def _suits(self, unit_s: float, seconds: float) -> bool:
-        return unit_s <= min(seconds, _UNITS_S[self.unit])
+        own_s = _UNITS_S[self.unit]
+        return unit_s <= (own_s if self.has_one_unit else min(seconds, own_s))
 
     def estimate(self, value: Interval) -> Amount:
         """Round an estimate, or say why there is none: ``none seen``, ``too few years``."""

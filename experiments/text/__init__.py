@@ -1,10 +1,10 @@
 """The records as sentences, tables and JSON.
 
 estimates/   annual figures, rankings, and the notes on their assumptions
-conclusion/  the decision of a comparison or a sweep
 outcomes/    single faults and findings
 advice/      the steps
 
 ``provenance.py`` says how a design was drafted, and ``evidence.py`` how well its models are tested.
-``parameter_names.py`` names settings in words.
+``parameter_names.py`` names settings in words, and ``design_differences.py`` what differs between
+two designs.
 """

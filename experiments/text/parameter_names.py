@@ -122,25 +122,20 @@ def name_failure_pattern(parameter: str, value: str) -> str:
 
     (shape,) = numbers
     if shape == 1:
-        return "random"
-    return "early failure" if shape < 1 else "wear-out"
+        return "random failures"
+    return "early failures" if shape < 1 else "wear-out"
 
 
-def name_subject(name: str, old: str, new: str) -> str:
-    """Name a setting's new value, as the subject of a sentence."""
-    if name.startswith(_SITE_OF):
-        return f"Moving {name.removeprefix(_SITE_OF)} to {new}"
-    if name == _SCALE:
-        return f"Multiplying all failure rates by {new}"
-    if name == _RECONNECT and new in _RECONNECT_LABELS:
-        return f"Letting {_RECONNECT_LABELS[new]}"
+def shorten_name(name: str) -> str:
+    """Return a setting's name for a headline, whose figure has it in full: ``check interval``."""
+    if name.startswith("hosts order of "):
+        return "hosts order"
 
-    numbers = parse_numeric_values([old, new])
-    if numbers is None or name.endswith("version"):
-        return f"Setting {_as_noun(name)} to {quote_label(new)}"
-
-    old_number, new_number = numbers
-    return f"{'Increasing' if new_number > old_number else 'Reducing'} {_as_noun(name)} to {new}"
+    for system in SYSTEMS:
+        if system.evidence and name.startswith(f"{system.evidence.program} "):
+            option = name.removeprefix(f"{system.evidence.program} ")
+            return "timeout" if option == "down-after-milliseconds" else option
+    return name
 
 
 def describe_value(name: str, value: str) -> str:
@@ -166,11 +161,6 @@ def _phrase_value(name: str, value: str) -> str:
     return _RECONNECT_LABELS.get(value, "") if name == _RECONNECT else ""
 
 
-def name_rate(name: str) -> str:
-    """Return the name of a swept rate, as it stands after "at every"."""
-    return "failure rate" if name == _SCALE else name
-
-
-def _as_noun(name: str) -> str:
+def name_as_noun(name: str) -> str:
     """Return a setting's name as it stands within a sentence."""
     return f"“{name}”" if name == _RECONNECT else f"the {name}"

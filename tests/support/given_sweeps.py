@@ -7,21 +7,20 @@ import numpy as np
 
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_OUTAGE
-from sengu.experiments.estimate.conclusion.judging import conclude
 from sengu.experiments.estimate.failover_outages import FailoverOutages
-from sengu.experiments.figures.alternatives import choose_default_panels
-from sengu.experiments.figures.choice_title import FigureNames, build_title
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.scorecard.building import ScorecardBuilder
+from sengu.experiments.scorecard.names import Names
 from sengu.experiments.study.spec_json import parse_point_name
-from sengu.experiments.text.conclusion.headline import Panels
-from sengu.experiments.text.conclusion.text import word_conclusion
 
 
 class GivenEstimates:
     """Normal estimates, whose differences have half the error of independent ones."""
 
-    totals = True
+    totals = frozendict({("any", "p"): None})
+    """Not empty, as if they came from the annual model."""
+
     has_few_years = False
 
     def __init__(self, summaries):
@@ -41,6 +40,9 @@ class GivenEstimates:
 
     def paired_years(self, points, metric):
         return None
+
+    def list_fault_costs(self):
+        return dict.fromkeys(self.summaries, ())
 
     def measure_stuck_shares(self):
         return {}
@@ -64,20 +66,23 @@ def given_sweep(names, means, *, error=0.1, staying_down=(), other_fatal_hosts=N
     return SweptPoints(GivenEstimates(summaries), summaries, outages=outages, **options)
 
 
+def compare_points(sweep, asked=(), words=None, decided=None):
+    """Return the builder of a scorecard; a parameter without ``words`` keeps its name."""
+    names = Names({name: (words or {}).get(name, name) for name in sweep.names})
+    return ScorecardBuilder(sweep, names, asked, decided)
+
+
+def scorecard_of(sweep, words=None):
+    return compare_points(sweep, words=words).scorecard
+
+
 def title_of_sweep(sweep, metrics=(), words=None):
-    """Return the title of a figure of these metrics, or of its default panels, on one line."""
-    conclusion = conclude(sweep, metrics)
-    panels = Panels(metrics or choose_default_panels(sweep, conclusion), are_chosen=bool(metrics))
-    names = FigureNames(conclusion, {name: (words or {}).get(name, name) for name in sweep.names})
-    title = build_title(conclusion, names, panels, sweep.summaries)
-    return title._replace(text=title.text.replace("\n", " "))
+    """Return the title of a figure of these metrics; without any, the scorecard's headline."""
+    builder = compare_points(sweep, metrics, words)
+    return builder.write_title(metrics) if metrics else builder.scorecard.headline
 
 
-def list_sentences(sweep):
-    """Return the headline of a conclusion, a line for each field, and its remarks."""
-    statement = word_conclusion(conclude(sweep))
-    lines = [statement.headline] if statement.headline else []
-    if statement.fields:
-        lines.append(f"With {statement.comparison}:")
-    lines += [f"{label}: {'; '.join(facts)}." for label, facts in statement.fields.items()]
-    return [*lines, *statement.remarks]
+def read_row(scorecard, label):
+    """Return the texts of the first row with a label, each after its mark."""
+    row = next(row for row in scorecard.grid.rows if row.label == label)
+    return [f"{cell.mark} {cell.text}".strip() for cell in row.cells]

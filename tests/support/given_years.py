@@ -21,6 +21,7 @@ def given_years(runs: pd.DataFrame, summaries: Sequence[DesignSummary] = ()) -> 
     figures = WholeYears(StoredYears(Path(), 0))
     finished = (runs["status"] == "ok").groupby([runs["design"], runs["profile"]], sort=False).sum()
     figures.runs = runs
+    figures.list_fault_costs = lambda: dict.fromkeys(finished.index, ())
     figures.summaries = [*summaries] or [
         DesignSummary(*point, count, 0, count, "year", 0) for point, count in finished.items()
     ]

@@ -3,7 +3,7 @@
 import math
 import sys
 import warnings
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import partial
@@ -13,7 +13,9 @@ from typing import Any, Final
 from sengu.experiments.api.answer import ExitStatus
 from sengu.experiments.api.arguments import expose_to_python, read_duration, read_workers
 from sengu.experiments.api.design_types import DesignLike, ProfileLike
+from sengu.experiments.api.designs import list_titles
 from sengu.experiments.cache.session import find_session
+from sengu.experiments.commands.base.designs import load_designs
 from sengu.experiments.commands.base.planning import ADVANCED_OPTIONS, StudyRequest, build_study
 from sengu.experiments.display.progress import (
     ANNUAL_ESTIMATE,
@@ -26,9 +28,8 @@ from sengu.experiments.display.progress import (
 from sengu.experiments.errors import StudyError, StudyRefused, describe_choices
 from sengu.experiments.estimate.analysis.loads import read_balances
 from sengu.experiments.estimate.context import StudyContext, save_context
-from sengu.experiments.estimate.failover_outages import measure_failover_outages
+from sengu.experiments.estimate.fault_trials import FaultTrials
 from sengu.experiments.estimate.frequent_faults import list_excessive_faults, refuse_frequent_faults
-from sengu.experiments.estimate.losses import Losses
 from sengu.experiments.estimate.result import PlannedYears, StudyResult
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.study.chunk_files import count_saved_runs
@@ -67,6 +68,7 @@ from sengu.experiments.workers.pace import TaskProgress
 from sengu.experiments.workers.worker_map import worker_map
 from sengu.models.base.spec.remarks import user_stacklevel, warn_once
 from sengu.sim.clock import YEAR_NS, to_seconds
+lazy from sengu.experiments.commands.base.fault_trials import try_faults
 lazy from sengu.experiments.estimate.annual_tables import TableMaps, estimate_study, group_points
 lazy from sengu.experiments.text.estimates.interim_means import InterimMeans
 
@@ -102,11 +104,12 @@ def simulate_designs(
     out: Path | str | None = None,
     *,
     force: bool = False,
-    before_start: Callable[[Study, Execution], object] = lambda study, execution: None,
-    needs_outages: bool = False,
+    before_start: Callable[[Study, Execution], FaultTrials | None] = lambda study, execution: None,
 ) -> tuple[StudyResult, list[str]]:
-    """Simulate designs under profiles; return the result and warnings about the input."""
-    context = StudyContext(request.long_split_brain_s, needs_outages=needs_outages)
+    """Simulate designs under profiles; return the result and warnings about the input.
+
+    ``before_start`` may return the trials of single faults, which are saved with the study.
+    """
     warnings_on_input: list[str] = []
     study = build_study(designs, profile, request, warnings_on_input.append)
 
@@ -117,7 +120,13 @@ def simulate_designs(
         if warning not in deferred:
             notes.add(warning)
 
-    before_start(study, execution)
+    context = StudyContext(request.long_split_brain_s)
+    if trials := before_start(study, execution):
+        context = context.with_trials(trials)
+    if len(names := dict.fromkeys(point.design_name for point in study.points)) > 1:
+        loaded = load_designs(designs, settings=())
+        context = replace(context, titles=list_titles(dict(zip(names, loaded, strict=True))))
+
     result = simulate_study(study, execution, out, context, force=force)
     for warning in deferred:
         notes.add(warning)
@@ -263,15 +272,12 @@ def _plan_years(study: Study, execution: Execution, directory: Path | None = Non
 def complete_context(
     context: StudyContext, study: Study | None, execution: Execution
 ) -> StudyContext:
-    """Return the context with the outage per failover and the loads, if it still needs them."""
+    """Return the context with the single faults and the loads, if it still needs them."""
     if study is None:
         return context
 
     if context.needs_outages:
-        outages = measure_failover_outages(
-            study, execution.workers, prefer_recovering=not context.paths
-        )
-        context = replace(context, needs_outages=False, outages=outages)
+        context = context.with_trials(try_faults(study, context.current, execution.workers))
 
     if context.needs_loads:
         # The annual model does not measure the load of each instance, so runs of a month do.
@@ -281,8 +287,8 @@ def complete_context(
     return context
 
 
-def add_outages(result: StudyResult) -> StudyResult:
-    """Return the annual estimates of several designs with the failover trials that a run omits.
+def add_outages(result: StudyResult, *, with_rows: bool = False) -> StudyResult:
+    """Return the annual estimates of several designs with the single faults that a run omits.
 
     Without them, a design that never fails over could lead a comparison, with no warning.
     """
@@ -291,16 +297,8 @@ def add_outages(result: StudyResult) -> StudyResult:
     if is_complete or len(designs) < 2 or result.study is None or not result.estimates.totals:
         return result
 
-    outages = measure_failover_outages(result.study, workers=1, prefer_recovering=True)
-    return replace(result, context=replace(result.context, outages=outages))
-
-
-def add_losses(result: StudyResult, losses: Mapping[str, Losses]) -> StudyResult:
-    """Return a comparison with the losses that each design survives, and save them with it."""
-    context = replace(result.context, losses=losses)
-    if result.directory is not None:
-        save_context(result.directory, context)
-    return replace(result, context=context)
+    trials = try_faults(result.study, current={}, workers=1, with_rows=with_rows)
+    return replace(result, context=result.context.with_trials(trials))
 
 
 def load_estimates(

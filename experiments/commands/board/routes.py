@@ -29,7 +29,6 @@ from sengu.experiments.commands.board.year import (
     list_main_rates,
 )
 from sengu.experiments.commands.compare.commits import describe_commit_latency
-from sengu.experiments.commands.review.differences import list_differences
 from sengu.experiments.commands.review.question import review
 from sengu.experiments.display.stages import ProgressDisplay
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
@@ -42,6 +41,7 @@ from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.site_kinds import KINDS
 from sengu.experiments.text.advice.before_after import BeforeAfter
+from sengu.experiments.text.design_differences import list_differences
 from sengu.experiments.text.outcomes.source_table import list_share_rows
 from sengu.models.assembly.design.design import DesignSpec
 lazy from sengu.experiments.commands.board.state import BoardState

@@ -23,9 +23,9 @@ from sengu.experiments.results.metrics import (
     LONG_SPLIT_BRAIN_S,
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
+    Metric,
 )
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.text.conclusion.facts import describe_difference
 from sengu.experiments.text.estimates.annual_table import format_rate_range
 from sengu.experiments.text.estimates.assumed_rates import (
     describe_mistakes,
@@ -114,3 +114,13 @@ def list_main_rates(
                 "path": mtbf_path(cause, fault),
                 "values": {"": format_frequency(fault.every.mean_s)} | choices,
             }
+
+
+def describe_difference(metric: Metric, amount: float, *, is_less: bool = False) -> str:
+    """Describe how much more, or less, of a metric a design has: ``3 min more downtime a year``."""
+    comparison = metric.less if is_less else f"more {metric.name}"
+    if metric == SPLIT_BRAIN_RISK:
+        return f"{short_number(100 * amount)} percentage points {comparison}"
+
+    period = " a year" if metric.column else ""
+    return f"{metric.format(amount)} {comparison}{period}"

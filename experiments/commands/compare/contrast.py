@@ -1,9 +1,7 @@
-"""`FaultContrast`: what the single faults of compared designs show. Every result can hold one."""
+"""`FaultContrast`: the whole table of a comparison's single faults, for ``--all`` and JSON."""
 
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
-
-from sengu.experiments.estimate.losses import Losses
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -11,8 +9,8 @@ if TYPE_CHECKING:
 
 @dataclass
 class FaultContrast:
-    """Single-fault differences between designs: as sentences for JSON, and as printed parts."""
+    """The table, its differing rows as sentences, and remarks on what no annual figure shows."""
 
-    sentences: list[str] = field(default_factory=list)
     parts: list[Table | str] = field(default_factory=list)
-    losses: dict[str, Losses] = field(default_factory=dict)
+    sentences: list[str] = field(default_factory=list)
+    remarks: list[str] = field(default_factory=list)

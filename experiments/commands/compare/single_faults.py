@@ -1,16 +1,16 @@
-"""The table of faults and designs that opens a comparison."""
+"""The whole table of single faults of a comparison, and the trials of its scorecard."""
 
 from collections.abc import Sequence
 
 from sengu.experiments.api.designs import Design
 from sengu.experiments.assessment.assess import assess_faults
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
-from sengu.experiments.assessment.verdict.survival import Survival
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
-from sengu.experiments.display.progress import emit, show_phase
+from sengu.experiments.display.progress import show_phase
 from sengu.experiments.display.stages import ProgressDisplay
-from sengu.experiments.estimate.losses import Losses
+from sengu.experiments.estimate.fault_trials import FaultTrials
+from sengu.experiments.scorecard.trials import compare_faults
 from sengu.experiments.study.plan import Study
 from sengu.experiments.text.outcomes.comparison import list_differing_lines, warn_of_threshold
 from sengu.experiments.text.outcomes.outcome_rows import DesignTrials
@@ -22,8 +22,8 @@ lazy from sengu.experiments.study.execution import Execution
 
 def contrast_faults(
     contrast: FaultContrast, loaded: Sequence[Design], study: Study, execution: Execution
-) -> None:
-    """Simulate the single faults of a study's designs, and print the result at once."""
+) -> FaultTrials:
+    """Simulate the single faults of a study's designs, and fill in their contrast."""
     specs = {point.design_name: point.design for point in study.points}
     outcomes = {
         name: single_faults(spec, TRIALS, study.seed, execution) for name, spec in specs.items()
@@ -38,22 +38,10 @@ def contrast_faults(
             )
             survival = assess_faults(evaluator).verdict.survival
             columns[name] = DesignTrials(evaluator, survival)
-            contrast.losses[name] = read_losses(survival)
+        trials = compare_faults(columns)
         table = tabulate_outcomes(columns)
 
-    remarks = [*warn_of_threshold(table), *describe_commit_latency(specs)]
-    contrast.sentences = [*list_differing_lines(table), *remarks]
-
-    contrast.parts += [table.format(), *remarks]
-    emit(*contrast.parts)
-
-
-def read_losses(survival: Survival) -> Losses:
-    """Read the verdict on a design's losses, in any placement of the masters."""
-    design = survival.design
-    fatal = [*survival.fatal_targets.hosts, *survival.fatal_targets.sites]
-    hosts, sites = survival.list_targets(survival.unsurvived)
-
-    unsurvived = {*fatal, *hosts, *sites}
-    survived = [each for each in (*design.hosts, *design.sites) if each not in unsurvived]
-    return Losses(fatal=fatal, survived=survived)
+    contrast.remarks = [*warn_of_threshold(table), *describe_commit_latency(specs)]
+    contrast.sentences = [*list_differing_lines(table), *contrast.remarks]
+    contrast.parts = [table.format()]
+    return trials

@@ -54,6 +54,7 @@ def plot(
 ) -> PlotResult:
     """Draw a figure of a study.
 
+    * `scorecard`: what each design or value changes in one incident and in an average year
     * `nines`: downtime, split-brain risk and lost writes of each design or point
     * `differences`: each design's paired difference from the lowest, in one metric
     * `ccdf`: the distribution of yearly downtime

@@ -7,14 +7,14 @@ year_table    its annual figures, now and with the changes
 step_table    the steps, with their gain and their price
 gains         the steps after which a year is estimated, and the figures that change
 verdict       the state of one design, and the verdict on an SLO
-choice        of several designs, the one to take, or the trade-off
+choice        of several designs, the headline and the remarks of their scorecard
 annual_figures  the cells of the annual tables
 design_table  the table of several designs
 charts        the exceedance curve, downtime against risk, and the sources of each harm
 assumptions   what a reader must check before trusting the result
 outcomes      the outcome table of the designs, or of one without and with its changes
 avoided_findings  the flaws that the annual figures omit, and another design avoids
-differences   a design's layout, and how it differs from another
+layouts       a design's hosts and programs, in words and as a drawing
 appendix      the collapsed sections: the tables and figures of the other commands
 page          renders the page from ``templates/``
 """

@@ -21,10 +21,9 @@ from sengu.experiments.commands.review import (
     verdict,
 )
 from sengu.experiments.commands.review.choice import choose_design
-from sengu.experiments.commands.review.differences import (
+from sengu.experiments.commands.review.layouts import (
     describe_layout,
     group_by_drawing,
-    list_own_options,
 )
 from sengu.experiments.commands.review.step_table import group_steps, name_steps
 from sengu.experiments.commands.review.year_table import build_year_table, list_notes
@@ -37,10 +36,12 @@ from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_odds, format_seconds
+from sengu.experiments.scorecard.html import render_grid
 from sengu.experiments.text.advice.brief_changes import give_reason
 from sengu.experiments.text.advice.brief_findings import describe_causes, summarise_finding
 from sengu.experiments.text.advice.proposals import describe_steps
 from sengu.experiments.text.advice.remaining import describe_residual
+from sengu.experiments.text.design_differences import list_differences
 from sengu.experiments.text.estimates.assumed_rates import (
     describe_frequency,
     describe_profile_guess,
@@ -68,7 +69,8 @@ _HELPERS: Final = {
     "list_year_notes": list_notes,
     "name_steps": name_steps,
     "summarise_finding": summarise_finding,
-    "list_own_options": list_own_options,
+    "list_differences": list_differences,
+    "render_grid": render_grid,
     "describe_layout": describe_layout,
     "draw": draw,
     "group_by_drawing": group_by_drawing,

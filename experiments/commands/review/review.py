@@ -1,8 +1,8 @@
 """Run the simulations behind a review page: single faults, years, fixes and scenes."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
-from contextlib import ExitStack
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field, replace
 from itertools import product
 from pathlib import Path
@@ -11,7 +11,7 @@ from typing import NamedTuple
 from sengu.experiments.advice.advise import add_details, plan_changes
 from sengu.experiments.advice.plan import Plan
 from sengu.experiments.advice.search.confirmation import estimate_effect
-from sengu.experiments.api.designs import Design, get_display_title
+from sengu.experiments.api.designs import Design, get_display_title, list_titles
 from sengu.experiments.assessment.assess import assess_design, assess_faults
 from sengu.experiments.assessment.differences.added_targets import extend_profile
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
@@ -19,7 +19,6 @@ from sengu.experiments.assessment.findings.finding import SHOWN, Finding
 from sengu.experiments.assessment.verdict.survival import Survival
 from sengu.experiments.assessment.verdict.verdict import DesignVerdict
 from sengu.experiments.commands.base.studies import simulate_study
-from sengu.experiments.commands.compare.single_faults import read_losses
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.faults.search.preview import Preview, preview
 from sengu.experiments.commands.review.gains import select_milestones
@@ -31,17 +30,18 @@ from sengu.experiments.estimate.analysis.model_estimates import ModelEstimates
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual_study import estimate_year
-from sengu.experiments.estimate.conclusion.judging import conclude
 from sengu.experiments.estimate.conclusion.record import Conclusion
 from sengu.experiments.estimate.context import StudyContext
 from sengu.experiments.estimate.decisions.recommendation import Recommendation
-from sengu.experiments.estimate.failover_outages import FailoverOutages
 from sengu.experiments.estimate.profile_targets import fit_profile
 from sengu.experiments.estimate.result import StudyResult
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
 from sengu.experiments.outcomes.survey import FaultOutcome, load_operators
 from sengu.experiments.results.metrics import WEIGHTED_HARM
 from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.scorecard.building import ScorecardBuilder
+from sengu.experiments.scorecard.scorecard import Scorecard
+from sengu.experiments.scorecard.trials import compare_faults
 from sengu.experiments.simulation.maps import MapInOrder, map_nested
 from sengu.experiments.simulation.trials.trial import TrialConfig
 from sengu.experiments.simulation.world.service_state import AvailabilityClass
@@ -66,15 +66,6 @@ class DesignReview(NamedTuple):
     verdict: DesignVerdict
     chains: Preview
 
-    @property
-    def survived_losses(self) -> list[str]:
-        """The kinds of loss that the design always survives: none, hosts, or hosts and sites."""
-        survival = self.verdict.survival
-        hosts, sites = survival.list_targets(survival.unsurvived)
-        if hosts:
-            return []
-        return ["host", "site"] if survival.has_sites and not sites else ["host"]
-
 
 class ChangedDesign(NamedTuple):
     """A design with all steps, and its annual estimate by profile."""
@@ -93,7 +84,7 @@ class Review:
         years: the number of runs of each design and profile in that study.
         designs: the single-fault results, by design.
         annual: the annual estimate, by (design, profile); the source of all headline means.
-        conclusion: the choice between the designs; None for a single design.
+        conclusion, scorecard: the choice between the designs; None for a single design.
         subject: the design whose findings are shown: see `_choose_subject`.
         findings: the subject's top findings.
         scenes: the scene that shows the harm of each of these findings; None if none can.
@@ -114,6 +105,7 @@ class Review:
     designs: Mapping[str, DesignReview]
     annual: Mapping[tuple[str, str], YearlyTotal]
     conclusion: Conclusion | None
+    scorecard: Scorecard | None
     subject: str
     variations: Mapping[str, StudyResult]
     evaluator: FixEvaluator
@@ -183,7 +175,8 @@ def run_review(
     profiles = _collect_profiles(plan)
     with worker_map(execution.workers, execution.dask) as map_over:
         annual = stored.estimates.totals or _estimate_years(specs, profiles, plan, map_over)
-    conclusion = _conclude(stored, annual, surveys) if len(specs) > 1 else None
+    builder = _compare(plan, stored, annual, surveys, execution) if len(specs) > 1 else None
+    conclusion = builder.conclusion if builder else None
     subject = _choose_subject(annual, conclusion)
 
     first_profile = plan.study.points[0].profile_name
@@ -201,6 +194,7 @@ def run_review(
         designs=designs,
         annual=annual,
         conclusion=conclusion,
+        scorecard=builder.scorecard if builder else None,
         subject=subject,
         evaluator=surveys[subject].evaluator,
         findings=findings,
@@ -247,14 +241,26 @@ def _tabulate(
     execution: Execution,
 ) -> OutcomeTable:
     """Return the outcome table of the unchanged designs, with the examples of the findings."""
+    survivals = {name: design.verdict.survival for name, design in designs.items()}
+    with _open_columns(surveys, survivals, execution) as columns:
+        if len(columns) > 1:
+            compare_faults(columns)  # The table then has the trials of the scorecard.
+        return tabulate_outcomes(columns, list_example_cases(designs[subject].findings))
+
+
+@contextmanager
+def _open_columns(
+    surveys: Mapping[str, _FaultSurvey], survivals: Mapping[str, Survival], execution: Execution
+) -> Iterator[dict[str, DesignTrials]]:
+    """Provide the trials of each design, with workers for further ones."""
     with ExitStack() as stack, show_phase("table"):
         map_over = stack.enter_context(worker_map(execution.workers, execution.dask))
         columns = {}
         for name, survey in surveys.items():
             evaluator = survey.evaluator.fork()
             stack.enter_context(evaluator.workers.borrow(map_over))
-            columns[name] = DesignTrials(evaluator, designs[name].verdict.survival)
-        return tabulate_outcomes(columns, list_example_cases(designs[subject].findings))
+            columns[name] = DesignTrials(evaluator, survivals[name])
+        yield columns
 
 
 def _collect_profiles(plan: PagePlan) -> dict[str, ProfileSpec]:
@@ -373,28 +379,27 @@ def _estimate_changed(
     return ChangedDesign(spec, annual)
 
 
-def _conclude(
+def _compare(
+    plan: PagePlan,
     stored: StudyResult,
     annual: Mapping[tuple[str, str], YearlyTotal],
     surveys: Mapping[str, _FaultSurvey],
-) -> Conclusion:
-    """Return the choice between the designs, based on the figures that the page shows.
+    execution: Execution,
+) -> ScorecardBuilder:
+    """Compare the designs as `sengu compare` does, by the figures that the page shows.
 
-    With ``--decide``, it is based on the whole years of the sequential test instead.
+    With ``--decide``, the whole years of the sequential test replace those.
     """
-    decided = stored.stopping.decision_metric if stored.stopping else None
-    estimates = stored.estimates if decided else ModelEstimates(annual, stored.long_split_brain_s)
-    fatal_hosts = {name: survey.survival.fatal_targets.hosts for name, survey in surveys.items()}
+    survivals = {name: survey.survival for name, survey in surveys.items()}
+    with _open_columns(surveys, survivals, execution) as columns:
+        context = stored.context.with_trials(compare_faults(columns))
 
-    points = SweptPoints(
-        estimates,
-        [summary for summary in estimates.summaries if summary.runs or not decided],
-        outages=FailoverOutages("", {}, fatal_hosts),
-        inputs={point.design_name: point for point in stored.points},
-        losses={name: read_losses(survey.survival) for name, survey in surveys.items()},
-        profiles={point.profile_name: point.profile for point in stored.points},
-    )
-    return conclude(points, decided=decided)
+    result = replace(stored, context=replace(context, titles=list_titles(plan.designs)))
+    if not (stored.stopping and stored.stopping.decision_metric):
+        result = replace(result, estimates=ModelEstimates(annual, stored.long_split_brain_s))
+
+    slo = Results(stored, slo=plan.slo).slo_results
+    return ScorecardBuilder.of(result, SweptPoints.of(result), slo=slo)
 
 
 def _choose_subject(

@@ -29,7 +29,6 @@ from sengu.experiments.estimate.analysis.sweep.metrics import (
     WRITE_OUTAGE,
     define_metrics,
 )
-from sengu.experiments.estimate.failover_outages import measure_failover_outages
 from sengu.experiments.figures.alternatives import Alternatives, select_points
 from sengu.experiments.figures.captions import Captions
 from sengu.experiments.figures.cause_names import PartNames, name_causes, name_faults
@@ -52,12 +51,14 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.results.statistics.interval import NONE_SEEN
 from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.scorecard.building import ScorecardBuilder
+from sengu.experiments.scorecard.grid import MAX_COLUMNS
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.precision import PRECISION_ESTIMATORS, Precision
 from sengu.experiments.study.rare_causes import account_for_rare_causes
-from sengu.experiments.text.conclusion.facts import describe_total_risk
 from sengu.experiments.text.estimates.comparison_table import confidence_levels
 from sengu.experiments.text.parameter_names import name_swept
+lazy from sengu.experiments.commands.base.fault_trials import try_faults
 lazy from sengu.experiments.estimate.analysis.breakdown import split_metric
 lazy from sengu.experiments.estimate.analysis.one_at_a_time import effects_to_frame, load_effects
 lazy from sengu.experiments.estimate.analysis.verdict import verdicts
@@ -78,22 +79,24 @@ lazy from sengu.experiments.figures.load import plot_loads
 lazy from sengu.experiments.figures.nines import plot_nines, require_panels
 lazy from sengu.experiments.figures.paired import plot_paired
 lazy from sengu.experiments.figures.pareto import plot_pareto
-lazy from sengu.experiments.figures.stored_study import count_hosts, describe_subject
+lazy from sengu.experiments.figures.scorecard import plot_scorecard
+lazy from sengu.experiments.figures.stored_study import count_hosts
 lazy from sengu.experiments.figures.tornado import plot_tornado
 lazy from sengu.experiments.figures.waterfall import By, plot_waterfall
 lazy from sengu.experiments.results.sample import NEEDED
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
+from sengu.experiments.figures.sample_text import SampleText
 
-OF_CHOICES: Final = ("nines", "differences", "pareto", "ccdf")
+OF_CHOICES: Final = ("scorecard", "nines", "differences", "pareto", "ccdf")
 """The figures whose titles favour one of several designs, and so need `add_outages`."""
 
 OF_WHOLE_YEARS: Final = ("timeline", "paired", "convergence", "names", "load")
 """The figures that the annual model cannot supply."""
 
-_MAX_BARS: Final = 24
-"""Heuristic: a sweep with more points would be too tall as bars."""
+_PANEL_TEXTS: Final = {"xlabel", "ylabel", "note", "legend", "xticklabels"}
+"""The options that label panels, which a scorecard does not have."""
 
 
 def draw_figure(kind: str, result: StudyResult, options: PlotOptions, target: PlotTarget) -> Figure:
@@ -130,48 +133,53 @@ def _select_finished(study: StoredStudy) -> SweptPoints:
     return select_points(study, study.finished_summaries)
 
 
-def choose_sweep_figure(result: StudyResult, options: PlotOptions) -> tuple[str, PlotOptions]:
-    """Return the default kind of figure of a sweep, and its options.
+def choose_default_figure(result: StudyResult, options: PlotOptions) -> tuple[str, PlotOptions]:
+    """Return the default kind of figure of a study, and its options.
 
-    It gets curves over its first setting with numbers, and bars if it has none; its rates are like
-    profiles, so a sweep of a setting and a rate gets a group of bars for each rate. With chosen
-    metrics, it gets curves over its first parameter.
+    That is the scorecard, unless it has too many columns, or an option asks for panels.
     """
-    if options.metric or result.context.metrics or options.by:
-        return "curve", options
+    if len(result.document["points"]) == 1 and not result.swept_values:
+        return "ccdf", options
 
-    sweep = SweptPoints.of(result)
-    if sweep.varies_distribution and (len(sweep.names) == 1 or not sweep.settings):
+    points = SweptPoints.of(result)
+    has_metrics = options.metric or result.context.metrics or options.by
+    if has_metrics:
+        return "curve" if points.names else "nines", options
+    if points.varies_distribution and (len(points.names) == 1 or not points.settings):
         return "distributions", options
-    if len(sweep.groups) > 1 and len(sweep.summaries) <= _MAX_BARS:
-        return "nines", options
+
+    columns = len(options.designs) or len(points.groups[0])
+    has_panel_texts = options.list_given().keys() & _PANEL_TEXTS
+    if 1 < columns <= MAX_COLUMNS and not has_panel_texts:
+        return "scorecard", options
+    if len(points.settings) == len(points.names) == 2 and not has_panel_texts:
+        return "heat", options
 
     values = collect_values(result.swept_values.values())
-    for parameter in sweep.settings or sweep.names:
+    for parameter in points.settings or points.names:
         if parse_numeric_values(values[parameter]):
             return "curve", replace(options, by=parameter)
     return "nines", options
+
+
+def _draw_scorecard(study: StoredStudy, target: PlotTarget) -> Axes:
+    points = _select_finished(study)
+    asked = [find_swept_metric(name) for name in study.result.context.metrics]
+    builder = ScorecardBuilder.of(study.result, points, asked, study.choice.slo)
+    return plot_scorecard(builder.scorecard, target.axes(), grow=target.is_resizable)
 
 
 def _draw_nines(study: StoredStudy, target: PlotTarget) -> Axes:
     study, metrics = _choose_panels(study, default=[])
     shown = Alternatives(study, _select_finished(study), metrics)
 
-    title = shown.title
     notes = define_metrics(shown.points, shown.metrics)
-    if shown.record:
-        notes += describe_total_risk(shown.record, shown.metrics)
     return plot_nines(
         shown.named,
         target.axes(),
         shown.metrics,
-        title=title.text,
-        subtitle=title.subtitle,
-        notes=[
-            *shown.notes,
-            *notes,
-            _describe_swept_sample(study) if shown.record else study.sample.size,
-        ],
+        title=shown.title,
+        notes=[*notes, shown.footnote],
         grow=target.is_resizable,
     )
 
@@ -208,7 +216,7 @@ def _draw_differences(study: StoredStudy, target: PlotTarget) -> Axes:
     return plot_differences(
         by_harm[metric],
         target.axes(),
-        sample=Alternatives(study, points).add_cautions(study.sample),
+        sample=SampleText(size=Alternatives(study, points).footnote),
         caveat=" ".join(_describe_other_winners(by_harm[metric], by_harm.values())),
         fatal=list(filter(points.leaves_users_down, designs)),
         grow=target.is_resizable,
@@ -252,10 +260,7 @@ def _draw_ccdf(study: StoredStudy, target: PlotTarget) -> Axes:
     ]
     downtime = downtime._replace(fatal=fatal)
 
-    sample = study.sample
-    if study.result.estimates.totals:
-        sample = sample._replace(size=f"The years are drawn from {sample.size}")
-    sample = Alternatives(study, points).add_cautions(sample)
+    sample = SampleText(size=Alternatives(study, points).footnote)
     return plot_exceedance(downtime, target.axes(), sample, target.is_resizable)
 
 
@@ -276,8 +281,8 @@ def _draw_distributions(study: StoredStudy, target: PlotTarget) -> Axes:
     return plot_distributions(
         rows,
         target.axes(),
-        title=shown.title.text,
-        source=_describe_swept_sample(study),
+        title=shown.title,
+        source=shown.footnote,
         grow=target.is_resizable,
     )
 
@@ -311,7 +316,7 @@ def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
         metric=metric,
         by=by,
         names=_name_parts(study, by),
-        sample=shown.add_cautions(study.sample),
+        sample=SampleText(size=shown.footnote),
         grow=target.is_resizable,
     )
 
@@ -337,16 +342,14 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     record = shown.record or judge_sweep(sweep, shown.metrics)
     metrics = shown.metrics
 
-    title = shown.title
-    subtitle = title.subtitle if choice.subtitle is None else choice.subtitle
     definitions = define_metrics(sweep, metrics, brief=True)
     text = CurveText(
-        title=title.text,
-        named_points=title.points,
-        subtitle=" ".join(part for part in (subtitle, choice.note) if part),
+        title=shown.title,
+        named_points=frozenset(),
+        subtitle=" ".join(part for part in (choice.subtitle, choice.note) if part),
         names=name_swept(study.document, parameters),
-        definitions=[*shown.notes, *definitions, *describe_total_risk(record, metrics)],
-        sample=_describe_swept_sample(study),
+        definitions=definitions,
+        sample=shown.footnote,
         footnote=choice.footnote,
         legend=choice.legend,
         x_ticks=choice.x_ticks,
@@ -407,8 +410,8 @@ def _measure_missing(study: StoredStudy, metric_names: set[str]) -> StoredStudy:
 
     needs_outages = {FAILOVER_OUTAGE.word, FAILOVER_OUTAGE.number} & metric_names
     if needs_outages and result.context.outages is None and result.study:
-        outages = measure_failover_outages(result.study, workers=1)
-        result = replace(result, context=replace(result.context, outages=outages))
+        trials = try_faults(result.study, result.context.current, workers=1, with_rows=False)
+        result = replace(result, context=result.context.with_trials(trials))
     return StoredStudy(result, study.choice)
 
 
@@ -443,21 +446,15 @@ def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
     points = _select_finished(study)
     (metric,) = asked or _choose_varying(Alternatives(study, points), limit=1)
     shown = Alternatives(study, points, [metric])
-    title = shown.title
     return plot_heat(
         shown.record or judge_sweep(shown.points, [metric]),
         target.axes(),
         metric,
-        title=title.text,
-        subtitle=title.subtitle,
+        title=shown.title,
+        subtitle="",
         names=name_swept(study.document, parameters),
-        sample=" ".join([*shown.notes, _describe_swept_sample(study)]),
+        sample=shown.footnote,
     )
-
-
-def _describe_swept_sample(study: StoredStudy) -> str:
-    subject = describe_subject(study.result)
-    return f"{subject}. {study.sample.size}" if subject else study.sample.size
 
 
 def _choose_pareto_metric(study: StoredStudy) -> tuple[StoredStudy, Metric]:
@@ -486,17 +483,16 @@ def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
         if any(hosts[better] <= hosts[summary.design] for better in better_designs):
             dominated.add(summary.point)
 
-    title = shown.title
     sample = study.sample
-    notes = [*shown.notes, *define_metrics(shown.points, [metric]), sample.size]
+    notes = [*define_metrics(shown.points, [metric]), shown.footnote]
     return plot_pareto(
         shown.named,
         hosts,
         target.axes(),
         dominated,
-        title=title.text,
+        title=shown.title,
         metric=metric,
-        sample=sample._replace(condition=title.subtitle, size=" ".join(notes)),
+        sample=sample._replace(condition="", size=" ".join(notes)),
     )
 
 
@@ -600,6 +596,11 @@ _INCIDENT: Final = {
 }
 
 KINDS: Final[Mapping[str, FigureKind]] = {
+    "scorecard": FigureKind(
+        "what each design or value changes in one incident and in an average year",
+        _draw_scorecard,
+        lacks={"xlabel": "has no axis to label", "ylabel": "has no axis to label"},
+    ),
     "nines": FigureKind(
         "downtime, split-brain risk and lost writes of each design or point",
         _draw_nines,

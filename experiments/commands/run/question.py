@@ -100,7 +100,9 @@ def run(
             "--figure FILE", "Draw the result: .png, .svg or .pdf.", "_draw", Output.PICTURE
         ),
     ),
-    prints=(ViewOption("--all", "Print the paired differences in every metric.", "details"),),
+    prints=(
+        ViewOption("--all", "Print all single faults, settings and paired differences.", "details"),
+    ),
 )
 def compare(
     designs: Sequence[DesignLike],
@@ -125,9 +127,9 @@ def compare(
 ) -> Comparison:
     """Compare designs by fault tolerance and annual downtime.
 
-    The single faults that distinguish the designs are printed first. Then all designs are simulated
-    with the same fault sequence (common random numbers). Pass several profiles to see whether the
-    ranking depends on the profile.
+    A scorecard shows the single faults that distinguish the designs, and an average year of each.
+    All designs meet the same faults (common random numbers). Pass several profiles to see whether
+    the ranking depends on the profile.
 
     ``--years`` simulates whole years instead of single incidents. ``--decide downtime`` enlarges
     the sample until one design has significantly less downtime, or the difference is too small to
@@ -169,6 +171,5 @@ def compare(
         out,
         force=force,
         before_start=partial(contrast_faults, faults, loaded),
-        needs_outages=True,
     )
     return Comparison(result, notes, faults, is_profile_guessed=is_guessed)

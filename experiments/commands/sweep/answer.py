@@ -15,7 +15,6 @@ from sengu.experiments.commands.base.planning import (
     read_variations,
 )
 from sengu.experiments.commands.base.studies import simulate_study
-from sengu.experiments.commands.compare.headline import format_statement
 from sengu.experiments.commands.run.answer import Results, guess_profile
 from sengu.experiments.commands.run.metric_names import (
     find_swept_metric,
@@ -23,7 +22,6 @@ from sengu.experiments.commands.run.metric_names import (
     split_metrics,
 )
 from sengu.experiments.commands.sweep.current import find_current
-from sengu.experiments.commands.sweep.main_table import format_main_table, has_intervals
 from sengu.experiments.commands.sweep.tables import (
     choose_columns,
     render_differences,
@@ -46,24 +44,20 @@ from sengu.experiments.estimate.analysis.sweep.metrics import (
     LOAD_METRICS,
 )
 from sengu.experiments.estimate.analysis.sweep.no_effect import describe_ineffective
-from sengu.experiments.estimate.analysis.sweep.record import SweepRecord
 from sengu.experiments.estimate.context import StudyContext
 from sengu.experiments.figures.picture import Picture
-from sengu.experiments.figures.plot_options import PlotOptions, join_metrics
+from sengu.experiments.figures.plot_options import join_metrics
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
+from sengu.experiments.scorecard.table import format_grid
 from sengu.experiments.spec.catalogue import read_path
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.plan import Study
-from sengu.experiments.text.conclusion.facts import describe_fatal_hosts
-from sengu.experiments.text.conclusion.names import Names
-from sengu.experiments.text.conclusion.text import word_conclusion
 from sengu.experiments.text.estimates.assumed_rates import describe_mistakes
 from sengu.experiments.text.estimates.latent_faults import describe_study_latent_faults
 from sengu.experiments.text.estimates.load_table import render_balances
 from sengu.experiments.text.estimates.missing_operators import describe_missing_operators
 from sengu.models.base.override import parse_override
-lazy from sengu.experiments.commands.run.figures import choose_sweep_figure
 
 
 def run_sweep(
@@ -162,18 +156,12 @@ class Sweep(Results):
     """The results of a sweep, with a conclusion."""
 
     @property
-    def _record(self) -> SweepRecord:
-        """The estimates, and which of their differences are clear."""
-        assert self._decision.sweep is not None
-        return self._decision.sweep
-
-    @property
     def _base(self) -> str:
         """The name of the design; before 0.11.0, a study did not record it."""
         return self._stored.context.base or "sweep"
 
     def parts(self) -> Iterable[Table | str]:
-        """Yield the tables, the conclusion, and explanatory notes."""
+        """Yield the scorecard, and explanatory notes."""
         yield from self._build_parts(complete=False)
         yield from format_notes(self.notes)
 
@@ -201,11 +189,11 @@ class Sweep(Results):
         if complete:
             yield from self._render_all_tables(has_effect=has_effect)
         else:
-            yield from self._render_main_table()
+            yield format_grid(self.scorecard.grid)
         yield ""
 
         if not stored.known_errors:  # Otherwise their warning replaces the conclusion.
-            yield from self._conclude(has_effect=has_effect)
+            yield from self.scorecard.conclude()
             yield from ineffective.values()
 
         for metric in self._metrics:
@@ -217,23 +205,6 @@ class Sweep(Results):
             yield from describe_mistakes(point.profile for point in stored.points)
         yield from stored.describe_methods()
         yield from describe_study_latent_faults(stored.points)
-
-    def _conclude(self, *, has_effect: bool) -> Iterable[str]:
-        """Return the conclusion; if no parameter has an effect, only the hosts that are fatal."""
-        decision = self._decision
-        if not has_effect:
-            return describe_fatal_hosts(decision, Names(decision), told=None)
-
-        statement = word_conclusion(decision)
-        headline = statement.headline or self._describe_no_effect()
-        return format_statement(statement._replace(headline=headline))
-
-    def _render_main_table(self) -> Iterable[Table | str]:
-        title = f"An average year of {self._base} under {self._sweep.summaries[0].profile}"
-        if not self._stored.estimates.totals:
-            title += f", {self._describe_sample()}"
-        yield f"{title} (95 % CI)" if has_intervals(self._record) else title
-        yield from format_main_table(self._record, self._sweep)
 
     def _render_all_tables(self, *, has_effect: bool) -> Iterable[Table | str]:
         summaries = self._sweep.summaries
@@ -253,22 +224,15 @@ class Sweep(Results):
         sample = f"{pluralise(runs, summaries[0].observation)} for each row"
         return f"up to {sample}" if self._stored.estimates.totals else sample
 
-    def _describe_no_effect(self) -> str:
-        estimates = self._stored.estimates
-        if estimates.has_few_years:
-            return "The sample is too small; increase --years."
-        advice = "" if estimates.totals else "; increase --years to detect smaller ones"
-        return f"There is no clear difference{advice}."
-
     def _draw(self) -> Picture:
         """Draw the figure of ``--figure``."""
         return self.figure()
-
-    def _choose_figure(self, options: PlotOptions) -> tuple[str, PlotOptions]:
-        return choose_sweep_figure(self._stored, options)
 
     def _list_compared(self) -> Sequence[Metric]:
         return choose_columns(self._sweep, self._metrics)
 
     def _conclusion_to_json(self) -> dict[str, object]:
         return self._decision_to_json()
+
+    def _scorecard_to_json(self) -> dict[str, object]:
+        return {"scorecard": self.scorecard.json()}

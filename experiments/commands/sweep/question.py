@@ -49,10 +49,10 @@ def sweep(
 ) -> Sweep:
     """Simulate several values of a setting, all with the same fault sequence.
 
-    Every combination is simulated. The output has the downtime, split brain, split-brain risk and
-    lost writes of each. The conclusion names the values that leave users down, chooses a row as
-    ``sengu compare`` would, and compares it with the current one. A failure rate has only an
-    effect; sweep it together with a setting to see whether the choice holds at each rate.
+    Every combination is simulated. A scorecard shows the single faults that distinguish the values,
+    and the downtime, split-brain risk and lost writes of each. Its headline chooses a value as
+    ``sengu compare`` would. A failure rate has only an effect; sweep it together with a setting to
+    see whether the choice holds at each rate.
 
     Args:
         design: a name from ``sengu list``, or a YAML file.
@@ -61,9 +61,9 @@ def sweep(
             profile, add a prefix: ``profile.people.crew=1,2``. In Python, a dict may name the
             values.
         metric: the metric to draw, or two as A,B, named as for ``sengu plot curve``. The tables
-            then include them. Default: downtime, split-brain risk and lost writes, and the outage
-            per failover if it differs clearly. For one data store, add its name to
-            split-brain, split-brain-risk or writes-lost, as in ``split-brain-risk:cache``.
+            then include them. By default, the figure is the scorecard. For one data store, add
+            its name to split-brain, split-brain-risk or writes-lost, as in
+            ``split-brain-risk:cache``.
         years: see :func:`run` for this and the remaining arguments, and for the errors.
     """
     if not vary and isinstance(profile, Mapping):

@@ -21,7 +21,6 @@ from sengu.experiments.estimate.analysis.sweep.metrics import (
     MEASURED_METRICS,
     TRIAL_METRICS,
     define_metrics,
-    describe_slow_trials,
     name_with_unit,
     to_display,
 )
@@ -78,8 +77,6 @@ def choose_columns(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> list[Met
 def render_levels(sweep: SweptPoints, metrics: Sequence[Metric], title: str) -> Table:
     """Return a table of each point's estimates, with their confidence intervals."""
     notes = define_metrics(sweep, metrics)
-    if FAILOVER_OUTAGE in metrics:
-        notes += describe_slow_trials(sweep)
     return _render(sweep, sweep.summaries, metrics, _format_level, title, notes)
 
 

@@ -1,8 +1,8 @@
-"""The decision of a comparison or a sweep: one record, which ``text/conclusion`` words.
+"""The decision of a comparison or a sweep: one record, which ``experiments/scorecard`` shows.
 
 record.py              the choice, its gain, its cost and its cautions
 judging.py             the choice under each profile or rate, and whether it holds under all
 steps.py               the differences of each option from the reference
 cautions.py            the reasons not to rely on the choice
-difference_sources.py  the faults from which a gain or a cost comes
+difference_sources.py  the fault from which a gain or a cost comes
 """

@@ -1,12 +1,12 @@
 """The reasons not to rely on a choice."""
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from typing import Final
 
 from sengu.experiments.estimate.analysis.sweep.grid import parse_numeric_values
 from sengu.experiments.estimate.conclusion.record import Caution, Choice, Option
-from sengu.experiments.estimate.decisions.lead import weigh_design
+from sengu.experiments.estimate.conclusion.steps import weigh_summary
 from sengu.experiments.estimate.decisions.materiality import is_material, weigh
 from sengu.experiments.results.metrics import DETECTION_TIME, DOWNTIME, HARM
 from sengu.experiments.results.summary import DesignSummary
@@ -22,28 +22,26 @@ SMALL_GAIN_S: Final = 60.0
 """Heuristic: less weighted harm a year is hardly worth a change."""
 
 
-def list_cautions(
-    points: SweptPoints, choice: Choice, summaries: Mapping[str, DesignSummary]
-) -> Iterator[Caution]:
-    """Yield the cautions of a choice; ``summaries`` are those of its options, by name."""
-    subject = choice.leader or choice.reference
-    own = summaries[subject.name]
+def list_cautions(points: SweptPoints, choice: Choice) -> Iterator[Caution]:
+    """Yield the cautions of a choice, the most important first."""
+    unreal = [points.hypothetical.get(option.name, {}) for option in choice.options]
+    if settings := {**each for each in unreal}:
+        yield Caution("hypothetical", settings=settings)
 
-    settings = {path: name for each in choice.options for path, name in each.hypothetical.items()}
-    if settings:
-        yield Caution("hypothetical", subject, settings=settings)
-
-    inputs = points.find_inputs(own)
+    inputs = points.find_inputs((choice.leader or choice.reference).summary)
     if inputs and _is_unattended(inputs):
-        yield Caution("unattended", subject, names=[choice.profile])
+        yield Caution("unattended", names=[choice.profile])
 
-    if choice.leader and (caveat := _doubt_gain(points, choice, choice.leader, summaries)):
+    if inputs and choice.leader and _is_unpunished(points, choice, inputs):
+        yield Caution("unpunished")
+    elif caveat := _doubt_gain(points, choice):
         yield caveat
 
-    has_downtime = own.estimate(DOWNTIME) and not own.is_undersampled(DOWNTIME)
-    downtime = own.rate_range(DOWNTIME) if has_downtime else None
+    today = choice.reference.summary
+    has_downtime = today.estimate(DOWNTIME) and not today.is_undersampled(DOWNTIME)
+    downtime = today.rate_range(DOWNTIME) if has_downtime else None
     if downtime and downtime.estimate and downtime.high is not None:
-        yield Caution("uncertain", subject, downtime=downtime)
+        yield Caution("uncertain", downtime=downtime)
 
 
 def _is_unattended(inputs: StudyPoint) -> bool:
@@ -52,38 +50,44 @@ def _is_unattended(inputs: StudyPoint) -> bool:
     return has_replica and bool(inputs.profile.faults) and inputs.profile.people is None
 
 
-def _doubt_gain(
-    points: SweptPoints, choice: Choice, leader: Option, summaries: Mapping[str, DesignSummary]
-) -> Caution | None:
+def _is_unpunished(points: SweptPoints, choice: Choice, inputs: StudyPoint) -> bool:
+    """Return whether a faster option looks free of cost, under a profile without false alarms."""
+    if _has_transient_faults(inputs):
+        return False
+
+    favoured = []
+    for step in choice.steps.values():
+        if step.gains and not step.costs:
+            favoured.append((step.end, step.start))
+        elif step is choice.step and step.end not in choice.equals:
+            is_new = step.end is choice.leader
+            favoured.append((step.end, step.start) if is_new else (step.start, step.end))
+
+    return any(
+        _is_lower(fast, slow) and _reacts_faster(points, fast.summary, slow.summary)
+        for fast, slow in favoured
+        if not slow.leaves_users_down
+    )
+
+
+def _doubt_gain(points: SweptPoints, choice: Choice) -> Caution | None:
     """Return the first reason to doubt the leader's gain over the other end of the step."""
-    step = choice.step
-    if step is None or choice.advice is None:
+    if choice.leader is None or choice.step is None:
         return None
-    rival = step.start if leader is step.end else step.end
-    own = summaries[leader.name]
-    other = summaries[rival.name]
 
-    # A faster option looks free of cost, whether it leads or only shortens the outage per failover.
-    inputs = points.find_inputs(own)
-    favoured = [] if rival in choice.equals else [(leader, rival)]
-    if step.gains and not step.costs:
-        favoured.append((step.end, step.start))
-    if inputs and not _has_transient_faults(inputs) and not rival.leaves_users_down:
-        for fast, slow in favoured:
-            pair = summaries[fast.name], summaries[slow.name]
-            if _is_lower(fast, slow) and _reacts_faster(points, *pair):
-                return Caution("unpunished", fast, slow)
-
-    evidence = choice.advice.evidence
-    gain_s = weigh_design(evidence, rival.name) - weigh_design(evidence, leader.name)
+    rival = choice.step.start if choice.leader is choice.step.end else choice.step.end
+    own = choice.leader.summary
+    gain_s = weigh_summary(rival.summary) - weigh_summary(own)
     if rival in choice.equals or gain_s < 0:
         return None  # The choice does not rest on less weighted harm.
     if gain_s < SMALL_GAIN_S:
-        return Caution("small", leader, rival)
-    if inputs and _measure_stuck_gain_s(points, own, other) > gain_s / 2:
-        return Caution("stuck", leader, rival)
-    if inputs and (causes := _list_deciding_guesses(inputs, own, other)):
-        return Caution("guessed", leader, rival, names=causes)
+        return Caution("small")
+
+    inputs = points.find_inputs(own)
+    if inputs and _measure_stuck_gain_s(points, own, rival.summary) > gain_s / 2:
+        return Caution("stuck")
+    if inputs and (causes := _list_deciding_guesses(inputs, own, rival.summary)):
+        return Caution("guessed", names=causes)
     return None
 
 

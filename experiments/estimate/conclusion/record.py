@@ -1,29 +1,25 @@
 """The record of a decision between designs, or between the values of a sweep.
 
-An *option* is a design or a row of a sweep. Every difference counts from the *reference*: the first
-design, or the row with the current values, or else the first row. A *condition* is a profile, or a
+An *option* is a design or a combination of swept values. Each is compared with the *reference*: the
+first design, or the current values, or else the first values. A *condition* is a profile, or a
 value of each swept rate. Nobody chooses a condition, so options are compared only within one.
 """
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Literal, NamedTuple
+from typing import Literal, NamedTuple
 
-from sengu.experiments.estimate.analysis.sweep.record import SweepRecord, is_harm
-from sengu.experiments.estimate.analysis.verdict import SignTestCounts
-from sengu.experiments.results.amounts import AmountFormat
-from sengu.experiments.results.metrics import Metric
+from sengu.experiments.estimate.decisions.recommendation import Recommendation
+from sengu.experiments.results.metrics import FAILOVERS_TRUE, Metric
 from sengu.experiments.results.statistics.interval import Interval
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.decisions.recommendation import Recommendation
+from sengu.experiments.results.summary import DesignSummary
 
 Outcome = Literal["best", "ahead", "trade-off", "tie", "too few years", "effect", "no effect"]
 """The result of comparing the leader with the other options.
 
-It dominates them all; or it only leads; or it and a rival each have an advantage; or no contender
-has one. The last three have no leader. An *effect* is a difference where nothing can be chosen,
-because only rates vary, or because a sweep's sample is too small to rank its rows.
+It dominates them all; or it only leads; or it and a rival each have an advantage; or no option is
+clearly better than the reference. The last three have no leader. An *effect* is a difference where
+nothing can be chosen, because only rates vary, or because the real program has only one value.
 """
 
 CautionKind = Literal[
@@ -33,23 +29,28 @@ CautionKind = Literal[
 
 @dataclass(frozen=True, eq=False)
 class Option:
-    """A design, or a row of a sweep.
+    """A design, or a combination of swept values, under one condition.
 
     Attributes:
-        name: its name in the study.
-        values: a row's labels, without those of its condition; empty for a design.
-        is_current: whether a row has the values of the unchanged design or profile.
-        hypothetical: the paths of its settings that no real program offers, with that program.
+        summary: its estimates.
+        values: the labels of its swept values, without those of its condition; empty for a design.
+        is_current: whether it is the first design, or has the values of the unchanged one.
+        is_hypothetical: whether it differs from the others in a value that no real program offers.
         fatal_hosts: the hosts after whose death users stay down.
         leaves_users_down: whether another option survives one of those deaths.
     """
 
-    name: str
+    summary: DesignSummary
     values: Mapping[str, str] = field(default_factory=dict)
     is_current: bool = False
-    hypothetical: Mapping[str, str] = field(default_factory=dict)
+    is_hypothetical: bool = False
     fatal_hosts: Sequence[str] = ()
     leaves_users_down: bool = False
+
+    @property
+    def name(self) -> str:
+        """Its name in the study."""
+        return self.summary.design
 
     @property
     def key(self) -> object:
@@ -62,56 +63,29 @@ class Change(NamedTuple):
 
     Attributes:
         before, after: the estimates; None for an outage that outlasts its trials.
-        amounts: a format in which the two differ.
-        years: the sign test of paired years, if only that is significant.
-        decides: False for more split brain that has no victims, and so outweighs no gain.
+        decides: whether it counts for the choice. Split brain without victims does not.
+        is_echo: whether it only repeats another change, as a bad year may repeat the downtime.
     """
 
     metric: Metric
     before: Interval | None
     after: Interval | None
     is_rise: bool
-    amounts: AmountFormat
-    years: SignTestCounts | None = None
-    decides: bool = True
-
-
-class Step(NamedTuple):
-    """The differences between the reference, ``start``, and another option.
-
-    Attributes:
-        changes: the clear ones, the most harmful first.
-        doubts: the costs that are large, but not significant.
-        written: the time with writes to both masters, beside split brain that does not decide.
-        hosts, sites: how many more the option needs; negative if it needs fewer.
-        fatal: the hosts and sites whose loss leaves users down only with the option.
-        survived: those whose loss does so only with the reference.
-    """
-
-    start: Option
-    end: Option
-    changes: Sequence[Change] = ()
-    doubts: Sequence[Change] = ()
-    written: Change | None = None
-    hosts: int = 0
-    sites: int = 0
-    fatal: Sequence[Loss] = ()
-    survived: Sequence[Loss] = ()
+    decides: bool = False
+    is_echo: bool = False
 
     @property
-    def gains(self) -> list[Change]:
-        """The harms that clearly fall."""
-        return [each for each in self.changes if is_harm(each.metric) and not each.is_rise]
+    def is_harm(self) -> bool:
+        """Whether less is better. A true failover is neither good nor bad."""
+        return self.metric != FAILOVERS_TRUE
 
     @property
-    def costs(self) -> list[Change]:
-        """The harms that clearly rise."""
-        return [each for each in self.changes if is_harm(each.metric) and each.is_rise]
-
-    @property
-    def is_notable(self) -> bool:
-        """Whether anything differs."""
-        return any((self.changes, self.doubts, self.hosts, self.sites, self.fatal, self.survived))
+    def share(self) -> float:
+        """The size of the difference, relative to the larger value."""
+        if self.before is None or self.after is None:
+            return 1.0
+        smaller, larger = sorted((self.before.estimate, self.after.estimate))
+        return 1 - smaller / larger if larger else 0.0
 
 
 class Loss(NamedTuple):
@@ -121,38 +95,64 @@ class Loss(NamedTuple):
     name: str
 
 
-class Rival(NamedTuple):
-    """The other side of a trade-off.
+class Step(NamedTuple):
+    """The differences between the reference, ``start``, and another option.
 
     Attributes:
-        advantage: the metric in which it beats the leader.
-        disadvantage: that in which the leader beats it; None if it only loses a failover.
+        changes: the clear ones, the most harmful first.
+        doubts: the costs that are large, but not significant.
+        hosts, sites: how many more the option needs; negative if it needs fewer.
+        needs_power_control: whether only the option powers hosts off out of band.
+        fatal: the hosts and sites whose loss is fatal only with the option.
+        survived: those whose loss is fatal only with the reference.
     """
 
-    option: Option
-    advantage: Metric
-    disadvantage: Metric | None
+    start: Option
+    end: Option
+    changes: Sequence[Change] = ()
+    doubts: Sequence[Change] = ()
+    hosts: int = 0
+    sites: int = 0
+    needs_power_control: bool = False
+    fatal: Sequence[Loss] = ()
+    survived: Sequence[Loss] = ()
+
+    @property
+    def gains(self) -> list[Change]:
+        """The harms that clearly fall."""
+        return [each for each in self._harms if not each.is_rise]
+
+    @property
+    def costs(self) -> list[Change]:
+        """The harms that clearly rise."""
+        return [each for each in self._harms if each.is_rise]
+
+    @property
+    def _harms(self) -> list[Change]:
+        return [each for each in self.changes if each.is_harm and not each.is_echo]
+
+    @property
+    def is_notable(self) -> bool:
+        """Whether anything differs."""
+        return any((self.changes, self.doubts, self.hosts, self.sites, self.fatal, self.survived))
 
 
 class Caution(NamedTuple):
-    """A reason not to rely on the figures of an option.
+    """A reason not to rely on a choice.
 
     Attributes:
-        kind: it has a setting that no program offers; nobody is on call; it reacts faster, under
-            a profile that cannot punish that; its gain is small; most of its gain comes from
-            clients that are stuck on an old master, or from guessed rates; or rates are uncertain.
-        option: the option that it concerns.
-        rival: the option over which that one gains.
+        kind: an option has a setting that no program offers; nobody is on call; an option reacts
+            faster, under a profile that cannot punish that; the gain is small; most of the gain
+            comes from clients that are stuck on an old master, or from guessed rates; or rates are
+            uncertain.
         names: the profile without operators, or the guessed faults.
-        settings: the hypothetical settings of all options, as in `Option`.
-        downtime: the range of the annual downtime under uncertain rates.
+        settings: the paths of the hypothetical settings, each with the program that lacks it.
+        downtime: the range of the reference's annual downtime under uncertain rates.
     """
 
     kind: CautionKind
-    option: Option
-    rival: Option | None = None
     names: Sequence[str] = ()
-    settings: Mapping[str, str] = {}
+    settings: Mapping[str, str] = frozendict()
     downtime: Interval | None = None
 
 
@@ -162,36 +162,30 @@ class Choice:
 
     Attributes:
         rates: the labels of the swept rates, if settings are swept too.
-        options: all of them, the reference first.
+        options: all of them, in the order of the study.
+        steps: that to each option but the reference, by its name.
         leader: the option to choose, if there is one.
+        equals: the options that are as good as the leader.
         step: that to the leader; if the reference leads, to its nearest rival. Without a leader,
             the largest effect.
-        equals: the options that are as good as the leader.
-        rival: the other side of a trade-off.
-        unsafe: the contenders that do not lead, because they lose a failover.
-        ruled_out: the options that another one dominates.
-        sturdiest: the tied options that survive more losses than the others, on no more hardware.
-        advice: the pairwise evidence.
+        advice: the pairwise evidence among the real options, if there are several.
     """
 
     outcome: Outcome
-    profile: str
     rates: Mapping[str, str]
     options: Sequence[Option]
+    reference: Option
+    steps: Mapping[str, Step]
     leader: Option | None = None
-    step: Step | None = None
     equals: Sequence[Option] = ()
-    rival: Rival | None = None
-    unsafe: Sequence[Option] = ()
-    ruled_out: Sequence[Option] = ()
-    sturdiest: Sequence[Option] = ()
+    step: Step | None = None
     cautions: Sequence[Caution] = ()
     advice: Recommendation | None = None
 
     @property
-    def reference(self) -> Option:
-        """The option from which every difference counts."""
-        return self.options[0]
+    def profile(self) -> str:
+        """The name of the profile."""
+        return self.reference.summary.profile
 
 
 @dataclass(frozen=True, eq=False)
@@ -204,21 +198,12 @@ class Conclusion:
             under another condition.
         leader: the option that leads under every condition, alone or in a tie; None if none does.
         best: the name of the option that is recommended without reservation, if any.
-        bounds: the largest relative change that a sweep's rows may have in the downtime and in that
-            of a bad year, where no row changes it clearly.
-        only_rates: whether a sweep varies no setting, so that there is nothing to choose.
-        only_shape: whether it varies only the shape of a distribution, at the same mean.
-        sweep: the marks of a sweep's table; None for designs.
     """
 
     choices: Sequence[Choice]
     main: Choice
     leader: Option | None = None
     best: str | None = None
-    bounds: Mapping[Metric, float] = field(default_factory=dict)
-    only_rates: bool = False
-    only_shape: bool = False
-    sweep: SweepRecord | None = None
 
     @property
     def outcome(self) -> Outcome | Literal["depends"]:
@@ -236,8 +221,5 @@ class Conclusion:
     @property
     def cautions(self) -> list[Caution]:
         """The cautions of the main choice, and each other profile in which nobody is on call."""
-        others = [choice for choice in self.choices if choice.profile != self.main.profile]
-        unattended = [
-            each for other in others for each in other.cautions if each.kind == "unattended"
-        ]
-        return [*self.main.cautions, *unattended]
+        others = [*each.cautions for each in self.choices if each.profile != self.main.profile]
+        return [*self.main.cautions, *(each for each in others if each.kind == "unattended")]

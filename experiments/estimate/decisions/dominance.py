@@ -192,19 +192,6 @@ class Evidence:
         wins = self.decisive.get((design, other), ())
         return any(metric in self.counted for metric in wins)
 
-    def bound_excess(self, design: str, metric: Metric) -> float | None:
-        """Return how much more of a metric a design may have than any other; None if unbounded."""
-        upper_bounds = []
-        for (_, loser), gains in self.gains.items():
-            if loser != design or metric not in gains:
-                continue
-
-            high = gains[metric].high
-            if high is None:
-                return None
-            upper_bounds.append(high)
-        return max(upper_bounds)
-
     def list_undecided_metrics(self, designs: Sequence[str]) -> tuple[Metric, ...]:
         """Return the metrics in which no two designs differ significantly, but may differ much."""
         pairs = list(permutations(designs, 2))

@@ -5,41 +5,14 @@ has. Annual means hardly show such a loss, so a safe design leads unless another
 """
 
 from collections.abc import Collection, Sequence
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.estimate.decisions.materiality import is_material, weigh
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     HARM,
-    LONG_SPLIT_BRAIN_S,
-    SPLIT_BRAIN,
-    SPLIT_BRAIN_RISK,
-    WORST_YEAR,
-    Metric,
 )
-from sengu.experiments.results.statistics.interval import Interval
 lazy from sengu.experiments.estimate.decisions.dominance import Evidence
-
-_MAIN_METRIC: Final = {SPLIT_BRAIN: SPLIT_BRAIN_RISK, WORST_YEAR: DOWNTIME}
-"""The metrics that usually repeat what another one says."""
-
-
-class Gap(NamedTuple):
-    """A metric of the reference (``before``) and of another design (``after``)."""
-
-    metric: Metric
-    before: Interval
-    after: Interval
-
-    @property
-    def change(self) -> float:
-        """The other design's value minus the reference's, in the unit of the metric."""
-        return self.after.estimate - self.before.estimate
-
-    @property
-    def share(self) -> float:
-        """The difference, relative to the larger value."""
-        return abs(self.change) / (max(self.before.estimate, self.after.estimate) or 1.0)
 
 
 class Lead(NamedTuple):
@@ -175,45 +148,3 @@ def _does_more_harm(evidence: Evidence, design: str, leader: str) -> bool:
     level_min = weigh_design(evidence, design) / 60
     excess_min = level_min - weigh_design(evidence, leader) / 60
     return excess_low_s > 0 and is_material(DOWNTIME, excess_min, level_min)
-
-
-def weigh_risk(change: float, risk: float, split_brain_s: float) -> float:
-    """Return a change of the split-brain risk as its share of the split brain, to rank it."""
-    return abs(change) * max(split_brain_s / (risk or 1.0), LONG_SPLIT_BRAIN_S)
-
-
-def list_gaps(evidence: Evidence, design: str, metrics: Sequence[Metric]) -> list[Gap]:
-    """Return a design's gaps to the reference, the most harmful first, without repetitions."""
-    pair = design, evidence.reference
-    gaps = {}
-    for metric in metrics:
-        after, before = (
-            evidence.estimates.estimate(evidence.points[name], metric) for name in pair
-        )
-        if before is not None and after is not None:
-            gaps[metric] = Gap(metric, before, after)
-
-    for metric, main in _MAIN_METRIC.items():
-        is_paired = metric in gaps and main in gaps
-        # A risk near 100 % hardly moves, even if most of the split brain is gone.
-        if is_paired and metric != evidence.decided and gaps[metric].share < 2 * gaps[main].share:
-            del gaps[metric]
-
-    def rank(gap: Gap) -> tuple[bool, bool, float]:
-        harm_s = weigh(gap.metric, abs(gap.change))
-        if gap.metric == SPLIT_BRAIN_RISK:
-            split_s = max(evidence.mean_of(SPLIT_BRAIN, name) for name in pair)
-            harm_s = weigh_risk(gap.change, max(gap.before.estimate, gap.after.estimate), split_s)
-        return gap.metric == evidence.decided, gap.metric in evidence.decisive[pair], harm_s
-
-    return sorted(gaps.values(), key=rank, reverse=True)
-
-
-def list_doubts(unclear: Sequence[Gap], worse: Collection[Metric]) -> list[Gap]:
-    """Return the insignificant costs that add something to the clear ones, ``worse``."""
-    costs = {*worse, *(gap.metric for gap in unclear)}
-    return [
-        gap
-        for gap in unclear
-        if gap.change > 0 and gap.metric not in worse and _MAIN_METRIC.get(gap.metric) not in costs
-    ]

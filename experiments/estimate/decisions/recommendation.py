@@ -15,7 +15,7 @@ from sengu.experiments.estimate.decisions.dominance import (
     Shortfall,
     list_dominating,
 )
-from sengu.experiments.estimate.decisions.lead import Lead, find_lead, list_leaders, sort_by_harm
+from sengu.experiments.estimate.decisions.lead import Lead, find_lead, sort_by_harm
 from sengu.experiments.results.metrics import (
     CLASS_DOWN,
     DOWNTIME,
@@ -43,9 +43,7 @@ class Recommendation:
         undecided: the metrics in which designs differ, but not significantly.
         contenders: the recommended design, or those between which the rule cannot decide.
         lead: the leading design.
-        leaders: the contenders that are not clearly behind; in a trade-off, by weighted harm.
         unsafe: the designs that lose a failover which the first design has.
-        ruled_out: the designs that are neither contenders nor among the choices of ``lead``.
     """
 
     design: str
@@ -54,9 +52,7 @@ class Recommendation:
     undecided: tuple[Metric, ...]
     contenders: tuple[str, ...]
     lead: Lead
-    leaders: tuple[str, ...]
     unsafe: tuple[str, ...]
-    ruled_out: tuple[str, ...]
 
     @property
     def better(self) -> Advantages:
@@ -141,12 +137,10 @@ def recommend(
     undecided = evidence.list_undecided_metrics(candidates if len(candidates) > 1 else designs)
     unsafe = sort_by_harm(evidence, [design for design in designs if design in unsafe])
     lead = find_lead(evidence, contenders, unsafe)
-    leaders = list_leaders(evidence, contenders)
 
     listed = [evidence.reference, *sort_by_harm(evidence, designs[1:])]
     contenders = [design for design in listed if design in contenders]
 
-    ruled_out = [design for design in listed if design not in (*contenders, *lead.choices)]
     return Recommendation(
         design=winner,
         outcome=outcome,
@@ -154,9 +148,7 @@ def recommend(
         undecided=undecided,
         contenders=tuple(contenders),
         lead=lead,
-        leaders=tuple(leaders),
         unsafe=tuple(unsafe),
-        ruled_out=tuple(ruled_out),
     )
 
 

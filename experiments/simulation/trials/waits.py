@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 from statistics import fmean
-from typing import Final, NamedTuple
+from typing import Final
 
 from sengu.experiments.cache.keys import hash_design
 from sengu.experiments.cache.memoize import cached
@@ -15,12 +15,10 @@ from sengu.experiments.simulation.recording.driven_world import (
 )
 from sengu.experiments.simulation.recording.resettable import Resettable
 from sengu.experiments.simulation.trials.fault_script import parse_fault
-from sengu.experiments.simulation.trials.trial import REST_NS, no_faults
-from sengu.experiments.simulation.world.world import World
+from sengu.experiments.simulation.trials.trial import REST_NS
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.sim.clock import from_seconds, to_seconds
-from sengu.sim.metering import StateMeter
+from sengu.sim.clock import from_seconds
 from sengu.sim.streams import Streams
 
 FAILURE_DURATION_S: Final = 1800.0
@@ -52,37 +50,6 @@ def measure_waits_s(
     build = partial(_build_run, design, profile, seed, trial)
     start = Resettable(build, once=len(hosts) == 1, world_of=lambda run: run)
     return [_measure_outage_s(start.reset(), host, seed, trial) for host in hosts]
-
-
-class HostLoss(NamedTuple):
-    """The outage of users after a host failed, and the write outage of one store."""
-
-    outage_s: float
-    write_outage_s: float
-
-
-def _make_loss_key(design: DesignSpec, seed: int, trial: int, host: str, store: str) -> object:
-    return hash_design(design), seed, trial, host, store
-
-
-@cached(_make_loss_key)
-def measure_host_loss(design: DesignSpec, seed: int, trial: int, host: str, store: str) -> HostLoss:
-    """Run a trial of `measure_waits_s` without other faults, and also watch one data store."""
-    run = _build_run(design, no_faults(), seed, trial)
-    is_writable = partial(_is_writable, run.world, store)
-    meter = StateMeter(run.world.kernel, f"sweep/{store}/writable", is_writable, initial=True)
-
-    outage_s = _measure_outage_s(run, host, seed, trial)
-    meter.close()
-    return HostLoss(outage_s=outage_s, write_outage_s=to_seconds(meter.totals_ns.get(False, 0)))
-
-
-def _is_writable(world: World, store: str) -> bool:
-    """Return whether any client can write to a store; if none runs, whether it accepts writes."""
-    pools = [pool for pool in world.service.pools[store] if pool.process.running]
-    if not pools:
-        return bool(world.stores[store].writable_masters)
-    return not all(pool.is_failing for pool in pools)
 
 
 def _build_run(design: DesignSpec, profile: ProfileSpec, seed: int, trial: int) -> DrivenWorld:

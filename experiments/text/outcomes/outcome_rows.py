@@ -1,7 +1,8 @@
 """The rows of the outcome table: the single faults of some designs, the most important first."""
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from itertools import permutations
 from typing import Final, NamedTuple
 
@@ -11,6 +12,7 @@ from sengu.experiments.assessment.differences.variants import Scenario, Settings
 from sengu.experiments.assessment.findings.finding import SHOWN, Finding
 from sengu.experiments.assessment.verdict.evidence import extend_trials, extend_varying
 from sengu.experiments.outcomes.clauses import list_stores_by_master
+from sengu.experiments.outcomes.failure_modes import FailureMode
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.rates import FaultRates
@@ -25,6 +27,11 @@ _MAX_WORSE: Final = 3
 
 Case = tuple[Fault, Placement]
 """A fault, and where the masters are when it occurs."""
+
+
+type _Extension = Callable[
+    [FixEvaluator, Scenario, list[FaultOutcome]], Mapping[FailureMode, FaultOutcome]
+]
 
 
 class DesignTrials:
@@ -86,6 +93,16 @@ class DesignTrials:
 
     def extend(self, cases: Iterable[Case], *, many: bool) -> None:
         """Give some faults the usual trials, or many. Those of one placement share their worlds."""
+        if many:
+            self._extend_by(cases, extend_varying)
+        else:
+            self.extend_to(cases, self.evaluator.seeds)
+
+    def extend_to(self, cases: Iterable[Case], seeds: range) -> None:
+        """Give some faults at least these seeds."""
+        self._extend_by(cases, partial(extend_trials, seeds=seeds))
+
+    def _extend_by(self, cases: Iterable[Case], extend: _Extension) -> None:
         by_placement = defaultdict[Placement, list["FaultOutcome"]](list)
         for fault, placement in cases:
             if self.add(fault, placement):
@@ -93,10 +110,7 @@ class DesignTrials:
 
         for placement, outcomes in by_placement.items():
             scenario = Scenario(self._settings, placement)
-            if many:
-                extended = extend_varying(self.evaluator, scenario, outcomes)
-            else:
-                extended = extend_trials(self.evaluator, scenario, outcomes, self.evaluator.seeds)
+            extended = extend(self.evaluator, scenario, outcomes)
             for mode, outcome in extended.items():
                 self.outcomes[mode.fault][placement] = outcome
 
@@ -176,14 +190,20 @@ def list_rows(designs: Sequence[DesignTrials], examples: Collection[Case] = ()) 
                 trials.add(fault, placement)
     _align_trials(designs)
 
-    rows = []
-    for match in match_faults([(trials.design, trials.table) for trials in designs]):
-        faults = tuple(outcome.mode.fault if outcome else None for outcome in match.found)
-        rows.append(_read_row(match.faults[0], faults, designs))
+    rows = match_rows(designs)
 
     suspects = [row for row in rows if row.gets_worse]
     _extend_rows(suspects, designs, many=False)
     return reread_rows(rows, designs)
+
+
+def match_rows(designs: Sequence[DesignTrials]) -> list[Row]:
+    """Return a row for each fault that was tried; designs with other hosts are matched by role."""
+    rows = []
+    for match in match_faults([(trials.design, trials.table) for trials in designs]):
+        faults = tuple(outcome.mode.fault if outcome else None for outcome in match.found)
+        rows.append(_read_row(match.faults[0], faults, designs))
+    return rows
 
 
 def _align_trials(designs: Sequence[DesignTrials]) -> None:

@@ -16,11 +16,12 @@ from sengu.experiments.display.progress import Progress
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.annual import estimator
 from sengu.experiments.estimate.annual.distribution import DrawnYears
+from sengu.experiments.estimate.fault_trials import FaultTrials
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.spec.provenance import find_provenance, load_shipped_profile
 from sengu.experiments.study.plan import StudyPoint
-from tests.support.given_sweeps import given_sweep, list_sentences
+from tests.support.given_sweeps import given_sweep, read_row, scorecard_of
 
 TITLE = "$5 <b>shop</b> a_b $x^2$"
 ALONE = {
@@ -70,13 +71,11 @@ def test_the_figure_has_the_numbers_of_the_table(capsys: pytest.CaptureFixture[s
     assert (now - fast, slow - now) == (1, 18)
     assert re.search(r"1min +-1\.0 +[^(]", differences)
     assert re.search(r"20min +\+18 \(!\)", differences)
-    assert "Keep boot=120s; no value is clearly better." in screen
-    cells = re.findall(r"(?m)^  \w+ +(\d+ min(?: \*)?)", screen)
-    assert cells == [f"{fast} min", f"{now} min", f"{slow} min *"]
-    assert len(screen.splitlines()) <= 18
+    assert re.search(rf"Downtime +{fast} min +{now} min +worse: {slow} min", screen)
+    assert len(screen.splitlines()) <= 24
     labels = {f"{minutes} min" for minutes in rows.values()}
-    assert {*labels, "(current)"} <= {*read_texts("boot.svg")}
-    assert f"Design: {TITLE}." in " ".join(read_texts("boot.svg"))
+    assert {*labels, "today"} <= {*read_texts("boot.svg")}
+    assert f"{TITLE}, with" in " ".join(read_texts("boot.svg"))
 
 
 def test_the_first_value_replaces_a_missing_current_one(capsys: pytest.CaptureFixture[str]) -> None:
@@ -84,20 +83,18 @@ def test_the_first_value_replaces_a_missing_current_one(capsys: pytest.CaptureFi
     vary = ["--vary", "redis.db.appendonly=yes,no", "--vary", "hosts.a.boot=10min,1min"]
     assert main([*SWEEP, *vary, "--figure", "two.svg"]) == 0
     printed = " ".join(capsys.readouterr().out.split())
-    assert "* Differs clearly from appendonly=no, boot=10min" in printed
-    assert "The current boot is another value or unset" in printed
-    assert "(current)" not in printed
-    lines = {"Redis appendonly: yes", "Redis appendonly: no (current)"}
-    assert {"1min", "10min", *lines} <= {*read_texts("two.svg")}
+    assert "today" not in printed and "Change" not in printed
+    assert {"yes / 1 min", "no / 10 min"} <= {*read_texts("two.svg")}
+    assert "better than the shaded column" in " ".join(read_texts("two.svg"))
 
 
 def test_a_profile_has_a_current_value() -> None:
     """If this fails, a rate is compared with the first value, and not with the profile's own."""
     vary = {"profile.faults.power.mtbf": ["180d", "1y"]}
     sweep = sengu.sweep(ALONE, POWER, vary, settings=["hosts.a.boot=1min"], workers=1)
-    assert "Worse with 180d instead of 1y (current): downtime from 1" in sweep.conclusion
+    assert read_row(sweep.scorecard, "Downtime") == ["worse 246 min", "121 min"]
     title = " ".join(sweep.figure().figure.axes[0].get_title("left").split())
-    assert title == "Reducing the MTBF of power to 180d raises downtime from 121 to 246 min a year"
+    assert title == "With power MTBF 180 d, downtime rises from 121 to 246 min a year"
 
 
 def test_a_timer_shows_the_outage_per_failover() -> None:
@@ -108,10 +105,8 @@ def test_a_timer_shows_the_outage_per_failover() -> None:
     sweep = sengu.sweep(SHOP, power, vary, workers=1)
     fast, slow = sweep.frame["failover_outage_s"]
     assert 5 < fast < 10 and slow - fast == pytest.approx(25, abs=1)
-    assert f"outage per failover from {slow:.2g} to {fast:.2g} s" in sweep.conclusion
-    assert "In every row, downtime changes by under 1 %." in sweep.conclusion
-    labels = [ax.get_ylabel() for ax in sweep._draw().figure.axes]
-    assert labels == ["Downtime a year", "Lost writes a year", "Outage per failover"]
+    gain = f"shortens a failover from {slow:.0f} to {fast:.0f} s"
+    assert sweep.scorecard.headline == f"Timeout 5 s {gain}; the year is tied"
 
 
 PAUSE = {"fault": "hang", "on": ["b"], "mtbf": "100y", "mttr": "1s"}
@@ -121,8 +116,8 @@ CRASH = {"fault": "down", "on": ["a"], "mttr": "5min"}
 @pytest.mark.parametrize(
     ("faults", "caveat"),
     [
-        ({"crash": CRASH | {"mtbf": "1y"}}, "no pause or partition to punish faster detection"),
-        ({"crash": CRASH | {"mtbf": "1y"}, "pause": PAUSE}, "under a minute of weighted harm"),
+        ({"crash": CRASH | {"mtbf": "1y"}}, "no pause or partition to punish a shorter timer"),
+        ({"crash": CRASH | {"mtbf": "1y"}, "pause": PAUSE}, "under a minute of downtime"),
         ({"crash": CRASH | {"on": ["a", "b"], "mtbf": "20d"}, "pause": PAUSE}, None),
     ],
 )
@@ -130,8 +125,8 @@ def test_a_best_value_has_the_first_caveat_that_applies(faults, caveat) -> None:
     """If this fails, the shortest timer is recommended under a profile that cannot punish it."""
     vary = {"sentinel.shop.down-after-milliseconds": ["5s", "30s"]}
     conclusion = sengu.sweep(SHOP, {"faults": faults}, vary, workers=1).conclusion
-    assert conclusion.startswith("Choose down-after-milliseconds=5s: ")
-    assert len(re.findall("Caution: this|The gain", conclusion)) == bool(caveat)
+    assert conclusion.startswith("Change the timeout to 5 s: ")
+    assert len(re.findall("The profile has|The gain", conclusion)) == bool(caveat)
     assert (caveat or "") in conclusion
 
 
@@ -151,9 +146,9 @@ def test_a_gain_from_guessed_rates_is_called_so() -> None:
             for cause, amount in minutes.items():
                 summary.downtime_by_cause[cause] = Interval(amount, 0, 30, "", 9, 99)
         sweep = replace(sweep, inputs=dict.fromkeys(["x=1", "x=2"], inputs))
-        return " ".join(list_sentences(sweep))
+        return " ".join(scorecard_of(sweep).cautions)
 
-    assert f"comes mostly from guessed rates: {guesses[0]}." in conclude_with(6)
+    assert f"rests mostly on guessed rates: {guesses[0]}." in conclude_with(6)
     assert "guessed" not in conclude_with(4)
 
 
@@ -161,8 +156,8 @@ def test_a_value_that_prevents_the_failover_is_shown() -> None:
     """If this fails, the length of a trial is passed off as the outage per failover."""
     sweep = sengu.sweep(SHOP, POWER, {"sentinel.shop.quorum": [2, 3]}, workers=1)
     assert sweep.frame["failover_outage_s"].isna().tolist() == [False, True]
-    assert sweep.conclusion.startswith("Keep quorum=2, since 3 can leave users down. ")
-    assert "Cost: users still down after 30 min if host a is lost." in sweep.conclusion
+    assert re.match(r"Keep the quorum at 2: with 3, .*no failover\.", sweep.conclusion)
+    assert read_row(sweep.scorecard, "Redis master's host (a) dies")[1] == "worse down"
     assert "over 30 min" in render_text(sweep.details())
 
 
@@ -175,7 +170,7 @@ def test_a_comparison_writes_its_figure(profiles: list[str]) -> None:
     options = [f"--profile={name}" for name in profiles]
     words = ["compare", "alone.yaml", "_$slow$<1>.yaml", *options, "--workers", "1"]
     assert main([*words, "--figure", "both.svg"]) == 0
-    expected = {"_$slow$<1>", "Downtime a year", "Lost writes a year"}
+    expected = {"_$slow$<1>", "Downtime", "Lost writes"}
     assert expected <= {*read_texts("both.svg")}
 
 
@@ -219,7 +214,7 @@ def test_enough_values_are_estimated_side_by_side(
 
     monkeypatch.setattr(studies, "worker_map", map_here)
     monkeypatch.setattr(studies, "read_workers", lambda count: count)
-    monkeypatch.setattr(studies, "measure_failover_outages", lambda *_, **__: None)
+    monkeypatch.setattr(studies, "try_faults", lambda *_, **__: FaultTrials())
     boots = [f"{minutes}min" for minutes in range(1, values + 1)]
     sengu.sweep(ALONE, POWER, {"hosts.a.boot": boots}, workers=workers)
     assert calls == [(workers, is_side_by_side)]
@@ -254,7 +249,7 @@ def test_a_percentile_is_computed_once_and_only_if_read(monkeypatch: pytest.Monk
 
     monkeypatch.setattr(DrawnYears, "_estimate_quantile", record)
     sweep = sengu.sweep(ALONE, POWER, {"hosts.a.boot": ["1min", "20min"]}, workers=1)
-    assert "Choose boot=1min" in str(sweep)
+    assert "to 1 min: with 20 min, downtime rises" in str(sweep)
     assert computed == [0.95, 0.95]  # The rule of `compare` reads the bad year.
 
     assert sweep.frame["downtime_min_p95"].equals(sweep.compare().frame["downtime_min_p95"])

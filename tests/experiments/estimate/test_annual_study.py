@@ -17,7 +17,6 @@ from sengu.experiments.estimate.annual import estimator
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.storage import read_document
-from sengu.experiments.text.conclusion.text import word_conclusion
 from tests.experiments.estimate.annual.small_cases import ALONE
 
 SHOP = {
@@ -264,11 +263,9 @@ def test_json_has_the_verdicts_that_are_printed(released) -> None:
     comparison = sengu.run([base, base.set(QUORUM, 3)], CRASHES, workers=1).compare()
     advice = comparison.json()["conclusion"]["profiles"]["profile"]
     assert advice["conclusion"] == comparison.conclusion
-    statement = word_conclusion(comparison._decision)
     details = " ".join(render_text(comparison.details()).split())
-    facts = [*facts for facts in statement.fields.values()]
-    for fact in (statement.headline, *facts, *statement.remarks):
-        assert fact in details and fact in advice["text"]
+    assert comparison.scorecard.headline in details
+    assert comparison.scorecard.headline in advice["text"]
 
 
 @pytest.mark.usefixtures("no_whole_years")
@@ -277,6 +274,6 @@ def test_a_small_difference_is_significant_everywhere_or_nowhere() -> None:
     lone = sengu.Design.of(ALONE)
     designs = [lone.set("hosts.db.boot", boot, name=boot) for boot in ("120s", "270s")]
     rates = {"faults": {"blip": {"fault": "down", "on": ["db"], "mtbf": "30y", "lasts": "1s"}}}
-    text = words(sengu.run(designs, rates, workers=1).compare())
-    assert "Prefer “120s”; no design is clearly better." in text
-    assert "Too small to matter: “270s” has 5 s more downtime a year than “120s”" in text
+    comparison = sengu.run(designs, rates, workers=1).compare()
+    assert comparison.scorecard.headline == "Keep “120s”: no design is clearly better"
+    assert not comparison.scorecard.frame.query("fault == ''")["mark"].any()

@@ -1,4 +1,4 @@
-"""A sweep tries the death of every master's host, and of each first host of a name."""
+"""A sweep tries the death of every host, and measures that of the swept store's master."""
 
 import numpy as np
 import pytest
@@ -16,16 +16,20 @@ TWO_STORES = {
 }
 
 
+def list_fatal(sweep, fault):
+    """Return the columns in which users stay down after a fault."""
+    cells = sweep.scorecard.frame.query("fault == @fault and placement == 'as designed'")
+    return list(cells[cells["text"] == "down"]["column"])
+
+
 def test_each_store_gets_its_warning_also_when_reopened(tmp_path):
     """The second store's fatal value would be named without a cost."""
     vary = {"sentinel.cart.quorum": [2, 3], "redis.shop.min-replicas-to-write": [0, 1]}
     sweep = sengu.sweep(TWO_STORES, "no-faults", vary, out=tmp_path / "study", **SHORT)
 
-    assert sweep.conclusion.endswith(
-        "With quorum=3, users are still down after 30 min when host a dies. "
-        "With min-replicas-to-write=1, users are still down after 30 min when host d dies."
-    )
-    assert sengu.open_study(tmp_path / "study").conclusion == sweep.conclusion
+    assert list_fatal(sweep, "down a") == ["3 / 0", "3 / 1"]
+    assert list_fatal(sweep, "down d") == ["2 / 1", "3 / 1"]
+    assert sengu.open_study(tmp_path / "study").scorecard.json() == sweep.scorecard.json()
 
 
 def test_points_with_different_masters_are_tried():
@@ -38,7 +42,9 @@ def test_points_with_different_masters_are_tried():
     }
     sweep = sengu.sweep(design, "no-faults", {"redis.shop.master": ["a", "c"]}, **SHORT)
 
-    assert sweep.conclusion == "With master=c, users are still down after 30 min when host c dies."
+    assert any(
+        row.cells[1].text == "down" != row.cells[0].text for row in sweep.scorecard.grid.rows
+    )
 
 
 WITH_API = TWO_STORES | {
@@ -62,8 +68,7 @@ def test_the_swept_store_is_measured_although_users_stay_down(tmp_path):
     assert frame["write_outage_s"].tolist() == pytest.approx([13, 63], abs=3)
     assert sengu.open_study(tmp_path / "study").frame.equals(frame)
 
-    assert "Write outage of shop (median, if d dies)" in str(sweep)
-    assert sweep.conclusion.endswith("when host d dies.")
+    assert list_fatal(sweep, "down d") == ["10 s", "60 s"]
     (heading,) = read_headings(sweep.figure(metric="failover-outage").figure)
     assert heading.startswith("Write outage")
 
@@ -82,27 +87,13 @@ def test_each_order_is_fatal_when_its_own_first_host_dies():
     vary = {"hosts-file.entries.api": [["d", "e"], ["e", "d"]]}
     sweep = sengu.sweep(WITH_API, "no-faults", vary, **SHORT)
 
-    assert sweep.conclusion == (
-        'With api="d, e", users are still down after 30 min when host d dies. '
-        'With api="e, d", users are still down after 30 min when host e dies.'
-    )
+    assert sweep.scorecard.headline.endswith("helps: each leaves a single point of failure")
+    assert (list_fatal(sweep, "down d"), list_fatal(sweep, "down e")) == (["d, e"], ["e, d"])
     assert sweep.frame["api"].tolist() == ['["d", "e"]', '["e", "d"]']
 
 
-@pytest.mark.parametrize(
-    ("old_s", "fields", "moves"),
-    [
-        (None, {}, False),
-        (None, {"other_fatal_hosts": {"new": ["b"]}}, True),
-        (None, {"other_fatal_hosts": {"old": ["b"], "new": ["b"]}}, False),
-        (60, {"worst_first_s": {"old": 60, "new": 59}}, True),
-        (60, {"worst_first_s": {"old": 60, "new": 20}}, False),
-    ],
-)
-def test_an_outage_moves_if_another_host_gets_it(old_s, fields, moves):
-    """A real gain would be denied, or a moved outage would count as one."""
-    medians_s = {"old": old_s, "new": 10}
-    seconds = {name: np.full(30, value) for name, value in medians_s.items() if value}
-    outages = FailoverOutages("a", seconds, **fields)
-
-    assert outages.only_moves("old", "new") == outages.only_moves("new", "old") == moves
+def test_medians_of_unequal_samples_are_paired():
+    """A sweep would fail if only one of its values needed more trials."""
+    outages = FailoverOutages("a", {"slow": np.arange(100.0) + 50, "fast": np.arange(30.0)})
+    difference = outages.subtract("slow", "fast")
+    assert difference.estimate == 85 and difference.is_significant

@@ -9,9 +9,9 @@ from sengu.experiments.estimate.analysis.sweep.judging import judge_sweep
 from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_OUTAGE
 from sengu.experiments.estimate.analysis.sweep.record import (
     FOUR_HARMS,
-    bound_share,
 )
 from sengu.experiments.estimate.conclusion.judging import conclude
+from sengu.experiments.estimate.decisions.lead import list_leaders
 from sengu.experiments.estimate.decisions.recommendation import recommend
 from sengu.experiments.figures.alternatives import choose_default_panels
 from sengu.experiments.results.metrics import (
@@ -22,7 +22,7 @@ from sengu.experiments.results.metrics import (
     WORST_YEAR,
     WRITES_LOST,
 )
-from tests.support.given_sweeps import given_sweep
+from tests.support.given_sweeps import compare_points, given_sweep
 
 
 def sweep_of(means, **options):
@@ -53,6 +53,10 @@ def rank(sweep):
     return conclude(sweep).main.advice
 
 
+def list_lowest(advice):
+    return list_leaders(advice.evidence, advice.contenders)
+
+
 def names_of(points):
     return [point.name for point in points]
 
@@ -76,10 +80,10 @@ def names_of(points):
 def test_the_lowest_points_include_ties(downtime_min, writes_lost, error, lowest):
     """A sweep would name a winner from noise, or deny a clear one."""
     sweep = sweep_of({DOWNTIME: downtime_min, WRITES_LOST: writes_lost}, error=error)
-    assert list(rank(sweep).leaders) == lowest
+    assert list_lowest(rank(sweep)) == lowest
 
     advice = recommend(sweep.estimates, [point.point for point in sweep.summaries])
-    assert list(advice.leaders) == lowest
+    assert list_lowest(advice) == lowest
 
 
 @pytest.mark.parametrize(("split_brain_s", "tied"), [(30, False), (60, True), (90, True)])
@@ -90,48 +94,17 @@ def test_a_harm_without_a_lower_bound_may_vanish(split_brain_s, tied):
     set_bounds(sweep, WRITES_LOST, 1000, 1000)
     set_bounds(sweep, DOWNTIME, -28, -2)
     set_bounds(sweep, SPLIT_BRAIN, None, None)
-    assert (len(rank(sweep).leaders) == 2) == tied
+    assert (len(list_lowest(rank(sweep))) == 2) == tied
 
 
 @pytest.mark.parametrize(
-    ("before_min", "low", "high", "bound"),
-    [
-        (10, -3, 1, 0.3),
-        (10, -2, 4, 0.4),
-        (10, -0.5, 0.5, 0.1),
-        (10, None, 1, None),
-        (10, -3, None, None),
-        (0, -3, 12, None),
-    ],
+    ("downtime_min", "direction"), [([20, 5], "lower"), ([5, 20], "higher"), ([5, 5.1], "unclear")]
 )
-def test_the_bound_covers_a_fall_and_a_rise(before_min, low, high, bound):
-    """A sweep would promise a smaller effect than its interval allows."""
-    sweep = sweep_of({DOWNTIME: [before_min, 9]})
-    set_bounds(sweep, DOWNTIME, low, high)
-    assert bound_share(judge_sweep(sweep).pairs, DOWNTIME) == bound
-
-
-def test_the_bound_covers_every_point():
-    """The bound would describe only the point that is nearest to the reference."""
-    record = judge_sweep(sweep_of({DOWNTIME: [10, 9, 14]}, error=0))
-    assert bound_share(record.pairs, DOWNTIME) == 0.4
-    assert bound_share(record.pairs, WORST_YEAR) is None
-
-
-@pytest.mark.parametrize(
-    ("downtime_min", "direction", "size"),
-    [
-        ([20, 5], "lower", (900, 0.75)),
-        ([5, 20], "higher", (900, 0.75)),
-        ([5, 5.1], "unclear", (0, 0)),
-    ],
-)
-def test_only_a_clear_shift_has_a_mark_and_a_size(downtime_min, direction, size):
-    """The table would mark noise, or the title would choose a lesser change."""
+def test_only_a_clear_shift_has_a_mark(downtime_min, direction):
+    """A figure would mark noise."""
     record = judge_sweep(sweep_of({DOWNTIME: downtime_min}))
     (pair,) = record.marks.values()
     assert pair.direction_of(DOWNTIME) == direction
-    assert pair.size == size
     assert record.is_marked(pair.end, DOWNTIME) == (direction != "unclear")
     assert not record.is_marked(pair.start, DOWNTIME)
 
@@ -179,9 +152,9 @@ def test_a_value_is_blamed_only_if_another_recovers(staying_down, direction, bla
     ],
 )
 def test_the_bad_year_is_shown_if_it_alone_decides(downtime_min, bad_year_min, is_shown):
-    """A value would beat the current one for a reason that no column shows."""
-    record = judge_sweep(sweep_of({DOWNTIME: downtime_min, WORST_YEAR: bad_year_min}))
-    assert (WORST_YEAR in record.metrics) == is_shown
+    """A value would beat the current one for a reason that no row shows."""
+    sweep = sweep_of({DOWNTIME: downtime_min, WORST_YEAR: bad_year_min})
+    assert (WORST_YEAR in compare_points(sweep).metrics) == is_shown
 
 
 @pytest.mark.parametrize(
@@ -198,20 +171,21 @@ def test_only_an_empty_panel_is_omitted(risk, writes_lost, staying_down, further
     """A figure would omit the gain or the cost that its conclusion names."""
     means = {DOWNTIME: [20, 10], SPLIT_BRAIN_RISK: risk, WRITES_LOST: writes_lost}
     sweep = sweep_of(means, staying_down=staying_down)
-    assert choose_default_panels(sweep, conclude(sweep)) == [DOWNTIME, *further]
+    assert choose_default_panels(compare_points(sweep)) == [DOWNTIME, *further]
     designs = replace(sweep, summaries=[replace(s, swept_values={}) for s in sweep.summaries])
-    assert choose_default_panels(designs, conclude(designs)) == [DOWNTIME, *further]
+    assert choose_default_panels(compare_points(designs)) == [DOWNTIME, *further]
 
 
 def test_points_are_compared_under_the_same_rates():
     """A sweep would recommend a failure rate, or mark a row because its rate is another."""
     names = [f"x={x}, mtbf={mtbf}" for mtbf in ("1y", "9y") for x in (1, 2, 3)]
     means = {metric: [30, 10, 20, 3, 1, 3] for metric in (DOWNTIME, WRITES_LOST)}
-    conclusion = conclude(given_sweep(names, means, settings=["x"]))
+    sweep = given_sweep(names, means, settings=["x"])
+    conclusion = conclude(sweep)
     assert names_of(conclusion.main.options) == names[:3]
     assert conclusion.best == "x=2, mtbf=1y"
-    record = conclusion.sweep
 
+    record = judge_sweep(sweep)
     marked = [point for point in record.points if record.is_marked(point, DOWNTIME)]
     assert names_of(marked) == ["x=2, mtbf=1y", "x=3, mtbf=1y", "x=2, mtbf=9y"]
 
@@ -223,7 +197,7 @@ def test_the_current_value_is_ranked_among_many():
     compared = {design for design, _ in advice.better}
     assert len(compared) == 10
     assert "x=1" in compared
-    assert advice.leaders == ("x=30",)
+    assert list_lowest(advice) == ["x=30"]
 
 
 @pytest.mark.parametrize(("downtime_min", "is_ranked"), [([20, 5, 20], True), ([5, 5, 20], False)])
@@ -231,7 +205,7 @@ def test_few_years_must_separate_the_best_alternative(downtime_min, is_ranked):
     """One very bad value would make a small sample seem enough to rank the good ones."""
     sweep = sweep_of({DOWNTIME: downtime_min})
     sweep.estimates.has_few_years = True
-    assert (rank(sweep) is not None) == is_ranked
+    assert (conclude(sweep).outcome != "too few years") == is_ranked
 
 
 @pytest.mark.parametrize("current", ["1", "3"])
@@ -242,4 +216,4 @@ def test_a_sign_test_breaks_no_tie(current):
     sweep = given_sweep(names, {DOWNTIME: means}, error=0.5, settings=["x"], current={"x": current})
     years = {name: np.full(50, float(mean)) for name, mean in zip(names, means, strict=True)}
     sweep.estimates.paired_years = lambda points, metric: years
-    assert list(rank(sweep).leaders) == ["x=2", "x=3"]
+    assert list_lowest(rank(sweep)) == ["x=2", "x=3"]

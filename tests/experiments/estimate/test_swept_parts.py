@@ -1,4 +1,4 @@
-"""A sweep finds the store and the hosts that its setting touches, and shows that store's risk."""
+"""A sweep finds the store that its setting touches, and shows that store's risk."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -6,13 +6,9 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.commands.sweep.main_table import format_main_table
-from sengu.experiments.estimate.conclusion.judging import conclude
-from sengu.experiments.estimate.swept_parts import find_first_hosts, find_swept_stores
-from sengu.experiments.figures.alternatives import choose_default_panels
+from sengu.experiments.estimate.swept_parts import find_swept_stores
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK
-from sengu.experiments.text.conclusion.facts import describe_total_risk
-from tests.support.given_sweeps import given_sweep
+from tests.support.given_sweeps import given_sweep, scorecard_of
 
 BASELINE = Path(__file__).parents[3] / "notebooks" / "baseline.yaml"
 
@@ -35,13 +31,6 @@ def test_a_setting_belongs_to_its_store(path, value, stores):
     assert find_swept_stores([design.spec, design.set(path, value).spec]) == stores
 
 
-@pytest.mark.parametrize(("order", "host"), [("by-name", "api01"), ("as-listed", "api03")])
-def test_a_generated_name_has_a_first_host(order, host):
-    """The host that gets all requests would not be tried."""
-    design = sengu.design(BASELINE).set("names.consul-template.order", order)
-    assert find_first_hosts(design.spec) == {host}
-
-
 @pytest.mark.parametrize("stores", [["cache"], ["cache", "db"]])
 def test_the_risk_of_the_swept_store_stands_beside_the_total(stores):
     """Another store's risk would hide the effect, or the only store's would be shown twice."""
@@ -49,19 +38,10 @@ def test_the_risk_of_the_swept_store_stands_beside_the_total(stores):
     means = {DOWNTIME: [9, 9], SPLIT_BRAIN_RISK: [0.9, 0.9], own: [0.17, 0]}
     sweep = given_sweep(["x=1", "x=2"], means, stores=["cache"])
     summaries = [replace(each, stores=dict.fromkeys(stores)) for each in sweep.summaries]
-    conclusion = conclude(replace(sweep, summaries=summaries))
-    record = conclusion.sweep
+    rows = scorecard_of(replace(sweep, summaries=summaries)).grid.rows
 
-    table, *_ = format_main_table(record, sweep)
-    risks = [column.header for column in table.columns[2:]]
-    drawn = choose_default_panels(sweep, conclusion)
-    if len(stores) == 1:
-        assert risks == ["split-brain risk"]
-        assert drawn == [DOWNTIME, SPLIT_BRAIN_RISK]
-    else:
-        assert risks == ["split-brain risk", "split-brain risk in cache"]
-        assert drawn == [DOWNTIME, own]
-        assert describe_total_risk(record, drawn) == ["The risk in all stores together is 90 %."]
+    own_row = ["Split-brain risk in cache"] if len(stores) > 1 else []
+    assert [row.label for row in rows if "risk" in row.label] == ["Split-brain risk", *own_row]
 
 
 def test_a_proxy_belongs_to_the_stores_of_its_sections():

@@ -2,7 +2,6 @@
 
 import pytest
 
-from sengu.experiments.display.block_table import BlockTable
 from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
 from sengu.experiments.results.statistics.interval import Interval
@@ -42,10 +41,3 @@ def test_bounds_omit_only_the_unit_of_their_estimate(value, estimate, bounds):
     """Seconds would be read as minutes, or an unseen harm as an exact zero."""
     amounts = AmountFormat(SPLIT_BRAIN, "min")
     assert (str(amounts.estimate(value)), amounts.bounds(value)) == (estimate, bounds)
-
-
-def test_further_columns_move_to_a_second_block_only_if_needed():
-    """A requested metric would squeeze the harms, or cost lines where there is room for it."""
-    table = BlockTable(["x", "downtime", "detection time"], [["1", "5 min", "2 min"]], 1)
-    assert table.format(80) == "x     downtime   detection time\n  1   5 min      2 min"
-    assert table.format(24) == "x     downtime\n  1   5 min\n\nx     detection time\n  1   2 min"

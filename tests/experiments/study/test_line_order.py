@@ -7,10 +7,10 @@ import pytest
 import sengu
 from sengu.experiments.commands.base import studies
 from sengu.experiments.commands.base.planning import StudyRequest, build_varied_study
-from sengu.experiments.commands.review.differences import list_differences
 from sengu.experiments.estimate import annual_tables
 from sengu.experiments.estimate.annual import estimator
 from sengu.experiments.study.spec_json import describe_changes, study_to_document
+from sengu.experiments.text.design_differences import list_differences
 
 FAR_FIRST = """\
 hosts: {w: east, near: east, far: west}

@@ -19,7 +19,6 @@ from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.trial_summary import FATAL, TrialSummary
 from sengu.experiments.results.margins import NEGLIGIBLE, NOTEWORTHY
 from sengu.experiments.results.wording import cause_label
-from sengu.experiments.text.conclusion.names import CAN_LEAVE_DOWN
 from sengu.experiments.text.outcomes.replay_commands import finding_command
 from sengu.experiments.text.outcomes.source_table import OTHERS, list_share_rows, split_by_source
 from tests.support.claim_audit import replay_command
@@ -264,8 +263,10 @@ def check_agreement(case: Case) -> Figures:
         expected = "Trade-off"
 
     # The page tries more faults, so it may pass over a design that loses a failover.
-    opening = f"{'Choose' if advice.design else 'Prefer'} “{advice.lead.leader}”"
-    has_title = title.startswith(opening) or CAN_LEAVE_DOWN in title
+    opening = f"{'Keep' if advice.lead.leader == 'design' else 'Choose'} “{advice.lead.leader}”"
+    has_title = title.startswith(opening) or re.search(
+        "no failover|point of failure|is tied", title
+    )
     if not (has_title and board.startswith(expected)):
         raise Disagreement("the commands disagree", f"{comparison.conclusion} / {title} / {board}")
     return {"outcome": advice.outcome}

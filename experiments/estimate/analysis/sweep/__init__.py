@@ -6,6 +6,5 @@ metrics.py      the metrics of a sweep, with detection time and load
 changes.py      the measured change of each metric between two points
 record.py       the marks that a sweep's table and figure show, and its conclusion reads
 judging.py      the comparisons that fill that record
-best_value.py   the choice among a sweep's points
 no_effect.py    varied values that change nothing, and the reason
 """

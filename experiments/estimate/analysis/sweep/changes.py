@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
 from sengu.experiments.estimate.analysis.sweep.grid import group_into_lines
-from sengu.experiments.estimate.analysis.sweep.labels import have_same_mean, label_points
+from sengu.experiments.estimate.analysis.sweep.labels import label_points
 from sengu.experiments.estimate.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     TRIAL_METRICS,
@@ -21,7 +21,7 @@ from sengu.experiments.estimate.analysis.sweep.metrics import (
 from sengu.experiments.estimate.analysis.verdict import SignTestCounts
 from sengu.experiments.estimate.decisions.lead import loses_failover
 from sengu.experiments.estimate.decisions.materiality import is_material
-from sengu.experiments.estimate.losses import Losses
+from sengu.experiments.estimate.fault_trials import IncidentRow, Losses
 from sengu.experiments.estimate.swept_parts import find_swept_stores
 from sengu.experiments.results.margins import NOTABLE_S, judge_trials
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
@@ -79,6 +79,7 @@ class SweptPoints:
         inputs: each point's design and profile, by its name; empty if they cannot be read.
         stores: the data stores whose settings are swept.
         losses: what the loss of each host and site does to each design, if that was tried.
+        incidents: the single faults that tell the designs apart, if those were tried.
         profiles: the profiles of a comparison, by name.
     """
 
@@ -90,6 +91,7 @@ class SweptPoints:
     inputs: Mapping[str, StudyPoint] = field(default_factory=dict)
     stores: Sequence[str] = ()
     losses: Mapping[str, Losses] = field(default_factory=dict)
+    incidents: Sequence[IncidentRow] = ()
     profiles: Mapping[str, ProfileSpec] = field(default_factory=dict)
     _changes: dict[object, MetricChange | None] = field(default_factory=dict, init=False)
 
@@ -106,6 +108,7 @@ class SweptPoints:
             inputs={point.design_name: point for point in result.points},
             stores=find_swept_stores([point.design for point in result.points]),
             losses=result.context.losses,
+            incidents=result.context.incidents,
             profiles={point.profile_name: point.profile for point in result.points},
         )
 
@@ -169,10 +172,9 @@ class SweptPoints:
         return bool(self.reshaped)
 
     @property
-    def varies_only_shape(self) -> bool:
-        """Whether the only parameter is a distribution, whose mean stays the same."""
-        has_one_mean = all(have_same_mean(each.values()) for each in self.reshaped.values())
-        return len(self.names) == 1 and self.varies_distribution and has_one_mean
+    def varies_only_rates(self) -> bool:
+        """Whether a sweep varies no setting, so that there is nothing to choose."""
+        return bool(self.names) and not self.settings
 
     @property
     def store_risks(self) -> list[Metric]:
@@ -204,10 +206,10 @@ class SweptPoints:
 
     @cached_property
     def groups(self) -> list[list[DesignSummary]]:
-        """The points with the same rates, which are compared like designs under one profile."""
+        """The points with the same profile and rates; only those are compared."""
         groups: dict[tuple[str, ...], list[DesignSummary]] = {}
         for point in self.summaries:
-            groups.setdefault(tuple(self.read_rates(point).values()), []).append(point)
+            groups.setdefault((point.profile, *self.read_rates(point).values()), []).append(point)
         return list(groups.values())
 
     @cached_property

@@ -1,11 +1,9 @@
-"""Decide what a sweep shows: compare the points with the reference, and rank them."""
+"""Decide what a sweep shows: compare the points with the reference."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from sengu.experiments.estimate.analysis.sweep.best_value import recommend_point
 from sengu.experiments.estimate.analysis.sweep.metrics import (
-    FAILOVER_OUTAGE,
     SIDE_METRICS,
     TRIAL_METRICS,
 )
@@ -18,7 +16,6 @@ from sengu.experiments.estimate.analysis.sweep.record import (
     SweepPoint,
     SweepRecord,
 )
-from sengu.experiments.estimate.decisions.recommendation import Recommendation
 from sengu.experiments.results.metrics import WORST_YEAR, Metric
 from sengu.experiments.results.summary import DesignSummary
 lazy from sengu.experiments.estimate.analysis.sweep.changes import MetricChange, SweptPoints
@@ -29,10 +26,9 @@ _Points = Mapping[str, SweepPoint]
 
 def judge_sweep(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> SweepRecord:
     """Return the record of a sweep, for the usual metrics and the ``asked`` ones."""
-    choices = [(group, recommend_point(sweep, group)) for group in sweep.groups]
 
     metrics = [*FOUR_HARMS, *sweep.store_metrics, *asked, *SIDE_METRICS]
-    if sweep.varies_distribution or any(_wins_by_bad_year(advice) for _, advice in choices):
+    if sweep.varies_distribution:
         metrics.append(WORST_YEAR)
     metrics = list(dict.fromkeys(metrics))
 
@@ -43,12 +39,9 @@ def judge_sweep(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> SweepRecord
     }
 
     marks = []
-    recommendations = {}
-    for group, advice in choices:
+    for group in sweep.groups:
         reference = sweep.find_reference(group)
         marks += _compare_with(sweep, points, reference, group, metrics)
-        if advice:
-            recommendations[reference.design] = advice
 
     return SweepRecord(
         points=list(points.values()),
@@ -59,7 +52,6 @@ def judge_sweep(sweep: SweptPoints, asked: Sequence[Metric] = ()) -> SweepRecord
         metrics=metrics,
         asked=asked,
         dead_host=sweep.outages.host if sweep.outages else "",
-        recommendations=recommendations,
         rates=list(sweep.read_rates(sweep.summaries[0])),
         hypothetical=sweep.hypothetical_values,
         store_risks=sweep.store_risks,
@@ -73,16 +65,6 @@ def _label_current(sweep: SweptPoints) -> dict[str, str]:
         for name, _ in point.swept_values.items() & sweep.current.items():
             current[name] = sweep.labels[point.design][name]
     return current
-
-
-def _wins_by_bad_year(advice: Recommendation | None) -> bool:
-    """Return whether only the downtime of a bad year can show why a contender beats another row."""
-    if advice is None:
-        return False
-    wins = (
-        metrics for (design, _), metrics in advice.decisive.items() if design in advice.contenders
-    )
-    return (WORST_YEAR,) in wins
 
 
 def _read_point(
@@ -150,39 +132,19 @@ def judge_metric(
 ) -> Shift | None:
     """Return the shift of a metric; None if it is unknown."""
     if metric in TRIAL_METRICS and sweep.outages:
-        if metric == FAILOVER_OUTAGE and sweep.outages.only_moves(start.design, end.design):
-            return Shift(metric, "unclear")
-
         # An outage that does not end is a cost, even if the profile rarely causes one.
         recovers = metric.number in end.numbers
         if recovers != (metric.number in start.numbers):
             return Shift(metric, "lower" if recovers else "higher")
 
     change = sweep.compare(metric, start, end)
-    return _judge_change(change, has_model=bool(sweep.estimates.totals)) if change else None
+    return _judge_change(change) if change else None
 
 
-def _judge_change(change: MetricChange, *, has_model: bool) -> Shift:
+def _judge_change(change: MetricChange) -> Shift:
     before = change.before.estimate
     after = change.after.estimate
-    amount = abs(after - before)
-
     direction: Direction = "unclear"
     if change.matters:
         direction = "higher" if after > before else "lower"
-
-    # The intervals of whole years allow for outages that never occurred, and bound nothing useful.
-    max_share = None
-    low = change.difference.low
-    high = change.difference.high
-    if has_model and before > 0 and low is not None and high is not None:
-        max_share = max(-low, high, amount) / before
-
-    return Shift(
-        metric=change.metric,
-        direction=direction,
-        amount=amount,
-        share=amount / max(before, after) if amount else 0.0,
-        max_share=max_share,
-        years=change.years,
-    )
+    return Shift(change.metric, direction, abs(after - before) / (max(before, after) or 1.0))

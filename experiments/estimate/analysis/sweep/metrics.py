@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.estimate.analysis.loads import read_balances
 from sengu.experiments.estimate.analysis.stages import detection_times
-from sengu.experiments.estimate.analysis.sweep.labels import label_names
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import (
     DETECTION_TIME,
@@ -227,15 +226,6 @@ def define_metrics(
 
     totals = dict.fromkeys(metric.total for metric in metrics)
     return [definitions[metric] for metric in totals if metric in definitions]
-
-
-def describe_slow_trials(sweep: SweptPoints) -> list[str]:
-    """Return a warning if the median outage per failover hides much longer ones."""
-    if sweep.outages is None:
-        return []
-    labels = label_names({point.design: point.swept_values for point in sweep.summaries})
-    warning = sweep.outages.describe_slow_trials(labels)
-    return [warning] if warning else []
 
 
 def read_sweep_points(result: StudyResult) -> list[DesignSummary]:

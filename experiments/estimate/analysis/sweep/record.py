@@ -7,14 +7,11 @@ varies a parameter along a *line*, on which the others are constant.
 """
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple
+from dataclasses import dataclass
+from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.estimate.analysis.sweep.labels import format_values
 from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_OUTAGE, SWEPT, WRITE_OUTAGE
-from sengu.experiments.estimate.analysis.verdict import SignTestCounts
-from sengu.experiments.estimate.decisions.lead import weigh_risk
-from sengu.experiments.estimate.decisions.materiality import weigh
 from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -25,9 +22,6 @@ from sengu.experiments.results.metrics import (
     Metric,
 )
 from sengu.experiments.results.statistics.interval import Interval
-
-if TYPE_CHECKING:
-    from sengu.experiments.estimate.decisions.recommendation import Recommendation
 
 FOUR_HARMS: Final = (DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
 """The columns of every sweep."""
@@ -67,28 +61,17 @@ class Shift(NamedTuple):
 
     Attributes:
         direction: that of the second point, compared with the first.
-        amount: the size of the difference, in the metric's unit.
-        share: that size as a share of the larger value.
-        max_share: the upper bound of that size, as a share of the first point's value, if known.
-        years: the sign test of paired years, if only that is significant.
+        share: the size of the difference, as a share of the larger value.
     """
 
     metric: Metric
     direction: Direction
-    amount: float = 0.0
     share: float = 1.0
-    max_share: float | None = None
-    years: SignTestCounts | None = None
 
     @property
     def is_clear(self) -> bool:
         """Whether the difference is significant, and large enough to matter."""
         return self.direction != "unclear"
-
-    @property
-    def weighted_s(self) -> float:
-        """The amount as weighted harm; 0 for a metric without a weight."""
-        return weigh(self.metric, self.amount)
 
 
 def is_harm(metric: Metric) -> bool:
@@ -108,27 +91,6 @@ class PointPair:
     def clear(self) -> list[Shift]:
         """The shifts that are clear."""
         return [shift for shift in self.shifts.values() if shift.is_clear]
-
-    @property
-    def size(self) -> tuple[float, float]:
-        """A sort key: the clear shifts as weighted harm, and then as shares of their levels."""
-        weighted_s = sum(shift.weighted_s for shift in self.clear)
-        return weighted_s, sum(shift.share for shift in self.clear)
-
-    def rank(self, shifts: Sequence[Shift]) -> list[Shift]:
-        """Sort shifts as a comparison does: the most harmful first, and then by their shares."""
-
-        def read_level(metric: Metric) -> float:
-            return max(float(point.estimates.get(metric, 0.0)) for point in (self.start, self.end))
-
-        def measure(shift: Shift) -> tuple[float, float]:
-            harm_s = shift.weighted_s
-            if shift.metric.total == SPLIT_BRAIN_RISK:
-                risk = read_level(SPLIT_BRAIN_RISK)
-                harm_s = weigh_risk(shift.amount, risk, read_level(SPLIT_BRAIN))
-            return harm_s, shift.share
-
-        return sorted(shifts, key=measure, reverse=True)
 
     def direction_of(self, metric: Metric) -> Direction:
         """Return the direction of a metric; it is unclear if a point lacks the metric."""
@@ -172,8 +134,6 @@ class SweepRecord:
         lines: those of each parameter, the one through the reference first.
         metrics: the metrics that were compared; ``asked`` are those that the user named.
         dead_host: the host whose loss the outage per failover describes, if that was measured.
-        recommendations: that among the rows with the same rates, by the name of their reference.
-            There is none if only rates vary, or if the sample is too small.
         rates: the parameters that nobody chooses, if settings are swept too.
         hypothetical: the parameters and values that the real programs do not offer.
         store_risks: the split-brain risks of the swept stores, if the design has several stores.
@@ -187,7 +147,6 @@ class SweepRecord:
     metrics: Sequence[Metric]
     asked: Sequence[Metric] = ()
     dead_host: str = ""
-    recommendations: Mapping[str, Recommendation] = field(default_factory=dict)
     rates: Sequence[str] = ()
     hypothetical: frozenset[tuple[str, str]] = frozenset()
     store_risks: Sequence[Metric] = ()
@@ -272,14 +231,3 @@ class SweepRecord:
             if pair.direction_of(metric) != "unclear" and {pair.start, pair.end} <= values.keys()
         ]
         return AmountFormat.fit(metric, values.values()).distinguish(different)
-
-
-def bound_share(pairs: Sequence[PointPair], metric: Metric) -> float | None:
-    """Return the largest relative change that any of the pairs may have; None if it is unknown."""
-    shares = []
-    for pair in pairs:
-        shift = pair.shifts.get(metric)
-        if shift is None or shift.max_share is None:
-            return None
-        shares.append(shift.max_share)
-    return max(shares, default=None)

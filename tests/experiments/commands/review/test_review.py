@@ -11,12 +11,12 @@ from sengu.experiments.commands.review.assumptions import (
     list_profile_entries,
     main_cause,
 )
-from sengu.experiments.commands.review.differences import list_differences, list_own_options
 from sengu.experiments.commands.review.plan import plan_page
 from sengu.experiments.estimate.annual.sources import list_sources
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.results.formatting import format_clock, format_elapsed
 from sengu.experiments.spec.catalogue import load_design, load_profile
+from sengu.experiments.text.design_differences import list_differences
 from sengu.models.assembly.systems import SYSTEMS
 from tests.support.paths import ROOT
 from tests.support.site_designs import THREE_ROOMS, TWO_ROOMS
@@ -45,19 +45,15 @@ def test_designs_that_look_the_same_list_their_differences() -> None:
     """
     _, first = load_design("deck-redis", [])
     _, patient = load_design("deck-redis", ["sentinel.foo.down-after-milliseconds=60s"])
-    _, other = load_design("patroni-2-sites", [])
-    both = [first, patient]
-    assert list_own_options(first, [first]) == list_own_options(first, [other]) == []
-    assert list_own_options(first, both) == ["down-after-milliseconds: 5s"]
-    assert list_own_options(patient, both) == ["down-after-milliseconds: 60s"]
+    assert list_differences(first, first) == []
+    assert list_differences(first, patient, brief=True) == ["down-after-milliseconds 60s"]
 
 
 def test_a_caption_has_only_the_changes_of_its_design() -> None:
     """If this fails, a design that moves a host is captioned with another design's options."""
     first = sengu.design("sentinel-3-hosts")
     moved = first.set("hosts.a.site", "north").spec
-    patient = first.set(f"sentinel.{next(iter(first.spec.sentinel))}.quorum", 3).spec
-    assert list_own_options(moved, [first.spec, patient, moved]) == ["a at north"]
+    assert list_differences(first.spec, moved)[0] == "a at a second site (north)"
     two, three = TWO_ROOMS.spec, parse_design(THREE_ROOMS).spec
     third = "a third PostgreSQL server (pg3) at a third site (room-c)"
     assert list_differences(two, three) == [third, "no host witness"]

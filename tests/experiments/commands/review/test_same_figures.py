@@ -18,10 +18,9 @@ from sengu.experiments.estimate.analysis.model_estimates import ModelEstimates
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.estimate.conclusion.judging import conclude
-from sengu.experiments.results.formatting import format_seconds, short_number
+from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.metrics import DOWNTIME, HARM, LONG_SPLIT_BRAIN_S, WRITES_LOST
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.text.conclusion.text import write_conclusion
 from sengu.experiments.text.estimates.annual_table import format_estimate
 from sengu.experiments.workers.pool import InlineExecutor
 from sengu.sim.process_lock import PROCESS_LOCK
@@ -107,9 +106,7 @@ def test_annual_differences_are_weighed_in_the_unit_of_their_metric(tmp_path: Pa
     summaries = [DesignSummary(design, "p", 40, 0, 40, "year", 40) for design in "ab"]
     conclusion = conclude(SweptPoints(estimates, summaries))
     assert conclusion.best is None
-
-    excess = format_seconds(0.01 * year.mean_of("total_downtime_s"))
-    assert f"“b” has {excess} more downtime" in write_conclusion(conclusion)
+    assert not conclusion.main.step.changes
 
 
 def read_row(screen: str, label: str) -> tuple[int, list[str]]:

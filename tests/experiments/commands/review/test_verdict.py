@@ -9,9 +9,7 @@ import pytest
 
 import sengu
 from sengu.experiments.assessment.differences.counterparts import MatchedFault
-from sengu.experiments.assessment.differences.evaluator import FixEvaluator
-from sengu.experiments.assessment.differences.variants import Scenario
-from sengu.experiments.assessment.verdict.verdict import DesignVerdict, design_verdict
+from sengu.experiments.assessment.verdict.verdict import DesignVerdict
 from sengu.experiments.commands.review import avoided_findings
 from sengu.experiments.commands.review.choice import choose_design
 from sengu.experiments.commands.review.design_table import build_rows, is_best
@@ -24,11 +22,11 @@ from sengu.experiments.estimate.annual.harm import coefficients_of
 from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.estimate.conclusion.judging import conclude
 from sengu.experiments.estimate.failover_outages import FailoverOutages
-from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.fault_row import NO_HARM
+from sengu.experiments.results.metrics import HARM
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.text.conclusion.text import WEIGHTS
+from tests.support.given_sweeps import scorecard_of
 
 CRASH = IncidentSource("crash", "a", 1.0)
 
@@ -55,9 +53,7 @@ def make_review() -> Any:
     review = SimpleNamespace(
         subject="fast",
         designs={
-            name: SimpleNamespace(
-                survived_losses=[], findings=[], spec=spec, outcomes=[], verdict=verdict
-            )
+            name: SimpleNamespace(findings=[], spec=spec, outcomes=[], verdict=verdict)
             for name in years
         },
         annual={(name, "any"): year for name, year in years.items()},
@@ -70,10 +66,15 @@ def make_review() -> Any:
 
 def decide(review: Any, fatal: str = "") -> Any:
     """Give a review the conclusion of its annual estimates; ``fatal`` never fails over."""
-    summaries = [DesignSummary(*point, 100, 0, 100, "year", 100) for point in review.annual]
+    estimates = ModelEstimates(review.annual, 60)
     outages = FailoverOutages("", {}, {fatal: ["a"]})
-    points = SweptPoints(ModelEstimates(review.annual, 60), summaries, outages=outages)
+    summaries = []
+    for point in review.annual:
+        numbers = {harm.number: estimates.estimate(point, harm) for harm in HARM}
+        summaries.append(DesignSummary(*point, 100, 0, 100, "year", 100, numbers))
+    points = SweptPoints(estimates, summaries, outages=outages)
     review.conclusion = conclude(points)
+    review.scorecard = scorecard_of(points)
     review.recommendations = {"any": review.conclusion.main.advice}
     return review
 
@@ -81,15 +82,8 @@ def decide(review: Any, fatal: str = "") -> Any:
 def test_a_comparison_has_its_reasons() -> None:
     """If this fails, the title would differ from the recommendation of `compare`."""
     title, lines = choose_design(make_review())
-    assert title == "Prefer “fast”, in a trade-off: “safe” cuts lost writes, but raises downtime"
-    assert lines == [
-        ("Compared", "“safe” instead of “fast”"),
-        ("Better", "lost writes from 500 to 50"),
-        ("Worse", "downtime from 1.7 to 5 min"),
-        ("Cause", "crash (a): all of the extra lost writes of “fast”"),
-        ("Cause", "crash (a): all of the extra downtime of “safe”"),
-        ("Notes", f"Weighted harm is lower with “fast” than with “safe”. {WEIGHTS}"),
-    ]
+    assert title == "Keep “fast”: with “safe”, fewer lost writes but more downtime"
+    assert lines == [("Cause", "Most of the difference in lost writes comes from crash (a).")]
 
 
 def test_an_insignificant_disadvantage_is_no_trade_off_and_not_green() -> None:
@@ -97,14 +91,13 @@ def test_an_insignificant_disadvantage_is_no_trade_off_and_not_green() -> None:
     review = make_review()
     review.annual["fast", "any"] = make_year(100, 500, lost_error=2000)
     decide(review)
-    title, lines = choose_design(review)
-    assert title == "Prefer “fast”, since “safe” raises downtime from 1.7 to 5 min a year"
+    title, _ = choose_design(review)
+    assert title == "Keep “fast”: with “safe”, downtime rises from 1.7 to 5 min a year"
 
     review.annual = dict(reversed(review.annual.items()))
     decide(review)
-    title, lines = choose_design(review)
-    assert title == "Prefer “fast”: it cuts downtime from 5 to 1.7 min a year"
-    assert dict(lines)["Unclear"] == "lost writes from 50 to 500 (not significant)"
+    title, _ = choose_design(review)
+    assert title == "Choose “fast”: less downtime, but perhaps more lost writes"
 
     review.plan.slo = None
     review.plan.prices = SimpleNamespace(host=0, minute=0)
@@ -113,48 +106,10 @@ def test_an_insignificant_disadvantage_is_no_trade_off_and_not_green() -> None:
     assert green == [("fast", 0)]
 
 
-@pytest.mark.parametrize(("own", "others", "reason"), [
-    (["host", "site"], ["host"], "survives the loss of any site"),
-    (["host", "site"], [], "survives the loss of any host or site"),
-    (["host"], ["host"], ""),
-    ([], ["host"], ""),
-])  # fmt: skip
-def test_the_page_names_a_loss_that_only_the_winner_survives(
-    own: list[str], others: list[str], reason: str
-) -> None:
-    """If this fails, a few seconds a year would stand for surviving the loss of a site."""
-    review = make_review()
-    review.annual["safe", "any"] = make_year(300, 500)
-    decide(review)
-    review.designs["fast"].survived_losses, review.designs["safe"].survived_losses = own, others
-    title, lines = choose_design(review)
-    assert title == "Choose “fast”, since “safe” raises downtime from 1.7 to 5 min a year"
-    assert dict(lines).get("Only “fast”", "") == reason
-
-
-@pytest.mark.usefixtures("few_trials")
-@pytest.mark.parametrize(("sites", "sentinels", "survived"), [
-    ("xyz", "abc", ["host", "site"]), ("xxz", "abc", ["host"]), ("xxx", "abc", ["host"]),
-    ("xyz", "a", []),
-])  # fmt: skip
-def test_the_losses_that_a_design_survives(sites: str, sentinels: str, survived: list[str]) -> None:
-    """If this fails, a title would credit a design with surviving a loss that stops it."""
-    design = sengu.design({
-        "hosts": dict(zip("abc", sites, strict=True)),
-        "redis": {"shop": ["a", "b", "c"]},
-        "sentinel": {"shop": {"processes": [*sentinels]}},
-        "applications": {"web": ["a", "b", "c"]},
-    })  # fmt: skip
-    modes = [mode for mode in possible_faults(design.spec, REPAIRED_NS) if mode.fault.is_loss]
-    outcomes = [*FixEvaluator(design, map).trials.replay(Scenario(()), modes, range(1)).values()]
-    verdict = design_verdict(design.spec, outcomes, [])
-    assert DesignReview(design.spec, outcomes, [], verdict, None).survived_losses == survived
-
-
 def test_a_title_warns_of_a_design_that_loses_a_failover() -> None:
     """If this fails, a page would weigh a design without saying that it never fails over."""
     title, _ = choose_design(decide(make_review(), fatal="safe"))
-    assert title.endswith("“safe” cuts lost writes, but can leave users down")
+    assert title.endswith("with “safe”, fewer lost writes but no failover")
 
 
 def test_a_trade_off_is_named_with_both_sides() -> None:
@@ -164,9 +119,8 @@ def test_a_trade_off_is_named_with_both_sides() -> None:
     review.designs["bad"] = review.designs["safe"]
     review.annual = {(name, "any"): year for name, year in years.items()}
     decide(review)
-    title, lines = choose_design(review)
-    assert title == "Prefer “fast”, in a trade-off: “safe” cuts lost writes, but raises downtime"
-    assert "Ruled out: “bad”." in dict(lines)["Notes"]
+    title, _ = choose_design(review)
+    assert title == "Keep “fast”: with “safe”, fewer lost writes but more downtime"
 
 
 @pytest.mark.parametrize(("frequency", "remark"), [
@@ -200,7 +154,7 @@ def test_a_harm_without_a_rate_is_weighed(tmp_path: Path) -> None:
     stalls = sengu.profile({"title": "Stalls", "faults": faults})
     sengu.review([fast, safe], profile=stalls, out=tmp_path / "page.html", workers=1)
     page = " ".join((tmp_path / "page.html").read_text(encoding="utf-8").split())
-    assert "<h1>Choose “fast” by the annual figures, which omit one of its flaws" in page
+    assert "<h1>Keep “fast”" in page and "Not in these figures" in page
     assert "acknowledged writes are lost. Not so in “safe”." in page
 
 
@@ -249,7 +203,7 @@ def test_a_difference_is_explained_by_its_finding(tmp_path: Path) -> None:
     loss = {"fault": "down", "on": ["west"], "every": "1y", "lasts": "2h", "source": "assumed"}
     profile = sengu.profile({"title": "Site losses", "faults": {"site-loss": loss}})
     page = sengu.review(designs, profile, out=tmp_path / "page.html", workers=1).read_text("utf-8")
-    reason = "site-loss (west): all of the extra downtime of “two”</dd>"
+    reason = "Most of the difference in downtime comes from site-loss (west)."
     assert reason in " ".join(page.split())
     comparison = " ".join(str(sengu.run(designs, profile, workers=1).compare()).split())
-    assert "Cause site-loss (west): all of the extra downtime of “two”" in comparison
+    assert reason in comparison

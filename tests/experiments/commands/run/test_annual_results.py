@@ -14,7 +14,6 @@ from matplotlib.figure import Figure
 import sengu
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.wording import STAGES
-from sengu.experiments.text.conclusion.text import word_conclusion
 from tests.support.few_trials import one_trial_each
 from tests.support.paths import ROOT
 
@@ -77,9 +76,8 @@ def test_every_result_gives_the_same_estimates(sweep: Any) -> None:
     comparison = sweep.compare()
     assert comparison.frame.equals(sweep.frame)
     assert (comparison.best, comparison.conclusion) == (sweep.best, sweep.conclusion)
-    statement = word_conclusion(comparison._decision)
-    for fact in (statement.headline, *statement.fields["Better"]):
-        assert fact in comparison.conclusion and fact in " ".join(str(comparison).split())
+    assert comparison.scorecard.json() == sweep.scorecard.json()
+    assert comparison.scorecard.headline in " ".join(str(comparison).split())
     design = sengu.design(DESIGN).set(TIMEOUT, "5s")
     alone: Any = sengu.run(design, PROFILE, workers=1)
     assessed: Any = sengu.assess(design, PROFILE, no_fixes=True, workers=1).estimate

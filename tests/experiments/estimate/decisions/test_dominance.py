@@ -88,16 +88,6 @@ def test_the_decided_metric_alone_counts():
     assert evidence.gains["a", "b"][DOWNTIME].confidence == CONFIDENCE
 
 
-def test_an_excess_is_measured_from_the_best_rival():
-    """A design's disadvantage would be understated."""
-    means = {DOWNTIME: [100, 99, 97], SPLIT_BRAIN: [30, 10, 20], WRITES_LOST: [0, 50, 50]}
-    evidence = evidence_of(means)
-    assert [evidence.bound_excess(design, DOWNTIME) for design in "abc"] == [3, 2, -2]
-
-    unbounded = evidence_of(means, {DOWNTIME: {"high": None}})
-    assert unbounded.bound_excess("a", DOWNTIME) is None
-
-
 @pytest.mark.parametrize(
     ("difference", "is_undecided"),
     [

@@ -46,8 +46,8 @@ def test_the_board_and_fixes_count_the_bad_year():
 @pytest.mark.parametrize(
     ("boot", "title"),
     [
-        ("10min", "since 10min raises downtime from 750 to 847 min"),
-        ("3min", "; no value is clearly better"),
+        ("10min", "with 10 min, downtime rises from 750 to 847 min"),
+        ("3min", ": no value is clearly better"),
     ],
 )
 def test_a_sweep_does_not_deny_a_significant_effect(boot, title):

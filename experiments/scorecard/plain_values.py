@@ -1,16 +1,13 @@
-"""A conclusion as JSON."""
+"""The decision of a scorecard as JSON."""
 
 from typing import Any
 
-from sengu.experiments.text.conclusion.facts import describe_caution
-from sengu.experiments.text.conclusion.names import Names
-from sengu.experiments.text.conclusion.text import write_conclusion
-lazy from sengu.experiments.estimate.conclusion.record import Change, Conclusion, Step
+from sengu.experiments.estimate.conclusion.record import Change, Conclusion, Step
+from sengu.experiments.scorecard.cautions import describe_caution
 
 
 def conclusion_to_json(conclusion: Conclusion) -> dict[str, Any]:
-    """Return the choice, the step that describes it, the cautions and the text."""
-    names = Names(conclusion)
+    """Return the choice, the step that describes it, and the cautions."""
     step = conclusion.main.step
     return {
         "best": conclusion.best,
@@ -18,10 +15,9 @@ def conclusion_to_json(conclusion: Conclusion) -> dict[str, Any]:
         "outcome": conclusion.outcome,
         "step": _step_to_json(step, conclusion.main.profile) if step else None,
         "cautions": [
-            {"kind": caution.kind, "text": describe_caution(caution, names)}
+            {"kind": caution.kind, "text": describe_caution(caution, conclusion)}
             for caution in conclusion.cautions
         ],
-        "text": write_conclusion(conclusion),
     }
 
 

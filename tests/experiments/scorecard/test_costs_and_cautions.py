@@ -1,4 +1,4 @@
-"""The costs and cautions of a conclusion that no annual mean shows."""
+"""The costs and cautions of a scorecard that no annual mean shows."""
 
 from dataclasses import replace
 
@@ -8,13 +8,13 @@ import sengu
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.conclusion.judging import conclude
-from sengu.experiments.estimate.losses import Losses
+from sengu.experiments.estimate.fault_trials import Losses
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.plan import StudyPoint
 from tests.experiments.estimate.annual.small_cases import ALONE, fault, profile
-from tests.support.figure_texts import read_headings, read_texts, read_title
-from tests.support.given_sweeps import given_sweep, list_sentences, title_of_sweep
+from tests.support.figure_texts import read_texts, read_title
+from tests.support.given_sweeps import given_sweep, read_row, scorecard_of, title_of_sweep
 
 TARGETS = ("db", "east", "west")
 PAIR = {
@@ -26,6 +26,8 @@ PAIR = {
 MORE_SITES = {"hosts.c": "north"}
 MORE_HOSTS = {"hosts.d": "west", "hosts.e": "west"}
 PINGS = "mysqlfailover.monitor.pings"
+INTERVAL = "mysqlfailover.monitor.interval"
+WORDS = {"pings": "mysqlfailover ping count"}
 
 
 def build(downtime_min, changes, *, base=PAIR, rates="two-regions", **options) -> SweptPoints:
@@ -51,56 +53,34 @@ def read_all(picture) -> str:
     [
         (MORE_SITES, "1 more site"),
         (MORE_HOSTS, "2 more hosts"),
-        (MORE_SITES | MORE_HOSTS, "1 more site and 2 more hosts"),
+        (MORE_SITES | MORE_HOSTS, "2 more hosts, 1 more site"),
     ],
 )
 def test_more_hardware_is_a_cost_that_decides_nothing(settings, cost):
     """A slide would deny the cost of a third site, or that site would veto a better design."""
     points = build([20, 5], {"a": {}, "b": settings})
     assert conclude(points).best == "b"
-    assert f"Cost: {cost}." in list_sentences(points)
-    assert title_of_sweep(points).subtitle.endswith(f"\nCost: {cost}.")
+    assert read_row(scorecard_of(points), "Needs") == ["", cost]
 
 
 def test_a_tie_names_the_hardware_that_one_design_saves():
     """Two designs would look equal, although one needs two hosts fewer."""
-    assert "Better: 2 fewer hosts." in list_sentences(build([9, 9], {"a": MORE_HOSTS, "b": {}}))
+    scorecard = scorecard_of(build([9, 9], {"a": MORE_HOSTS, "b": {}}))
+    assert read_row(scorecard, "Needs") == ["", "2 fewer hosts"]
 
 
 def test_a_fatal_loss_of_a_site_is_a_cost_that_decides_nothing():
     """A design would be chosen without a word on the site that it cannot lose."""
     points = build([20, 5], {"a": {}, "b": {}}, losses={"a": survive(), "b": survive("west")})
     assert conclude(points).best == "b"
-    assert "Cost: users still down after 30 min if site west is lost." in title_of_sweep(points)[1]
-
-
-@pytest.mark.parametrize(
-    ("losses", "last", "sturdiest"),
-    [
-        ([survive("east"), survive()], {}, "b"),
-        ([survive("db"), survive("db"), survive("db", "west")], {}, "ab"),
-        ([survive(), survive("east"), survive("west")], {}, "a"),
-        ([survive("east"), survive("east")], {}, ""),
-        ([survive("east"), survive()], MORE_HOSTS, ""),
-        ([survive("east"), survive()], MORE_SITES, ""),
-        ([survive("db"), survive("east", "west")], {}, ""),
-        ([survive("north"), survive()], {}, ""),
-    ],
-)
-def test_only_a_design_that_survives_all_that_the_others_do_is_named(losses, last, sturdiest):
-    """A tie would hide a free gain, or a design would be praised for hosts that it adds."""
-    by_name = dict(zip("abc", losses, strict=False))
-    changes = {name: {} for name in by_name} | {[*by_name][-1]: last}
-    points = build([9] * len(losses), changes, losses=by_name)
-    assert "".join(option.name for option in conclude(points).main.sturdiest) == sturdiest
-    assert ("on no more hardware" in " ".join(list_sentences(points))) == bool(sturdiest)
+    assert conclude(points).main.step.fatal == [("site", "west")]
 
 
 @pytest.mark.parametrize(
     ("downtime_min", "title"),
     [
-        ([20, 5], "pings 6 (hypothetical) would be best: it would cut downtime from 20 to 5 min"),
-        ([5, 20], "Keep pings 3, since 6 (hypothetical) would raise downtime from 5 to 20 min"),
+        ([20, 5], "6 would cut downtime from 20 to 5 min a year"),
+        ([5, 20], "6 would raise downtime from 5 to 20 min a year"),
     ],
 )
 def test_a_title_says_what_a_hypothetical_value_would_do(downtime_min, title):
@@ -108,8 +88,10 @@ def test_a_title_says_what_a_hypothetical_value_would_do(downtime_min, title):
     changes = {f"pings={count}": {PINGS: count} for count in (3, 6)}
     options = {"settings": ["pings"], "current": {"pings": "3"}}
     sweep = build(downtime_min, changes, base="deck-mysql", **options)
-    assert title_of_sweep(sweep).text == f"{title} a year"
-    assert "Hypothetical: the real mysqlfailover has no option for pings." in list_sentences(sweep)
+    scorecard = scorecard_of(sweep, WORDS)
+    assert scorecard.headline == f"The ping count is fixed at 3; {title}"
+    assert [column.notes for column in scorecard.grid.columns] == [["today"], ["no such option"]]
+    assert conclude(sweep).best is None
 
 
 def test_a_trade_off_with_a_hypothetical_value_is_no_choice():
@@ -119,10 +101,21 @@ def test_a_trade_off_with_a_hypothetical_value_is_no_choice():
     sweep = build([20, 5], changes, base="deck-mysql", **options)
     for summary, lost in zip(sweep.summaries, (10, 900), strict=True):
         summary.numbers[WRITES_LOST.number] = Interval(lost, lost - 1, lost + 1, "", 100, 100)
-    assert title_of_sweep(sweep).text == (
-        "Keep pings 3, the only real value: "
-        "6 (hypothetical) would cut downtime, but can leave users down"
+    assert title_of_sweep(sweep, words=WORDS) == (
+        "The ping count is fixed at 3; with 6, less downtime but a single point of failure"
     )
+
+
+def test_a_hypothetical_value_never_rules_out_a_real_one():
+    """The best value that users can set would lose to one that they cannot."""
+    changes = {
+        f"pings={count}, interval={interval}": {PINGS: count, INTERVAL: interval}
+        for count in (3, 6)
+        for interval in ("15s", "5s")
+    }
+    options = {"settings": ["pings", "interval"], "current": {"pings": "3", "interval": "15s"}}
+    sweep = build([20, 10, 4, 2], changes, base="deck-mysql", **options)
+    assert conclude(sweep).best == "pings=3, interval=5s"
 
 
 @pytest.fixture(scope="module")
@@ -137,9 +130,10 @@ def orders():
 @pytest.mark.slow
 def test_a_hypothetical_value_is_marked_wherever_it_is_shown(orders):
     """A table or a figure would pass off a what-if as an option."""
-    for answer in (orders, render_text(orders.details())):
-        assert "shuffled" in str(answer) and "(hypothetical)" in str(answer)
+    assert "(no such option)" in str(orders)
+    assert "(hypothetical)" in render_text(orders.details())
     for kind, mark in {
+        "scorecard": "no such option",
         "nines": "hypothetical)",
         "heat": "(hypothetical)",
         "curve": "shuffled*",
@@ -157,7 +151,7 @@ def test_nobody_on_call_is_a_caution_if_there_is_a_replica(base, rates, is_warne
     """A slide would show the losses of a system that nobody repairs, without saying so."""
     rates = rates or profile(crash=fault("down", ["db"], "1y", "1min"))
     points = build([20, 5], {"a": {}, "b": {}}, base=base, rates=rates)
-    assert ("nobody is on call in p" in " ".join(list_sentences(points))) == is_warned
+    assert ("Nobody is on call in p" in scorecard_of(points).source) == is_warned
 
 
 def test_a_gain_from_stuck_clients_is_a_caution():
@@ -168,8 +162,8 @@ def test_a_gain_from_stuck_clients_is_a_caution():
         assert [caution.kind for caution in conclude(replace(points)).cautions] == kinds
 
 
-def test_every_figure_of_designs_keeps_the_cautions():
-    """A slide would drop the reasons that the text gives not to rely on its choice."""
+def test_every_figure_of_designs_keeps_the_main_caution():
+    """A slide would drop the main reason that the text gives not to rely on its choice."""
     mtbf = {"distribution": "exponential", "mean": "1y", "low": "100d", "high": "9y"}
     rates = {
         "title": "crashes",
@@ -181,9 +175,8 @@ def test_every_figure_of_designs_keeps_the_cautions():
 
     cautions = results.json()["conclusion"]["cautions"]
     assert [caution["kind"] for caution in cautions] == ["unattended", "unpunished", "uncertain"]
-    for kind in ("nines", "pareto", "ccdf", "waterfall", "differences"):
-        text = read_all(results.figure(kind))
-        assert all(caution["text"] in text for caution in cautions), kind
+    for kind in ("scorecard", "nines", "pareto", "ccdf", "waterfall", "differences"):
+        assert cautions[0]["text"] in read_all(results.figure(kind)), kind
     assert all(caution["text"] in results.conclusion for caution in cautions)
 
 
@@ -194,12 +187,9 @@ def test_a_sweep_of_a_distribution_shows_the_bad_year():
     sweep = sengu.sweep(ALONE, rates, {"profile.faults.crash.mtbf.shape": [0.5, 1, 3]}, workers=1)
 
     early, random, _ = (round(minutes) for minutes in sweep.frame["downtime_min_p95"])
-    effect = f"raises downtime in a bad year from {random} to {early} min"
-    assert sweep.conclusion.startswith(f"crash.mtbf.shape=0.5 {effect}.")
-    assert "no effect" not in str(sweep) and f"{early} min *" in str(sweep)
+    assert sweep.scorecard.headline.endswith(f"a bad year rises from {random} to {early} min")
+    assert "no effect" not in str(sweep) and f"worse: {early} min" in str(sweep)
     assert sweep.best is None and sweep.compare().best is None
     assert sweep.compare().conclusion == sweep.conclusion
 
-    figure = sweep.figure().figure
-    assert read_title(figure) == f"Early failure (crash shape 0.5) {effect}"
-    assert read_headings(figure)[1].startswith("Downtime in a bad year")
+    assert read_title(sweep.figure().figure) == sweep.scorecard.headline

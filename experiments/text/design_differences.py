@@ -1,19 +1,13 @@
-"""Describe a design, and the differences between two designs."""
+"""Describe the differences between two designs."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from typing import Any, Final, NamedTuple
 
-from sengu.experiments.figures.drawings.drawing import Drawing, draw
-from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.phrases import join_words
 from sengu.experiments.spec.resolved import resolved_tree
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import System
 
-MAX_OPTIONS: Final = 4
-"""Heuristic: designs that differ in more options have too little in common to list them."""
-
-_MAX_NAMED: Final = 4
 _ORDINALS: Final = {2: "second", 3: "third", 4: "fourth", 5: "fifth"}
 
 _AMBIGUOUS_KEYS: Final = ("version", "restart", "mode", "interval", "of", "check")
@@ -36,82 +30,15 @@ class _ChangedOption(NamedTuple):
         return " ".join(self.path[-2:]) if key in _AMBIGUOUS_KEYS else key
 
 
-def describe_layout(design: DesignSpec) -> str:
-    """Describe where a design's hosts and programs are; long lists are only counted."""
-    systems_by_hosts: dict[tuple[str, ...], list[str]] = {}
-    for system, hosts in _group_hosts_by_system(design).items():
-        is_phrase = " " in system.singular
-        noun = system.plural if len(hosts) > 1 and is_phrase else system.singular
-        distinct_hosts = tuple(sorted(set(hosts)))
-        systems_by_hosts.setdefault(distinct_hosts, []).append(noun)
+def list_differences(first: DesignSpec, other: DesignSpec, *, brief: bool = False) -> list[str]:
+    """List how ``other`` differs from ``first``: hosts, then programs, then options.
 
-    programs = [
-        f"{join_words(systems)} on {_name_hosts(hosts)}"
-        for hosts, systems in systems_by_hosts.items()
-    ]
-
-    sites = []
-    for site in design.sites:
-        site_hosts = [name for name, host in design.hosts.items() if host.site == site]
-        sites.append(f"{_name_hosts(site_hosts)} at {site}")
-    return f"{'; '.join(programs)}. Sites: {'; '.join(sites)}."
-
-
-def _name_hosts(hosts: Sequence[str]) -> str:
-    return join_words(list(hosts)) if len(hosts) <= _MAX_NAMED else f"{len(hosts)} hosts"
-
-
-def group_by_drawing(designs: Mapping[str, DesignSpec]) -> list[tuple[Drawing, list[str]]]:
-    """Return each distinct small drawing, with the names of the designs that have it."""
-    groups: dict[str, tuple[Drawing, list[str]]] = {}
-    for name, design in designs.items():
-        drawing = draw(design, small=True)
-        _, names = groups.setdefault(svg(drawing), (drawing, []))
-        names.append(name)
-    return list(groups.values())
-
-
-def list_own_options(design: DesignSpec, designs: Iterable[DesignSpec]) -> list[str]:
-    """List what sets a design apart from the first one with the same programs, if that is little.
-
-    That first design lists its own values of whatever the others change.
+    A ``brief`` list omits the old values of the options.
     """
-    systems = _count_by_system(design).keys()
-    similar = [other for other in designs if _count_by_system(other).keys() == systems]
-    if similar and similar[0] != design:
-        similar = similar[:1]
-    options = {*_list_own_values(design, other) for other in similar}
-    return sorted(options) if len(options) <= MAX_OPTIONS else []
-
-
-def _list_own_values(design: DesignSpec, other: DesignSpec) -> Iterator[str]:
-    """Yield a design's sites, placements and options, where another design differs."""
-    for name, host in design.hosts.items():
-        if name in other.hosts and other.hosts[name].site != host.site:
-            yield f"{name} at {host.site}"
-    if design.hosts.keys() == other.hosts.keys():
-        yield from _compare_programs(other, design)
-
-    for option in _find_changed_options(other, design):
-        is_program_option = len(option.path) > 1 and option.path[0] != "network"
-        is_list = isinstance(option.old or option.new, list)
-        if not is_program_option or is_list:
-            continue
-
-        if option.new is None:
-            yield f"{option.name}: no"
-        elif isinstance(option.new, Mapping):
-            yield f"{option.name}: yes"
-        else:
-            yield f"{option.name}:{_format_value(option.new)}"
-
-
-def list_differences(first: DesignSpec, other: DesignSpec) -> list[str]:
-    """List how ``other`` differs from ``first``: hosts, then programs, then options."""
     return [
         *_compare_hosts(first, other),
         *_compare_programs(first, other),
-        *_compare_options(first, other),
+        *_compare_options(first, other, brief=brief),
     ]
 
 
@@ -156,8 +83,8 @@ def _find_data_store(design: DesignSpec, host: str) -> System | None:
 
 def _compare_programs(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
     """Yield changes in the number or placement of programs on the hosts that both designs have."""
-    before = _group_hosts_by_system(first)
-    after = _group_hosts_by_system(other)
+    before = group_hosts_by_system(first)
+    after = group_hosts_by_system(other)
     common_hosts = first.hosts.keys() & other.hosts.keys()
 
     for system in before | after:
@@ -175,7 +102,8 @@ def _compare_programs(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
             yield f"{service} in the order {', '.join(new)}"
 
 
-def _group_hosts_by_system(design: DesignSpec) -> dict[System, list[str]]:
+def group_hosts_by_system(design: DesignSpec) -> dict[System, list[str]]:
+    """Return the hosts of each system that a drawing shows."""
     hosts: dict[System, list[str]] = {}
     for program in design.programs():
         if program.text:
@@ -184,19 +112,19 @@ def _group_hosts_by_system(design: DesignSpec) -> dict[System, list[str]]:
 
 
 def _count_by_system(design: DesignSpec) -> dict[System, int]:
-    return {system: len(hosts) for system, hosts in _group_hosts_by_system(design).items()}
+    return {system: len(hosts) for system, hosts in group_hosts_by_system(design).items()}
 
 
 def _format_ordinal(number: int) -> str:
     return _ORDINALS.get(number, "further")
 
 
-def _compare_options(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
+def _compare_options(first: DesignSpec, other: DesignSpec, *, brief: bool) -> Iterator[str]:
     """Yield the options that were removed, added or changed."""
     for option in _find_changed_options(first, other):
         if option.new is None:
             yield f"no {option.name}"
-        elif option.old is None:
+        elif option.old is None or brief:
             yield f"{option.name}{_format_value(option.new)}"
         else:
             yield f"{option.name}{_format_value(option.new)} in place of{_format_value(option.old)}"

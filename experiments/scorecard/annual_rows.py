@@ -1,0 +1,156 @@
+"""The rows of a scorecard on an average year, on what a column needs, and on an SLO."""
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from sengu.experiments.estimate.analysis.promise import Promise, format_exact_percent
+from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
+from sengu.experiments.estimate.analysis.sweep.metrics import (
+    BUSIEST_SHARE,
+    FAILOVER_LIMIT,
+    OVERLOAD,
+    TRIAL_METRICS,
+    name_briefly,
+)
+from sengu.experiments.estimate.conclusion.record import Choice, Conclusion, Option, Step
+from sengu.experiments.estimate.fault_trials import Mark
+from sengu.experiments.phrases import capitalise_first, pluralise
+from sengu.experiments.results.amounts import AmountFormat
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    FAILOVERS_FALSE,
+    REPORTED_COUNTERS,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WORST_YEAR,
+    WRITES_LOST,
+    Metric,
+)
+from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.results.wording import is_informative
+from sengu.experiments.scorecard.grid import Cell, Row
+
+MAX_FURTHER: Final = 2
+"""Heuristic: the annual rows beyond those that every scorecard has."""
+
+_FURTHER: Final = (WORST_YEAR, FAILOVERS_FALSE, BUSIEST_SHARE, OVERLOAD, *REPORTED_COUNTERS)
+
+_SLO_ANSWERS: Final = {"yes": "met", "no": "missed", "not sure yet": "undecided"}
+
+
+def list_main_metrics(points: SweptPoints) -> list[Metric]:
+    """Return downtime, the risk and lost writes; a design without a data store has only one."""
+    if points.inputs and not any(point.design.stores for point in points.inputs.values()):
+        return [DOWNTIME]
+
+    # An early study did not record the risk.
+    has_risk = any(summary.estimate(SPLIT_BRAIN_RISK) for summary in points.summaries)
+    return [DOWNTIME, SPLIT_BRAIN_RISK if has_risk else SPLIT_BRAIN, WRITES_LOST]
+
+
+def list_further_metrics(points: SweptPoints, conclusion: Conclusion) -> list[Metric]:
+    """Return the other metrics that differ clearly; of distributions, always the bad year."""
+    steps = [*choice.steps.values() for choice in conclusion.choices]
+    differing = {change.metric for step in steps for change in step.changes if not change.is_echo}
+
+    metrics = [metric for metric in (*points.store_risks, *_FURTHER) if metric in differing]
+    if points.varies_distribution:
+        metrics = list(dict.fromkeys((WORST_YEAR, *metrics)))
+    return metrics
+
+
+def fit_format(conclusion: Conclusion, metric: Metric) -> AmountFormat:
+    """Return the one unit of a metric, with enough digits to show each clear difference."""
+    options = [*choice.options for choice in conclusion.choices]
+    values = [float(option.summary.estimate(metric) or 0.0) for option in options]
+
+    steps = [*choice.steps.values() for choice in conclusion.choices]
+    changes = [change for step in steps for change in step.changes if change.metric == metric]
+    pairs = [(float(change.before or 0.0), float(change.after or 0.0)) for change in changes]
+    return AmountFormat.fit(metric, values)._replace(has_one_unit=True).distinguish(pairs)
+
+
+def build_annual_row(choice: Choice, options: Sequence[Option], amounts: AmountFormat) -> Row:
+    """Return a metric under one condition; ``options`` are those of the columns."""
+    metric = amounts.metric
+    cells = [_build_cell(choice, option, amounts) for option in options]
+    return Row(capitalise_first(name_briefly(metric)), cells, metric.number)
+
+
+def write_level(value: Interval | None, amounts: AmountFormat) -> str:
+    """Write an estimate as its cell does."""
+    if value is None:
+        return f"over {FAILOVER_LIMIT}" if amounts.metric in TRIAL_METRICS else "no value"
+    return str(amounts.estimate(value))
+
+
+def _build_cell(choice: Choice, option: Option, amounts: AmountFormat) -> Cell:
+    metric = amounts.metric
+    value = option.summary.estimate(metric)
+    cell = Cell(option.name, write_level(value, amounts), mark=_mark(choice, option, metric))
+    if value is None:
+        return cell
+    if value.is_undersampled or option.summary.is_undersampled(metric.total):
+        return cell._replace(bounds=amounts.bounds(value))
+
+    cell = cell._replace(
+        remarks=["rough"] if value.is_rough and value.estimate else [],
+        value=value.estimate,
+        low=value.low,
+        high=value.high,
+        bounds=amounts.bounds(value),
+    )
+
+    is_today = option is choice.reference and metric == DOWNTIME
+    ranges = [each.downtime for each in choice.cautions if each.downtime and is_today]
+    if ranges:
+        return cell._replace(rate_range=ranges[0], rate_bounds=write_range(ranges[0], amounts))
+    return cell
+
+
+def write_range(value: Interval, amounts: AmountFormat) -> str:
+    """Write the range of a mean under uncertain rates: ``2.2 to 130 min``."""
+    high = amounts.round(value.high or 0.0)
+    if is_informative(value.low, value.high):
+        return f"{amounts.round(value.low or 0.0).number} to {high}"
+    return f"up to {high}"
+
+
+def _mark(choice: Choice, option: Option, metric: Metric) -> Mark:
+    step = choice.steps.get(option.name)
+    for change in step.changes if step else ():
+        if change.metric == metric and change.is_harm:
+            return "worse" if change.is_rise else "better"
+    return ""
+
+
+def build_slo_row(options: Sequence[Option], verdicts: Sequence[Promise]) -> Row:
+    """Return whether each option meets an SLO."""
+    by_point = {(verdict.design, verdict.profile): verdict for verdict in verdicts}
+    cells = []
+    for option in options:
+        if verdict := by_point.get(option.summary.point):
+            remark = f"missed in {verdict.rate}"
+            cells.append(Cell(option.name, _SLO_ANSWERS[verdict.answer], [remark]))
+        else:
+            cells.append(Cell(option.name, "not checked"))
+
+    first = verdicts[0]
+    return Row(f"SLO of {format_exact_percent(first.share)} a {first.per}", cells)
+
+
+def build_needs_row(choice: Choice) -> Row | None:
+    """Return the hardware that each option needs or saves; None if all need the same."""
+    cells = []
+    for option in choice.options:
+        step = choice.steps.get(option.name)
+        cells.append(Cell(option.name, ", ".join(_list_needs(step)) if step else ""))
+    return Row("Needs", cells) if any(cell.text for cell in cells) else None
+
+
+def _list_needs(step: Step) -> Iterator[str]:
+    for noun, count in (("host", step.hosts), ("site", step.sites)):
+        if count:
+            yield pluralise(abs(count), f"{'more' if count > 0 else 'fewer'} {noun}")
+    if step.needs_power_control:
+        yield "power control"

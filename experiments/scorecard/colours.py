@@ -1,0 +1,17 @@
+"""The colours of a scorecard, in a figure and in HTML. Each has one meaning.
+
+Blue and orange are from M. Okabe and K. Ito, Color Universal Design, 2008.
+"""
+
+from typing import Final
+
+MARKS: Final = {"better": "#0072B2", "worse": "#D55E00", "": "#B8BFC6"}
+"""A bar that is clearly better than today's, clearly worse, or neither."""
+
+OUTAGE: Final = "#39424A"
+TWO_MASTERS: Final = "#5E1A55"
+"""The tiles of a lasting harm. That of two masters also has a frame, so that print shows it."""
+
+TODAY: Final = "#F1F3F5"
+INK: Final = "#1B2227"
+NOTES: Final = "#595959"

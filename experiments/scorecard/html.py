@@ -1,0 +1,76 @@
+"""The grid of a scorecard as HTML, with inline styles, for Jupyter and for the review page."""
+
+from collections.abc import Iterator, Sequence
+from html import escape
+from typing import Final
+
+from sengu.experiments.scorecard import colours
+from sengu.experiments.scorecard.grid import Cell, Column, Grid
+
+_CELL: Final = "text-align: left; vertical-align: top; padding: 0.3em 0.6em; border: 0;"
+_SMALL: Final = "display: block; font-size: 0.8em; font-weight: 400;"
+_PRINTED: Final = "print-color-adjust: exact; -webkit-print-color-adjust: exact;"
+
+
+def render_grid(grid: Grid) -> str:
+    """Return a table in which today's column is shaded, and the chosen one framed."""
+    style = f"border-collapse: collapse; background: white; color: {colours.INK}; {_PRINTED}"
+    columns = "".join(f'<col style="{_style_column(column)}">' for column in grid.columns)
+    heads = "".join(
+        f'<th scope="col" style="{_CELL}">{escape(column.label)}{_render_notes(column.notes)}</th>'
+        for column in grid.columns
+    )
+    corner = f'<td style="{_CELL} color: {colours.NOTES}">{escape(grid.subject)}</td>'
+    return "\n".join(
+        [
+            f'<table class="scorecard" style="{style}"><colgroup><col>{columns}</colgroup>',
+            f'<thead><tr style="background: none">{corner}{heads}</tr></thead><tbody>',
+            *(f'<tr style="background: none">{row}</tr>' for row in _list_rows(grid)),
+            "</tbody></table>",
+        ]
+    )
+
+
+def _style_column(column: Column) -> str:
+    shade = f"background: {colours.TODAY};" if column.is_reference else ""
+    frame = f"border: 2px solid {colours.INK};" if column.is_chosen else ""
+    return shade + frame
+
+
+def _list_rows(grid: Grid) -> Iterator[str]:
+    for section in grid.sections:
+        if section.heading:
+            style = f"{_CELL} color: {colours.NOTES}; font-size: 0.8em; padding-top: 0.9em"
+            blank = f'<td style="{_CELL}"></td>' * len(grid.columns)
+            yield f'<th scope="row" style="{style}">{escape(section.heading)}</th>{blank}'
+
+        for row in section.rows:
+            label = f'<th scope="row" style="{_CELL} font-weight: 400">{escape(row.label)}</th>'
+            yield label + "".join(_render_cell(cell, section.find_scale(row)) for cell in row.cells)
+
+
+def _render_cell(cell: Cell, scale: float) -> str:
+    text = escape(cell.text)
+    if cell.is_lasting:
+        fill = colours.TWO_MASTERS if cell.has_two_masters else colours.OUTAGE
+        frame = "outline: 2px solid white; outline-offset: -5px;"
+        style = f"background: {fill}; color: white; padding: 0.4em 0.7em;"
+        style += frame if cell.has_two_masters else ""
+        tile = f'<div style="{style}"><b>{text}</b>{_render_notes(cell.remarks)}</div>'
+        return f'<td style="{_CELL}">{tile}</td>'
+
+    colour = colours.MARKS[cell.mark]
+    if cell.mark:
+        text = f'<b style="color: {colour}" title="{cell.mark}">{text}</b>'
+    if cell.value:
+        width = f"width: {100 * cell.value / scale:.0f}%; min-width: 1px; height: 0.5em"
+        text += f'<div style="{width}; background: {colour}"></div>'
+
+    notes = [*cell.remarks, *([f"({cell.bounds})"] if cell.bounds else [])]
+    if cell.rate_bounds:
+        notes.append(f"other rates: {cell.rate_bounds}")
+    return f'<td style="{_CELL}">{text}{_render_notes(notes)}</td>'
+
+
+def _render_notes(notes: Sequence[str]) -> str:
+    return "".join(f'<span style="{_SMALL}">{escape(note)}</span>' for note in notes)

@@ -1,0 +1,68 @@
+"""The grid of a scorecard as a table for a terminal. Jupyter shows the same table in colour."""
+
+from collections.abc import Iterator, Sequence
+
+from sengu.experiments.display import compact_table
+from sengu.experiments.scorecard.grid import MAX_COLUMNS, Cell, Column, Grid
+from sengu.experiments.scorecard.html import render_grid
+
+
+class GridTable(compact_table.CompactTable):
+    """A table that has its own HTML."""
+
+    def __init__(self, grid: Grid, heads: Sequence[str], rows: Iterator[Sequence[str]]) -> None:
+        super().__init__(heads, rows)
+        self._grid = grid
+
+    def _repr_html_(self) -> str:
+        return render_grid(self._grid)
+
+
+def format_grid(grid: Grid) -> compact_table.CompactTable:
+    """Return the table; with many columns, it is turned, and has a line for each of them."""
+    if len(grid.columns) <= MAX_COLUMNS:
+        heads = [grid.subject, *(_write_heading(column, "\n") for column in grid.columns)]
+        return GridTable(grid, heads, _list_rows(grid))
+    return _turn(grid)
+
+
+def _list_rows(grid: Grid) -> Iterator[list[str]]:
+    for section in grid.sections:
+        has_bounds = any(cell.bounds for row in section.rows for cell in row.cells)
+        if section.heading:
+            yield [compact_table.Section(section.heading + (" (95 % CI)" if has_bounds else ""))]
+
+        for row in section.rows:
+            label = row.label if section.heading else compact_table.Section(row.label)
+            yield [label, *(_write_cell(cell, has_bounds=True) for cell in row.cells)]
+
+
+def _turn(grid: Grid) -> compact_table.CompactTable:
+    """Return a block of lines for each section."""
+    width = max(len(section.rows) for section in grid.sections)
+    rows: list[list[str]] = []
+    for section in grid.sections:
+        padding = [""] * (width - len(section.rows))
+        labels = [row.label for row in section.rows]
+        rows.append([compact_table.Section(section.heading), *labels, *padding])
+
+        for index, column in enumerate(grid.columns):
+            cells = [_write_cell(row.cells[index], has_bounds=False) for row in section.rows]
+            rows.append([_write_heading(column, " "), *cells, *padding])
+    return compact_table.CompactTable([grid.subject, *[""] * width], rows)
+
+
+def _write_heading(column: Column, gap: str) -> str:
+    if not column.notes:
+        return column.label
+    return f"{column.label}{gap}({'; '.join(column.notes)})"
+
+
+def _write_cell(cell: Cell, *, has_bounds: bool) -> str:
+    text = f"{cell.mark}: {cell.text}" if cell.mark else cell.text
+    remarks = list(cell.remarks)
+    if cell.is_lasting and remarks:
+        text += f" {remarks.pop(0)}"
+
+    bounds = f"\n({cell.bounds})" if has_bounds and cell.bounds else ""
+    return "; ".join([text, *remarks]) + bounds
