@@ -1,7 +1,6 @@
 """`by_store`, and the metrics of one data store in sweeps and curves."""
 
 import json
-import re
 
 import pytest
 from pandas.testing import assert_frame_equal
@@ -10,6 +9,7 @@ import sengu
 from sengu.experiments.cli import main
 from sengu.experiments.commands.sweep import answer
 from sengu.experiments.estimate.annual import estimator
+from tests.support.given_sweeps import read_row
 
 TWO_STORES = {
     "hosts": ["a", "b", "c", "d", "web"],
@@ -67,8 +67,8 @@ def test_a_setting_changes_only_the_risk_of_its_store(by_model) -> None:
         risks.loc[3, "cache"] == 0 < risks.loc[2, "cache"] < by_model.frame["split_brain_risk"][0]
     )
     assert risks.loc[3, "carts"] == pytest.approx(by_model.frame["split_brain_risk"][1])
-    assert re.search("Better with [^:]*: [^:]*split-brain risk in cache from", by_model.conclusion)
-    assert "carts" not in by_model.conclusion
+    assert read_row(by_model.scorecard, "Split-brain risk in cache")[1] == "better none seen"
+    assert not any("risk in carts" in row.label for row in by_model.scorecard.grid.rows)
     before, after = by_model.json()["points"]
     assert before["stores"]["cache"]["split_brain_risk"]["estimate"] == risks["cache"][2]
     difference = after["differences"]["split_brain_risk:cache"]

@@ -84,7 +84,7 @@ def test_a_scale_is_swept_like_a_rate(tmp_path) -> None:
     sweep = sengu.sweep(DESIGN, write_profile(1000), vary, workers=1, out=tmp_path / "s")
     low, high = sweep.frame[DOWNTIME.number]
     assert high == pytest.approx(10 * low, rel=0.01)
-    assert "Worse with 10 instead of 1 (current)" in sweep.conclusion
+    assert sweep.conclusion.startswith("With failure rates \N{MULTIPLICATION SIGN} 10, ")
     assert sweep.best is None
     assert sengu.open_study(tmp_path / "s").conclusion == sweep.conclusion
 

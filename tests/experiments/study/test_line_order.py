@@ -88,7 +88,9 @@ def test_each_order_has_its_own_estimate(tmp_path) -> None:
     sweep = sengu.sweep(FAR_FIRST, CUTS, ORDERS, workers=1, out=tmp_path)
     downtime = sweep.frame.set_index("instances")["downtime_min_per_year"]
     assert downtime["[near,far]"] == 0 < downtime["[far,near]"]
-    assert str(sweep).index("(current)") > str(sweep).index("far, near")
+    assert [column.label for column in sweep.scorecard.grid.columns if "today" in column.notes] == [
+        "far, near"
+    ]
 
     reopened = sengu.open_study(tmp_path)
     assert reopened.frame.equals(sweep.frame)

@@ -166,9 +166,8 @@ def test_resume_prints_the_conclusion_of_a_sweep(by_model, options, capsys) -> N
     """The setting would seem not to matter, since `run` has no outage per failover."""
     assert main(["resume", str(by_model.directory), *options]) == 0
     printed = " ".join(capsys.readouterr().out.split())
-    headline, *_, last = by_model.conclusion.split(". ")
-    assert f"Conclusion: {headline}." in printed and last in printed
-    assert "outage per failover from 32 to 8 s" in printed
+    assert by_model.conclusion in printed
+    assert "--all" in options or "better: 8 s" in printed
     assert ("50 %" in printed) == ("--slo" in options)
 
 

@@ -248,7 +248,7 @@ def check_agreement(case: Case) -> Figures:
     """Compare the recommendations of `compare`, `review` and the board for a pair of designs."""
     designs, profile = [case.load(), choose_alternative(case)], case.short_profile()
     comparison = sengu.run(designs, profile, workers=1).compare()
-    decision = comparison._decision
+    decision = comparison._builder.conclusion
     advice = decision.main.advice
     assert advice is not None
     with TemporaryDirectory() as directory:

@@ -16,7 +16,7 @@ from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import summarise_stored
 from tests.experiments.estimate.annual.small_cases import ALONE, fault, profile
-from tests.support.figure_texts import read_headings, read_title
+from tests.support.figure_texts import read_headings, read_texts, read_title
 
 DESIGN = {
     "hosts": {"a": "east", "b": "west", "c": "north"},
@@ -39,7 +39,6 @@ PROFILE = {
         "short-cut": {"fault": "isolate", "on": ["a"], "mtbf": "1y", "lasts": "3min"},
     },
 }
-PANELS = ["Downtime a year", "Split-brain risk", "Lost writes a year", "Outage per failover"]
 
 
 @pytest.fixture(scope="module")
@@ -61,28 +60,23 @@ def results():
 def test_a_comparison_and_a_sweep_draw_and_decide_alike(comparison) -> None:
     """The same two designs would get two verdicts, or a figure that omits the cost."""
     sweep = sengu.sweep(DESIGN, PROFILE, {TIMEOUT: ["30s", "5min"]}, workers=1)
-    assert read_headings(comparison.figure().figure) == PANELS
-    assert read_headings(sweep.figure().figure) == PANELS
+    cells = [each.scorecard.frame[["row", "text", "mark"]] for each in (sweep, comparison)]
+    assert cells[0].equals(cells[1])
 
     assert (sweep.best is None) == (comparison.best is None)
     assert sweep.json()["conclusion"]["outcome"] == comparison.json()["conclusion"]["outcome"]
-    # Both name the same choice. The title's reason is a metric that has a panel.
     title = read_title(comparison.figure().figure)
-    assert title.startswith("Prefer “hasty”, since “patient” raises downtime from")
-    assert comparison.conclusion.startswith("Prefer “hasty”, since “patient” raises split brain")
-    assert "outage per failover from" in comparison.conclusion
+    assert title.startswith("Keep “hasty”: with “patient”, ")
+    assert comparison.conclusion.startswith(title)
 
 
 def test_the_profiles_own_rate_is_current() -> None:
-    """A rate with a range or a source would never be current, and stars would compare with 1y."""
+    """A rate with a range or a source would never be current, and the best row would be that of 1y."""
     crash = {"fault": "down", "on": ["db"], "every": RANGED, "lasts": "1min", "source": "a log"}
     vary = {"profile.faults.crash.mtbf": ["1y", "4y"], "hosts.db.boot": ["2min", "20min"]}
     sweep = sengu.sweep(ALONE, {"title": "crashes", "faults": {"crash": crash}}, vary, workers=1)
 
-    text = " ".join(str(sweep).split())
-    assert "with crash.mtbf=4y (current)" in text
-    assert "Differs clearly from boot=2min with the same crash.mtbf" in text
-    assert "Conclusion: Keep boot=2min at every swept crash.mtbf" in text
+    assert sweep.scorecard.headline.endswith("at 2 min: with 20 min, more downtime at every rate")
     assert sweep.best == "crash.mtbf=4y, boot=2min"
     assert {"crash.mtbf", "crash.mtbf_s", "boot"} <= set(sweep.frame)
 
@@ -95,15 +89,14 @@ def test_designs_may_be_a_mapping_of_names(command) -> None:
     assert list(dict.fromkeys(result.frame["design"])) == ["dict", "object"]
 
 
-def test_a_comparison_draws_bars_by_default() -> None:
+def test_a_comparison_draws_its_scorecard_by_default() -> None:
     """A plain ``figure()`` would draw one paired difference, and omit what the text found."""
     crashes = profile(crash=fault("down", ["db"], "4y", "1min"))
     slow = sengu.design(ALONE).set("hosts.db.boot", "20min")
     comparison = sengu.run({"fast": ALONE, "slow": slow}, crashes, workers=1).compare()
-    assert read_title(comparison.figure().figure).startswith("Choose “fast”, since “slow” raises")
-
-    headings = read_headings(comparison.figure().figure)
-    assert read_headings(comparison.figure(ax=new_figure()[1]).figure) == headings
+    texts = read_texts(comparison.figure().figure)
+    assert any(text.startswith("Keep “fast”: with “slow”, downtime rises") for text in texts)
+    assert read_texts(comparison.figure(ax=new_figure()[1]).figure) == texts
     (heading,) = read_headings(comparison.figure("differences").figure)
     assert heading.endswith("in excess of the lowest")
 

@@ -3,7 +3,7 @@
 import pytest
 
 import sengu
-from tests.support.figure_texts import read_texts, read_title
+from tests.support.figure_texts import read_texts, read_title, require_slide
 
 PROFILE = "two-regions"
 BASKET = """
@@ -33,13 +33,10 @@ def test_three_designs_count_from_today() -> None:
     results = sengu.run(designs, PROFILE, workers=1)
     comparison = results.compare()
     assert comparison.best is None
-    assert "Better with “third site” instead of “today”: lost writes from" in comparison.conclusion
-
-    for picture in (comparison.figure(), comparison.figure("pareto"), results.figure()):
-        assert read_title(picture.figure).startswith("Prefer “third site”, in a trade-off: it cuts")
-        assert any(
-            "Cost: 1 more site; downtime from" in text for text in read_texts(picture.figure)
-        )
+    for picture in (comparison.figure(), comparison.figure("nines"), results.figure()):
+        title = read_title(picture.figure)
+        assert title.startswith("Choose “third site”: ") and title.endswith("but more downtime")
+    assert "1 more site" in read_texts(comparison.figure().figure)
 
     for kind in ("differences", "ccdf", "waterfall"):
         title = read_title(comparison.figure(kind).figure)
@@ -47,22 +44,15 @@ def test_three_designs_count_from_today() -> None:
 
 
 @pytest.mark.parametrize(
-    ("rates", "scope", "group"),
+    ("rates", "group"),
     [
-        ({"profile.scale": [1, 10]}, "failure rate", "failure rates \N{MULTIPLICATION SIGN} 1"),
-        (
-            {"profile.faults.host-crash.mtbf": ["10y", "1y"]},
-            "MTBF of host-crash",
-            "host-crash MTBF 10y",
-        ),
+        ({"profile.scale": [1, 10]}, "failure rates \N{MULTIPLICATION SIGN} 10"),
+        ({"profile.faults.host-crash.mtbf": ["10y", "1y"]}, "host-crash MTBF 1 y"),
     ],
 )
-def test_a_quorum_with_a_rate_has_bars_and_says_that_the_choice_holds(rates, scope, group) -> None:
+def test_a_quorum_with_a_rate_has_annual_rows_for_each_rate(rates, group) -> None:
     """The other rate would have no values, or a quorum without failover would be best."""
     figure = sengu.sweep(BASKET, PROFILE, {QUORUM: [2, 3]} | rates, workers=1).figure().figure
-    assert read_title(figure) == (
-        f"Keep Sentinel quorum 2 at every swept {scope}, in a trade-off: "
-        f"3 cuts lost writes, but {WARNING}"
-    )
-    assert f"{group} (current)" in read_texts(figure)
-    assert [len(ax.patches) for ax in figure.axes] == [4, 4, 4, 4]
+    title = read_title(figure)
+    assert title.startswith("Keep the quorum at 2: with 3, ") and title.endswith("but no failover")
+    require_slide(figure, values=[f"An average year with {group}", "Downtime", "Downtime"])
