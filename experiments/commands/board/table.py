@@ -10,7 +10,6 @@ from operator import itemgetter
 from typing import Any, Final, NamedTuple
 
 from sengu.experiments.assessment.assess import assess_faults
-from sengu.experiments.assessment.differences.changes import Change
 from sengu.experiments.assessment.differences.counterparts import match_faults
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario
@@ -35,6 +34,7 @@ from sengu.experiments.results.formatting import short_number
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.text.outcomes.fault_table import select_harmful
+from sengu.experiments.text.outcomes.outcome_cell import Cell
 from sengu.models.assembly.design.design import DesignSpec
 lazy from sengu.experiments.api.designs import Design
 
@@ -51,9 +51,6 @@ _LONG_S: Final = 120.0
 
 _TYPICAL: Final = 0.8
 """Heuristic: a cell shows only the longest outage if the median is at least this fraction of it."""
-
-_VERDICTS: Final = {(-1,): "better", (1,): "worse", (-1, 1): "trade-off", (): ""}
-"""The verdict by the directions in which a fault's impacts changed: -1 is less harm, 1 is more."""
 
 
 def list_faults_in_order(design: DesignSpec, profile: ProfileSpec) -> list[FailureMode]:
@@ -80,9 +77,12 @@ class _JudgedDesign(NamedTuple):
 
     def find_row(self, mode: FailureMode, placement: Placement) -> FaultOutcome | None:
         """Return a row with all the trials of the verdict, if that has it."""
+        return self.collect_trials(mode).get(placement)
+
+    def collect_trials(self, mode: FailureMode) -> dict[Placement, FaultOutcome]:
+        """Return the verdict's trials of a fault, in each placement."""
         rows = self.verdict.survival.cases
-        matches = (row for row in rows if (row.outcome.mode, row.placement) == (mode, placement))
-        return next((row.outcome for row in matches), None)
+        return {row.placement: row.outcome for row in rows if row.outcome.mode == mode}
 
 
 class FaultTable:
@@ -153,7 +153,7 @@ class FaultTable:
         results = [outcomes.values() for outcomes in self._outcomes]
         seen = set()
         for (fault,), outcomes in match_faults([*zip(self._designs, results, strict=True)]):
-            current, before = (*outcomes, None)[:2]
+            current = outcomes[0]
             shown = self._select_trials(outcomes, INITIAL)
             harms = tuple(outcome and tuple(_list_harms(outcome)) for outcome in shown)
             if not any(harms) or not (current or complete):
@@ -171,7 +171,7 @@ class FaultTable:
                 "target": host,
                 "assumed": host in design.assumed_hosts,
                 "cells": [outcome and _serialise_cell(outcome) for outcome in shown],
-                "verdict": _judge_change(before, current) if is_compared else "",
+                "verdict": self._judge(shown, INITIAL) if is_compared else "",
                 "finding": finding and serialise_finding(finding),
             }
             yield harm, row
@@ -190,7 +190,6 @@ class FaultTable:
             outcomes = [
                 evaluator.trials.replay_one(scenario, mode) for evaluator, _ in self._judged
             ]
-            current, before = (*outcomes, None)[:2]
             shown = self._select_trials(outcomes, placement)
             cells = [
                 outcome and _serialise_cell(outcome, placement.settings(spec))
@@ -206,10 +205,22 @@ class FaultTable:
                 "target": target,
                 "assumed": target in design.assumed_hosts,
                 "cells": cells,
-                "verdict": _judge_change(before, current) if before else "",
+                "verdict": self._judge(shown, placement) if len(shown) > 1 else "",
                 "finding": None,
             }
             yield max(outcome.severity for outcome in shown if outcome), row
+
+    def _judge(self, outcomes: Sequence[FaultOutcome | None], placement: Placement) -> str:
+        """Compare a row of the design with that of its baseline."""
+        cells = []
+        for side, outcome in enumerate(outcomes):
+            trials = {placement: outcome} if outcome else {}
+            if outcome and placement != INITIAL:
+                trials = self._judged[side].collect_trials(outcome.mode) | trials
+            cells.append(Cell.of(trials) if INITIAL in trials else None)
+
+        current, before = cells
+        return _judge_change(before, current, placement)
 
     def _select_trials(
         self, outcomes: Sequence[FaultOutcome | None], placement: Placement
@@ -275,12 +286,13 @@ def serialise_finding(finding: Finding, *, is_rated: bool = False) -> Json:
     }
 
 
-def _judge_change(before: FaultOutcome | None, current: FaultOutcome | None) -> str:
-    """Return "better", "worse", "trade-off", or "" if the fault is unchanged or gone."""
+def _judge_change(before: Cell | None, current: Cell | None, placement: Placement) -> str:
+    """Return "better", "worse", "trade-off" or "", by the rule of the outcome table."""
     if current is None:
         return ""
-    directions = {*Change(current.fault, before, current).columns}
-    if before is not None and not any(fault_row(side).worst.is_brief for side in (before, current)):
-        more_users = current.unserved.share - before.unserved.share
-        directions.add((more_users > 0) - (more_users < 0))
-    return _VERDICTS[tuple(sorted(directions - {0}))]
+
+    is_worse = placement in current.list_worse_placements(before)
+    is_better = before is not None and placement in before.list_worse_placements(current)
+    if is_worse:
+        return "trade-off" if is_better else "worse"
+    return "better" if is_better else ""

@@ -308,6 +308,22 @@ def test_the_table_names_both_sides_of_a_trade_off() -> None:
     assert [row["verdict"] for row in back if row["fault"] == "cut east-west"] == ["trade-off"]
 
 
+def test_a_few_more_seconds_are_not_worse() -> None:
+    """If this fails, the board counts faults as worse where the review says that none is."""
+    quick, slower, slow = (
+        apply_edit(TWO_SITES, {"settings": [f"sentinel.shop.down-after-milliseconds={timeout}"]})
+        for timeout in ("5s", "13s", "60s")
+    )
+
+    def list_verdicts(text: str, before: str) -> set[str]:
+        table = ask(make_board(before), "/faults", text=text, before=before)
+        return {row["verdict"] for row in table["rows"] if row["fault"] == "down a"}
+
+    assert list_verdicts(slower, before=quick) == {""}
+    assert list_verdicts(slow, before=quick) == {"worse"}
+    assert list_verdicts(quick, before=slow) == {"better"}
+
+
 @pytest.mark.slow
 def test_more_users_without_service_is_worse() -> None:
     """If this fails, a partition that leaves nobody served without the third server would count as
