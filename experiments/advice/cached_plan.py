@@ -16,13 +16,13 @@ from sengu.experiments.advice.plan import (
     search_plan,
     search_unconfirmed,
 )
-from sengu.experiments.advice.search.confirmation import estimate_effect
+from sengu.experiments.advice.search.confirmation import estimate_effect, estimate_final_effect
 from sengu.experiments.advice.search.fault_sample import draw_sample
 from sengu.experiments.advice.search.sample import Sample
 from sengu.experiments.advice.steps.alternative import Alternative, find_alternative
 from sengu.experiments.advice.steps.costs import assign_final_costs
 from sengu.experiments.advice.steps.details import examine_steps
-from sengu.experiments.advice.steps.step import PlanStep, PlanSteps, get_settings, list_placements
+from sengu.experiments.advice.steps.step import PlanStep, PlanSteps, get_settings
 from sengu.experiments.advice.steps.vetoes import Veto
 from sengu.experiments.assessment.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.assessment.candidates.errors import (
@@ -97,7 +97,7 @@ def restore_effect(evaluator: FixEvaluator, plan: Plan, year: YearlyTotal | None
     design = evaluator.variants.require(Scenario(plan.settings))
     return replace(
         plan,
-        effect=estimate_effect(evaluator, plan.settings) if year else None,
+        effect=estimate_final_effect(evaluator, plan.settings) if year else None,
         residual=_replace_design(plan.residual, design),
     )
 
@@ -152,15 +152,18 @@ def _make_plan(
     if year:
         with evaluator.reporter.stage(TRYING):
             sample = draw_sample(evaluator, year)
-        plan = search_plan(evaluator, findings, sample, on_plan)
+        plan = search_plan(evaluator, sample, on_plan)
     else:
-        plan = search_unconfirmed(evaluator, findings, on_plan)
+        plan = search_unconfirmed(evaluator, on_plan)
     on_plan(plan)
     if not plan.steps:
         return replace(plan, errors=list_remaining_errors(evaluator, ()))
 
     with evaluator.reporter.stage(CLOSING):
-        steps = assign_final_costs(evaluator, plan.steps, list_placements(findings))
+        if year:
+            plan = replace(plan, effect=estimate_final_effect(evaluator, plan.settings))
+
+        steps = assign_final_costs(evaluator, plan.steps)
         residual = find_residual(evaluator, steps, plan.effect, findings)
         return replace(
             plan,
@@ -185,8 +188,7 @@ def _make_alternative(
     evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, plan: Plan
 ) -> Alternative | None:
     """Return the alternative, without its year."""
-    placements = list_placements(findings)
-    alternative = find_alternative(evaluator, plan.spare_parts, plan.steps, placements)
+    alternative = find_alternative(evaluator, plan.spare_parts, plan.steps)
     return alternative._replace(year=cast("YearlyTotal", None)) if alternative else None
 
 

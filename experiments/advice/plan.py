@@ -2,7 +2,7 @@
 
 A *pass* adds and drops steps on one sample of incidents. Method: Pudil, Ferri, Novovičová and
 Kittler, "Floating search methods for feature selection with nonmonotonic criterion functions",
-1994. Only an annual estimate confirms steps.
+1994. Only annual harm ranks and confirms steps; single faults check the final design.
 """
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -18,6 +18,7 @@ from sengu.experiments.advice.search.companions import list_joint_steps
 from sengu.experiments.advice.search.confirmation import confirm_first, estimate_effect
 from sengu.experiments.advice.search.dropping import find_reduced_harm
 from sengu.experiments.advice.search.fault_sample import FaultSample, draw_sample
+from sengu.experiments.advice.search.final_check import check_final_design
 from sengu.experiments.advice.search.forward_pass import SearchHistory, StepSearch
 from sengu.experiments.advice.search.recipe import (
     build_recipe,
@@ -44,7 +45,7 @@ from sengu.models.base.system import ProposedChange
 
 TRYING: Final = "trying all usual changes together"
 PRUNING: Final = "removing the changes that do not pay"
-CHECKING: Final = "simulating a year and each fault with the rest"
+CHECKING: Final = "simulating a year with the rest"
 IMPROVING: Final = "looking for further changes"
 CLOSING: Final = "finding what remains and what gets worse"
 
@@ -59,11 +60,12 @@ class Plan:
     Attributes:
         steps: each is made on top of those before it.
         effect: the annual estimates without and with all steps; None until they are confirmed.
+            The second is a quick one, unless `estimate_in_full` has replaced it.
         findings: the first findings.
         credits: what the steps do to each finding, by its number from 1.
         residual: what can still go wrong after all steps; None until they are confirmed.
         errors: the errors of `sengu check` if there is no step; otherwise ``residual`` has them.
-        vetoes: the changes that were ranked first, but failed the check against single faults.
+        vetoes: the changes that were ranked first, but then rejected.
         before_purchase: what the steps before the first purchase achieve, if a harm falls.
         alternative: other changes that survive the loss of a site, if the steps do not. Like the
             steps' examples, it is only in a plan with details; it is built from ``spare_parts``.
@@ -145,23 +147,18 @@ class Plan:
         return merged._replace(settings=get_settings(steps))
 
 
-def search_plan(
-    evaluator: FixEvaluator,
-    findings: Sequence[Finding],
-    sample: Sample,
-    on_plan: Callable[[Plan], object],
-) -> Plan:
+def search_plan(evaluator: FixEvaluator, sample: Sample, on_plan: Callable[[Plan], object]) -> Plan:
     """Return the confirmed steps, sorted and marked.
 
-    ``findings`` and ``sample`` are those of the unchanged design. ``on_plan`` gets each confirmed
-    plan, and before the first of them, the steps so far.
+    ``sample`` is that of the unchanged design. ``on_plan`` gets each confirmed plan, and
+    before the first of them, the steps so far.
     """
 
     def show_draft(steps: PlanSteps) -> None:
         on_plan(Plan(_arrange(evaluator, steps)))
 
     history = SearchHistory(original_s=weigh_year(sample.year), samples=[sample])
-    first = StepSearch(evaluator, sample, findings, history, on_step=show_draft)
+    first = StepSearch(evaluator, sample, history, on_step=show_draft)
 
     with evaluator.reporter.stage(TRYING):
         recipe = build_recipe(evaluator)
@@ -186,6 +183,11 @@ def search_plan(
             search = _start_pass(first, plan.settings) if plan.steps else first
             revised = run_pass(search, plan.steps)
 
+    with evaluator.reporter.stage(CLOSING):
+        steps = check_final_design(search, plan.steps)
+        if steps != plan.steps:
+            plan = _make_plan(evaluator, steps)
+
         return replace(
             plan,
             steps=_add_reasons(search, plan.steps),
@@ -194,18 +196,19 @@ def search_plan(
         )
 
 
-def search_unconfirmed(
-    evaluator: FixEvaluator, findings: Sequence[Finding], on_plan: Callable[[Plan], object]
-) -> Plan:
+def search_unconfirmed(evaluator: FixEvaluator, on_plan: Callable[[Plan], object]) -> Plan:
     """Return the steps for a design without an annual estimate; only single faults judge them."""
     sample = FaultSample(evaluator, year=None)
     history = SearchHistory(original_s=float(sample.measure(()).sum()), samples=[sample])
-    search = StepSearch(evaluator, sample, findings, history, lambda steps: on_plan(Plan(steps)))
+    search = StepSearch(evaluator, sample, history, lambda steps: on_plan(Plan(steps)))
 
     with evaluator.reporter.stage(IMPROVING):
         steps = add_required_steps(search, search.add_steps(end_constant_split(search)))
         while joint_step := next(list_joint_steps(search, steps), None):
             steps = add_required_steps(search, (*steps, joint_step))
+
+    with evaluator.reporter.stage(CLOSING):
+        steps = check_final_design(search, sort_steps(evaluator, steps))
         return Plan(_add_reasons(search, _arrange(evaluator, steps)))
 
 
@@ -236,4 +239,4 @@ def _start_pass(first: StepSearch, settings: Settings) -> StepSearch:
     year = estimate_effect(first.evaluator, settings).after
     sample = draw_sample(first.evaluator, year, settings)
     first.history.samples.append(sample)
-    return StepSearch(first.evaluator, sample, first.findings, first.history)
+    return StepSearch(first.evaluator, sample, first.history)

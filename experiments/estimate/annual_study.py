@@ -31,7 +31,7 @@ def estimate_year(
     seed: int = 0,
     *,
     rough: bool = False,
-    relative_to: YearlyTotal | None = None,
+    min_levels: tuple[float, ...] = (),
     sources: list[IncidentSource] | None = None,
     on_progress: OnProgress = lambda share: None,
     map_over: MapInOrder = map,
@@ -39,8 +39,8 @@ def estimate_year(
     """Estimate the annual harm of a design over its service life, as a study of one point.
 
     The result depends only on the arguments. With ``sources``, other faults may be left out.
-    ``map_over`` spreads the incidents over workers. The absolute precision of ``relative_to`` is
-    enough, which saves work on a design that is much better than that one.
+    ``map_over`` spreads the incidents over workers. ``min_levels``, from `read_levels`, save work
+    on a design that is much better than another one.
     """
     sources = list_sources(design, profile) if sources is None else sources
     point = StudyPoint("the design", design, "the profile", profile)
@@ -48,13 +48,12 @@ def estimate_year(
     study = Study((point,), years, seed, life_runs=SERVICE_LIFE_YEARS, estimator="annual")
     planned = PlannedYears(study, partial(_simulate_years, on_progress=on_progress))
     workers = TableMaps(TaskProgress(1, on_progress), map_incidents=map_over)
-    levels = read_levels(relative_to) if relative_to else ()
     result = estimate_study(
         planned,
         StudyContext(),
         lambda tables: nullcontext(workers),
         rough=rough,
-        min_levels=levels,
+        min_levels=min_levels,
         sources=[sources],
     )
     if result.estimates.totals:

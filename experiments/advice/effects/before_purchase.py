@@ -4,7 +4,7 @@ from itertools import takewhile
 from typing import Final, NamedTuple
 
 from sengu.experiments.advice.search.confirmation import estimate_effect
-from sengu.experiments.advice.steps.step import PlanSteps, get_settings
+from sengu.experiments.advice.steps.step import PlanSteps, get_settings, needs_later_step
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.estimate.annual.amounts import format_mean, write_downtime
@@ -12,6 +12,7 @@ from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.decisions.materiality import judge_harm
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimate_text import is_unseen, write_probability
+from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     LONG_SPLIT_BRAIN_S,
@@ -29,7 +30,7 @@ class BeforePurchase(NamedTuple):
 
     Attributes:
         step_count: the number of those steps.
-        falls, rises: each harm with its new figure, such as "the downtime to 63 s".
+        falls, rises: each harm with its new figure, such as "the downtime to about 63 s".
     """
 
     step_count: int
@@ -53,13 +54,22 @@ class BeforePurchase(NamedTuple):
 
 
 def estimate_before_purchase(evaluator: FixEvaluator, steps: PlanSteps) -> BeforePurchase | None:
-    """Estimate a year with the steps before the first purchase; None if no harm clearly falls."""
-    free_steps = tuple(takewhile(lambda step: step.purchases <= 0, steps))
-    if not free_steps or free_steps == steps:
+    """Estimate a year with the steps that need no purchase; None if no harm clearly falls."""
+    count = count_free_steps(steps)
+    if count in (0, len(steps)):
         return None
 
-    effect = estimate_effect(evaluator, get_settings(free_steps))
-    return describe_effect(effect, len(free_steps))
+    # A rough estimate saves little time, and with several stores it hides even a large gain.
+    effect = estimate_effect(evaluator, get_settings(steps[:count]))
+    return describe_effect(effect, count)
+
+
+def count_free_steps(steps: PlanSteps) -> int:
+    """Count the first steps that buy nothing, up to where none of them waits for a later one."""
+    count = len(list(takewhile(lambda step: step.purchases <= 0, steps)))
+    while needs_later_step(steps, count):
+        count -= 1
+    return count
 
 
 def describe_effect(effect: AnnualEffect, step_count: int) -> BeforePurchase | None:
@@ -68,7 +78,7 @@ def describe_effect(effect: AnnualEffect, step_count: int) -> BeforePurchase | N
     rises = []
     for harm in SHOWN_HARMS:
         judgement = judge_change(harm, effect)
-        figure = f"the {harm.name} to {format_harm(effect.after, harm)}"
+        figure = f"the {harm.name} to {_format_roughly(effect.after, harm)}"
         if judgement == "better":
             falls.append(figure)
         elif judgement == "worse":
@@ -77,6 +87,15 @@ def describe_effect(effect: AnnualEffect, step_count: int) -> BeforePurchase | N
     if not falls:
         return None
     return BeforePurchase(step_count=step_count, falls=tuple(falls), rises=tuple(rises))
+
+
+def _format_roughly(year: YearlyTotal, harm: Metric) -> str:
+    """Format a figure that is printed without its interval. An unseen harm has only a bound."""
+    if harm == SPLIT_BRAIN_RISK and not is_unseen(year.risk()):
+        return f"about {format_percent(year.risk().estimate)}"
+    if harm != SPLIT_BRAIN_RISK and year.mean_of(harm):
+        return f"about {format_harm(year, harm)}"
+    return format_harm(year, harm)
 
 
 def judge_change(harm: Metric, effect: AnnualEffect) -> str:

@@ -1,19 +1,22 @@
 """The closing verdict: the single faults that a design with all steps still does not survive.
 
-It screens every fault with one seed, mostly with the trials that have checked the last step. The
-faults that are fatal with or without the steps get all seeds, and losses as many as in any verdict.
+It extends the table of the final design: the faults that are fatal without the steps get all seeds,
+and losses as many as in any verdict.
 """
 
-from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import islice
 
+from sengu.experiments.advice.steps.final_table import (
+    list_table_faults,
+    name_fatal_harms,
+    screen_faults,
+)
 from sengu.experiments.assessment.analysis import find_weaknesses, judge_design
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import BASELINE, Scenario, Settings
 from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.findings.finding_builder import describe_harm
-from sengu.experiments.assessment.findings.weaknesses import MAX_PLACEMENTS, list_weaknesses
+from sengu.experiments.assessment.findings.weaknesses import list_weaknesses
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
 from sengu.experiments.assessment.verdict.evidence import add_trials, extend_trials
 from sengu.experiments.assessment.verdict.failovers import choose_failover_seeds
@@ -24,19 +27,14 @@ from sengu.experiments.assessment.verdict.survival import (
     judge_other_faults,
     select_lasting_trials,
 )
-from sengu.experiments.outcomes.clauses import hosts_of_masters
-from sengu.experiments.outcomes.failure_modes import FailureMode, possible_faults
-from sengu.experiments.outcomes.fault_row import fault_row
-from sengu.experiments.outcomes.placements import INITIAL, Placement, reached_placements
+from sengu.experiments.outcomes.failure_modes import FailureMode
+from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.rates import FaultRates
 from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import NEW_SHARE, TrialSummary
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.models.assembly.design.design import DesignSpec
 lazy from sengu.experiments.assessment.differences.regressions import Regression
-
-_Tables = defaultdict[Placement, dict["FailureMode", "FaultOutcome"]]
-"""The trials of the final design, by placement and fault."""
 
 
 def find_final_survival(
@@ -50,7 +48,7 @@ def find_final_survival(
     design = evaluator.variants.require(scenario)
     opening = _find_opening_survival(evaluator, findings)
 
-    tables = _screen_faults(evaluator, settings)
+    tables = screen_faults(evaluator, settings)
     reached = list(tables)
     remaining: list[Finding] = []
     for fatal in opening.fatal_faults:
@@ -106,14 +104,14 @@ def _find_new_harms(evaluator: FixEvaluator, fatal: FatalFault, opening: Surviva
     lasting = select_lasting_trials(fatal.outcome)
     rare = {harm for harm, outcome in lasting.items() if len(outcome.trials) < least_trials}
 
-    harms = _name_fatal_harms(fatal.outcome) - rare
+    harms = name_fatal_harms(fatal.outcome) - rare
     unchanged = Scenario((), fatal.placement)
 
     # Only the steps create this placement, so compare it with all that there were.
     if evaluator.variants.build(unchanged) is None:
         for earlier in (*opening.fatal_faults, *opening.limits):
             if earlier.fault == fatal.fault:
-                harms -= _name_fatal_harms(earlier.outcome)
+                harms -= name_fatal_harms(earlier.outcome)
         return harms
 
     # A few trials can miss a harm that was always possible.
@@ -122,83 +120,20 @@ def _find_new_harms(evaluator: FixEvaluator, fatal: FatalFault, opening: Surviva
         return harms
 
     for seeds in (evaluator.seeds, choose_failover_seeds(evaluator), fatal.outcome.seeds):
-        harms -= _name_fatal_harms(before)
+        harms -= name_fatal_harms(before)
         if harms and len(seeds) > len(before.trials):
             (before,) = extend_trials(evaluator, unchanged, [before], seeds).values()
-    return harms - _name_fatal_harms(before)
-
-
-def _name_fatal_harms(outcome: FaultOutcome) -> set[HarmKind]:
-    harms = set(select_lasting_trials(outcome))
-    if outcome.erased:
-        harms.add("lost writes")
-    return harms
+    return harms - name_fatal_harms(before)
 
 
 def _find_opening_survival(evaluator: FixEvaluator, findings: Sequence[Finding]) -> Survival:
     """Return the verdict on the unchanged design, from the trials that the evaluator has cached."""
     outcomes = list(
-        evaluator.trials.replay(BASELINE, _list_table_faults(evaluator, BASELINE)).values()
+        evaluator.trials.replay(BASELINE, list_table_faults(evaluator, BASELINE)).values()
     )
     weaknesses = find_weaknesses(evaluator, outcomes)
     rated = [finding for finding in findings if finding.annual]
     return judge_design(evaluator, outcomes, weaknesses, rated).survival
-
-
-def _list_table_faults(evaluator: FixEvaluator, scenario: Scenario) -> Sequence[FailureMode]:
-    design = evaluator.variants.require(scenario)
-    return possible_faults(
-        design, evaluator.variants.lasts_ns, evaluator.variants.profile_for(design)
-    )
-
-
-def _screen_faults(evaluator: FixEvaluator, settings: Settings) -> _Tables:
-    """Simulate each fault, with the masters as designed and where failovers leave them."""
-    tables: _Tables = defaultdict(dict)
-
-    # A breadth-first search: the loop also visits the placements that it appends.
-    placements = [INITIAL]
-    for placement in islice(placements, 1 + MAX_PLACEMENTS):
-        table = _screen_placement(evaluator, Scenario(settings, placement))
-        tables[placement] = table
-
-        losses = [outcome for mode, outcome in table.items() if mode.fault.is_loss]
-        placements += [new for new in reached_placements(losses) if new not in placements]
-    return tables
-
-
-def _screen_placement(
-    evaluator: FixEvaluator, scenario: Scenario
-) -> dict[FailureMode, FaultOutcome]:
-    """Simulate the faults that a verdict tries in a placement."""
-    design = evaluator.variants.build(scenario)
-    if design is None:
-        return {}
-
-    is_initial = scenario.placement == INITIAL
-    if is_initial:
-        modes = _list_table_faults(evaluator, scenario)
-    else:
-        faults = evaluator.variants.faults(scenario)
-        modes = [mode for fault, mode in faults.items() if fault.depends_on_placement]
-    table = evaluator.trials.replay(scenario, modes, evaluator.seeds[:1])
-
-    suspects = []
-    for mode, outcome in table.items():
-        is_slow_loss = mode.fault.is_loss and fault_row(outcome).is_slow
-        is_named = is_slow_loss or bool(_name_fatal_harms(outcome))
-        if is_named or (is_initial and _may_race(outcome, design)):
-            suspects.append(mode)
-    return table | evaluator.trials.replay(scenario, suspects)
-
-
-def _may_race(outcome: FaultOutcome, design: DesignSpec) -> bool:
-    """Return whether timing may decide a fault: a loss with a failover, or a crash at a master."""
-    fault = outcome.mode.fault
-    if fault.is_loss:
-        return outcome.trials[0].failover_s is not None
-    is_crash = fault.kind in ("kill", "restart") and not outcome.harmless
-    return is_crash and fault.host in hosts_of_masters(design)
 
 
 def _replay_fatal(

@@ -1,7 +1,4 @@
-"""Residual risk: what can still go wrong in a design with all recommended steps.
-
-Most of its trials are those that have checked the last step.
-"""
+"""Residual risk: what can still go wrong in a design with all recommended steps."""
 
 from collections.abc import Sequence
 from math import inf
@@ -9,7 +6,6 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.advice.effects.final_survival import find_final_survival
 from sengu.experiments.advice.effects.rises import AnnualRise, find_rises
-from sengu.experiments.advice.steps.costs import replay_costs
 from sengu.experiments.advice.steps.step import PlanStep
 from sengu.experiments.assessment.candidates.errors import RemainingError, list_remaining_errors
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
@@ -19,7 +15,7 @@ from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
 from sengu.experiments.assessment.verdict.survival import Survival
-from sengu.experiments.outcomes.failure_modes import QUICK_RESTART, FailureMode
+from sengu.experiments.outcomes.failure_modes import QUICK_RESTART
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.fault_row import PERSON, fault_row
 from sengu.experiments.outcomes.rates import FaultRates
@@ -193,7 +189,7 @@ def find_residual(
 ) -> Residual:
     """Examine the design after one or more steps, whose annual ``effect`` may be known.
 
-    ``findings`` are those of the unchanged design.
+    The steps have their final costs. ``findings`` are those of the unchanged design.
     """
     settings = steps[-1].settings
     costs = _find_costs(evaluator, steps)
@@ -213,13 +209,13 @@ def find_residual(
 
 
 def _find_costs(evaluator: FixEvaluator, steps: Sequence[PlanStep]) -> tuple[RemainingCost, ...]:
-    """Return the costs that the later steps leave, each under the last step that has it."""
-    settings = steps[-1].settings
-    design = evaluator.variants.require(Scenario(settings))
+    """Return the costs of all steps with their rates, the most serious first."""
+    design = evaluator.variants.require(Scenario(steps[-1].settings))
     rates = FaultRates(design, evaluator.variants.profile_for(design))
-    costs: dict[FailureMode, RemainingCost] = {}
-    for number, step in reversed([*enumerate(steps, 1)]):
-        for cost in replay_costs(evaluator, step, settings, rates):
+
+    costs = []
+    for number, step in enumerate(steps, 1):
+        for cost in step.remedy.regressions:
             fault = _find_rated_fault(cost.mode.fault, design)
             remaining = RemainingCost(
                 step=number,
@@ -227,8 +223,8 @@ def _find_costs(evaluator: FixEvaluator, steps: Sequence[PlanStep]) -> tuple[Rem
                 has_rate=rates.covers(fault),
                 sources=tuple(rates.list_sources(fault)),
             )
-            costs.setdefault(cost.mode, remaining)
-    return tuple(sorted(costs.values(), key=lambda cost: cost.regression.priority))
+            costs.append(remaining)
+    return tuple(sorted(costs, key=lambda cost: (cost.regression.priority, -cost.step)))
 
 
 def _find_rated_fault(fault: Fault, design: DesignSpec) -> Fault:

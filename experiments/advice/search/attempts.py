@@ -5,12 +5,12 @@ from collections.abc import Iterator
 from sengu.experiments.advice.search.companions import list_joint_steps
 from sengu.experiments.advice.search.confirmation import confirm_first
 from sengu.experiments.advice.search.doubtful_steps import drop_doubtful_step
-from sengu.experiments.advice.search.dropping import drop_step
+from sengu.experiments.advice.search.dropping import drop_steps
 from sengu.experiments.advice.search.forward_pass import StepSearch
-from sengu.experiments.advice.search.recipe import Recipe
-from sengu.experiments.advice.search.recipe_pruning import check_recipe
 from sengu.experiments.advice.search.required_steps import add_required_steps
 from sengu.experiments.advice.steps.step import PlanSteps, list_new_steps, make_steps
+from sengu.experiments.advice.steps.vetoes import adds_constant_split
+from sengu.experiments.assessment.candidates.changed_design import merge_changes
 from sengu.experiments.assessment.candidates.first_failover import (
     find_first_failovers,
     list_likely_fatal_losses,
@@ -28,15 +28,11 @@ def run_pass(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
 
 
 def _improve(search: StepSearch, steps: PlanSteps, *, start: PlanSteps) -> PlanSteps:
-    """Add steps while one qualifies, and drop those that they overtake, until neither happens."""
+    """Add steps while one qualifies, and then drop those that they have overtaken."""
     steps = search.add_steps(steps)
-    while steps != start:
-        steps = add_required_steps(search, steps)
-        fewer_steps = drop_step(search, steps)
-        if fewer_steps is None:
-            break
-        steps = search.add_steps(fewer_steps)
-    return steps
+    if steps == start:
+        return steps
+    return drop_steps(search, add_required_steps(search, steps))
 
 
 def _list_attempts(search: StepSearch, start: PlanSteps) -> Iterator[PlanSteps]:
@@ -56,18 +52,17 @@ def _list_attempts(search: StepSearch, start: PlanSteps) -> Iterator[PlanSteps]:
 
 
 def _cure_fatal_losses(search: StepSearch) -> PlanSteps:
-    """Return changes that end a fatal loss only together, with the safeguards that they need.
+    """Return changes that end a fatal loss only together, and those that pay on top of them.
 
     A race ranks single changes, and the recipe has only the usual ones.
     """
     evaluator = search.evaluator
     cures = find_first_failovers(evaluator, list_likely_fatal_losses(evaluator))
-    if not cures:
+    if not cures or adds_constant_split(evaluator, merge_changes(cures)):
         return ()
 
     steps = search.add_steps(make_steps(evaluator, cures))
-    recipe = Recipe(spread=tuple(step.remedy.change for step in steps))
-    return add_required_steps(search, check_recipe(search, recipe))
+    return add_required_steps(search, steps)
 
 
 def _shorten(search: StepSearch, steps: PlanSteps, *, start: PlanSteps) -> Iterator[PlanSteps]:

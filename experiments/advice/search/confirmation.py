@@ -22,6 +22,12 @@ def estimate_effect(evaluator: FixEvaluator, settings: Settings) -> AnnualEffect
         return evaluator.years.confirm(settings, set_share)
 
 
+def estimate_final_effect(evaluator: FixEvaluator, settings: Settings) -> AnnualEffect:
+    """Like `estimate_effect`, for the design whose split-brain risk is printed."""
+    with evaluator.reporter.phase("annual estimate of the changes") as set_share:
+        return evaluator.years.confirm_final(settings, set_share)
+
+
 def confirm_first(
     search: StepSearch,
     *,
@@ -73,7 +79,7 @@ def _pays_for_site(
     joint_gain_s = search.measure_left_s(steps[:index]) - search.measure_left_s(steps)
     if joint_gain_s - own_harm_s < search.history.host_price_s:
         return False
-    return measure_marginal_gain_s(search, steps, index) >= own_harm_s
+    return measure_marginal_gain_s(search.sample, search.evaluator, steps, index) >= own_harm_s
 
 
 def is_worth_making(steps: Sequence[PlanStep], effect: AnnualEffect, original_s: float) -> bool:

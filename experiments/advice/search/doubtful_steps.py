@@ -8,8 +8,8 @@ from sengu.experiments.advice.search.confirmation import estimate_effect
 from sengu.experiments.advice.search.forward_pass import StepSearch
 from sengu.experiments.advice.search.race import MIN_GAIN_S
 from sengu.experiments.advice.steps.dependencies import list_lasting_harms, list_new_fatal_losses
-from sengu.experiments.advice.steps.omission import omit_step
-from sengu.experiments.advice.steps.step import PlanStep, PlanSteps, append_restated
+from sengu.experiments.advice.steps.omission import omit_step, remove_step
+from sengu.experiments.advice.steps.step import PlanStep, PlanSteps
 from sengu.experiments.advice.steps.vetoes import Veto
 from sengu.experiments.assessment.differences.annual_effect import (
     HOST_GAIN_S,
@@ -51,11 +51,8 @@ def drop_doubtful_step(search: StepSearch, steps: PlanSteps) -> PlanSteps | None
             history.proven.add(change.settings)
             continue
 
-        history.disproven.add(change.settings)
-        history.vetoes.append(Veto(change, objection=objection))
-        return append_restated(
-            search.evaluator, steps[:index], steps[index + 1 :], remainder.changes
-        )
+        history.reject(Veto(change, objection=objection))
+        return remove_step(search.evaluator, steps, index, remainder)
     return None
 
 

@@ -11,16 +11,17 @@ from sengu.experiments.advice.search.recipe import (
     omit_parts,
 )
 from sengu.experiments.advice.search.recipe_pruning import (
-    check_recipe,
     count_added,
     prune_recipe,
 )
 from sengu.experiments.advice.search.required_steps import add_required_steps
 from sengu.experiments.advice.search.sample import Sample
-from sengu.experiments.advice.steps.step import PlanSteps, get_settings
+from sengu.experiments.advice.steps.ordering import sort_steps
+from sengu.experiments.advice.steps.step import PlanSteps, get_settings, make_steps
+from sengu.experiments.advice.steps.vetoes import adds_constant_split
 from sengu.experiments.assessment.differences.annual_effect import weigh_year
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
-from sengu.experiments.estimate.annual_study import estimate_year
+from sengu.experiments.estimate.annual_study import estimate_year, read_levels
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 
 
@@ -47,7 +48,7 @@ def sample_recipe(search: StepSearch, recipe: Recipe) -> Recipe:
         evaluator.variants.profile_for(design),
         evaluator.seeds.start,
         rough=True,
-        relative_to=first.year,
+        min_levels=read_levels(first.year),
         map_over=evaluator.workers.map_over,
     )
     sample = draw_sample(evaluator, year, recipe.settings)
@@ -57,7 +58,7 @@ def sample_recipe(search: StepSearch, recipe: Recipe) -> Recipe:
 
 
 def choose_site(search: StepSearch, recipe: Recipe) -> PlanSteps:
-    """Return the checked steps of a pruned recipe, without its new site unless that pays.
+    """Return the steps of a pruned recipe, without its new site unless that pays.
 
     The samples choose which design is estimated first, so that one year is usually enough.
     """
@@ -97,11 +98,14 @@ def _project_harm_s(sample: Sample, settings: Settings) -> float:
 
 
 def _complete_steps(search: StepSearch, recipe: Recipe) -> PlanSteps:
-    """Return the steps of a recipe that pass the single faults, and the required steps."""
-    steps = check_recipe(search, recipe)
-    if steps:
-        steps = add_required_steps(search, steps)
-        search.on_step(steps)
+    """Return the steps of a recipe, and the required steps."""
+    evaluator = search.evaluator
+    if not recipe.changes or adds_constant_split(evaluator, recipe.settings):
+        return ()
+
+    steps = sort_steps(evaluator, make_steps(evaluator, recipe.changes))
+    steps = add_required_steps(search, steps)
+    search.on_step(steps)
     return steps
 
 

@@ -48,6 +48,11 @@ class Sample(ABC):
         self._spellings: dict[frozenset[str], Settings] = {}
 
     @property
+    def has_year(self) -> bool:
+        """Whether the design from which it was drawn has an annual estimate."""
+        return self._year is not None
+
+    @property
     def year(self) -> YearlyTotal:
         """The annual estimate of the design from which it was drawn, which must have one."""
         assert self._year is not None

@@ -15,7 +15,6 @@ from sengu.experiments.assessment.differences.variants import Scenario, Settings
 from sengu.experiments.assessment.verdict.failovers import choose_failover_seeds
 from sengu.experiments.assessment.verdict.survival import FatalLosses
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
-from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.models.base.system import ProposedChange
 
 
@@ -48,15 +47,11 @@ class AlternativeParts(NamedTuple):
 
 
 def find_alternative(
-    evaluator: FixEvaluator,
-    parts: AlternativeParts,
-    steps: PlanSteps,
-    placements: Sequence[Placement] = (INITIAL,),
+    evaluator: FixEvaluator, parts: AlternativeParts, steps: PlanSteps
 ) -> Alternative | None:
     """Return the pruned recipe that is still spread, if it survives a site that ``steps`` do not.
 
-    It gets the recommended settings too, and those options that a site's loss needs. Its costs are
-    looked for with the masters in each of some ``placements``.
+    It gets the recommended settings too, and those options that a site's loss needs.
     """
     if len(evaluator.design.spec.sites) < 2:
         return None
@@ -81,7 +76,7 @@ def find_alternative(
             if not survived:
                 return None
 
-        costs = list_final_costs(evaluator, settings, placements)
+        costs = list_final_costs(evaluator, settings)
         year = evaluator.years.confirm(settings, set_share).after
 
     ordered = sort_steps(evaluator, make_steps(evaluator, changes))

@@ -5,47 +5,36 @@ A *cost* is a `Regression`: a fault whose outcome a change makes worse.
 
 from bisect import bisect_left
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Final
 
+from sengu.experiments.advice.steps.final_table import list_worse_cases
 from sengu.experiments.advice.steps.step import PlanStep, PlanSteps, get_settings
 from sengu.experiments.assessment.differences.changes import is_reduced, worsened_harm
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
-from sengu.experiments.assessment.differences.regressions import Regression, find_regression
-from sengu.experiments.assessment.differences.screening import list_worse_faults
+from sengu.experiments.assessment.differences.regressions import Regression
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
 from sengu.experiments.outcomes.failure_modes import FailureMode
 from sengu.experiments.outcomes.fault_row import fault_row
-from sengu.experiments.outcomes.placements import Placement
-from sengu.experiments.outcomes.rates import FaultRates
 from sengu.experiments.outcomes.survey import BATCH_SEEDS, FaultOutcome
 
 CLEAN_TRIALS: Final = 60
 """After so many trials without a harm, its probability is below 5 % (the rule of three)."""
 
 
-def list_final_costs(
-    evaluator: FixEvaluator, settings: Settings, placements: Iterable[Placement]
-) -> list[Regression]:
+def list_final_costs(evaluator: FixEvaluator, settings: Settings) -> list[Regression]:
     """Return the single faults that are worse with some overrides than without; the worst first."""
-    costs: list[Regression] = []
-    for placement in placements:
-        costs += list_worse_faults(evaluator.trials, settings, (), placement)
-
     by_fault: dict[FailureMode, Regression] = {}
-    for cost in sorted(costs, key=lambda cost: cost.priority):
+    for cost in list_worse_cases(evaluator, settings):
         by_fault.setdefault(cost.mode, cost)
     return list(by_fault.values())
 
 
-def assign_final_costs(
-    evaluator: FixEvaluator, steps: PlanSteps, placements: Iterable[Placement]
-) -> PlanSteps:
-    """Check the design with all steps, and give each cost to the step from which on it appears."""
+def assign_final_costs(evaluator: FixEvaluator, steps: PlanSteps) -> PlanSteps:
+    """Give each cost of the design with all steps to the step from which on it appears."""
     costs_by_index = defaultdict[int, list[Regression]](list)
-    for cost in list_final_costs(evaluator, get_settings(steps), placements):
-        costs_by_index[_find_origin(evaluator, steps, cost)].append(cost)
+    for cost in list_final_costs(evaluator, get_settings(steps)):
+        costs_by_index[find_origin(evaluator, steps, cost)].append(cost)
 
     checked = []
     for index, step in enumerate(steps):
@@ -55,7 +44,7 @@ def assign_final_costs(
     return tuple(checked)
 
 
-def _find_origin(evaluator: FixEvaluator, steps: PlanSteps, cost: Regression) -> int:
+def find_origin(evaluator: FixEvaluator, steps: PlanSteps, cost: Regression) -> int:
     """Return the index of a step with which a cost appears, by bisection."""
     needs_all_seeds = _is_intermittent(cost) or _is_brief_outage(cost)
     seeds = evaluator.seeds if needs_all_seeds else evaluator.seeds[:1]
@@ -95,25 +84,6 @@ def removes_cost(evaluator: FixEvaluator, settings: Settings, cost: Regression) 
     """Return whether a design is valid with some overrides, and then does not have a cost."""
     after = replay_cost(evaluator, settings, cost)
     return after is not None and not _appears_in(cost, after)
-
-
-def replay_costs(
-    evaluator: FixEvaluator, step: PlanStep, settings: Settings, rates: FaultRates
-) -> Iterator[Regression]:
-    """Yield the costs of a step that the design with ``settings`` still has."""
-    for cost in step.remedy.regressions:
-        scenario = Scenario(settings, cost.placement)
-        if cost in step.remedy.main_costs:
-            after = replay_cost(evaluator, settings, cost)
-        else:
-            after = evaluator.trials.replay_one(scenario, cost.mode)
-        if after is None:
-            continue
-
-        design = evaluator.variants.require(scenario)
-        remaining = find_regression(cost.before, after, cost.placement, design, rates)
-        if remaining:
-            yield remaining
 
 
 def find_completion(

@@ -4,10 +4,14 @@ from collections.abc import Sequence
 
 from sengu.experiments.advice.steps.costs import find_completion
 from sengu.experiments.advice.steps.dependencies import find_dependency
-from sengu.experiments.advice.steps.step import PlanStep, PlanSteps, check_step, get_settings
+from sengu.experiments.advice.steps.example import find_example
+from sengu.experiments.advice.steps.step import PlanStep, PlanSteps, get_settings, make_step
 from sengu.experiments.assessment.candidates.changed_design import ChangedEvaluator
+from sengu.experiments.assessment.causes.finding_trials import list_regressions
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.differences.screening import screen_change
 from sengu.experiments.assessment.findings.finding import Finding
+from sengu.models.base.system import ProposedChange
 
 
 def examine_steps(
@@ -22,6 +26,22 @@ def examine_steps(
     return tuple(examined)
 
 
+def check_step(
+    evaluator: ChangedEvaluator, change: ProposedChange, findings: Sequence[Finding]
+) -> PlanStep:
+    """Simulate a valid change against all single faults, and choose its example."""
+    step = make_step(evaluator, change)
+    change = step.remedy.change
+    example = find_example(evaluator, change, findings)
+    if example:
+        costs = list_regressions(example.before, evaluator, change)
+    else:
+        costs = tuple(screen_change(evaluator.trials, change))
+
+    remedy = step.remedy._replace(regressions=costs, worst_cost=costs[0] if costs else None)
+    return step._replace(remedy=remedy, example=example)
+
+
 def _examine_step(
     evaluator: FixEvaluator, steps: PlanSteps, index: int, findings: Sequence[Finding]
 ) -> PlanStep:
@@ -29,7 +49,7 @@ def _examine_step(
     step = steps[index]
     earlier = ChangedEvaluator(evaluator, get_settings(steps[:index]))
     checked = check_step(earlier, step.remedy.change, findings)
-    remedy = checked.remedy._replace(objection="")
+    remedy = checked.remedy
 
     # The cost that the first screen's mark is about comes first.
     dependency = find_dependency(evaluator, steps, index) if step.completed_by else None

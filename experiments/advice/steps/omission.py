@@ -4,7 +4,7 @@ from functools import reduce
 from itertools import pairwise
 from typing import NamedTuple
 
-from sengu.experiments.advice.steps.step import PlanSteps, get_settings
+from sengu.experiments.advice.steps.step import PlanSteps, get_settings, restate_step
 from sengu.experiments.assessment.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.assessment.candidates.changes import measure_change, proposed_changes
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
@@ -38,6 +38,17 @@ def omit_step(evaluator: FixEvaluator, steps: PlanSteps, index: int) -> Remainde
     if set(settings) >= set(steps[index].remedy.change.settings):
         return None
     return Remainder(changes, settings)
+
+
+def remove_step(
+    evaluator: FixEvaluator, steps: PlanSteps, index: int, remainder: Remainder
+) -> PlanSteps:
+    """Return the steps without one, given the ``remainder`` that `omit_step` has found."""
+    kept = steps[:index]
+    for step, change in zip(steps[index + 1 :], remainder.changes, strict=True):
+        current = ChangedEvaluator(evaluator, get_settings(kept))
+        kept = (*kept, restate_step(current, step, change))
+    return kept
 
 
 def choose_hosts_again(

@@ -1,7 +1,7 @@
 """Drop the steps for a program that no client uses any more."""
 
-from sengu.experiments.advice.steps.omission import omit_step
-from sengu.experiments.advice.steps.step import PlanSteps, append_restated, get_settings
+from sengu.experiments.advice.steps.omission import omit_step, remove_step
+from sengu.experiments.advice.steps.step import PlanSteps, get_settings
 from sengu.experiments.assessment.candidates.errors import (
     count_errors,
     count_removed_errors,
@@ -20,7 +20,7 @@ def drop_unused_steps(evaluator: FixEvaluator, steps: PlanSteps) -> PlanSteps:
 
         remainder = omit_step(evaluator, steps, index)
         if remainder:
-            steps = append_restated(evaluator, steps[:index], steps[index + 1 :], remainder.changes)
+            steps = remove_step(evaluator, steps, index, remainder)
     return steps
 
 

@@ -53,37 +53,3 @@ def list_regressions(
         for regression in screen_change(evaluator.trials, change, placement):
             regressions[regression.mode] = regression
     return tuple(sorted(regressions.values(), key=lambda regression: regression.priority))
-
-
-def _is_example(regression: Regression, finding: Finding) -> bool:
-    """Return whether a regression concerns the very fault that a finding describes."""
-    return (regression.mode, regression.placement) == (finding.outcome.mode, finding.placement)
-
-
-def list_moves(
-    finding: Finding, evaluator: FixEvaluator, change: ProposedChange
-) -> tuple[Regression, ...]:
-    """Return the faults of a finding's kind to which a change only moves its harm."""
-    if not reduces(finding, evaluator, change.settings):
-        return ()
-
-    similar_costs = {}
-    for cost in list_regressions(finding, evaluator, change):
-        fault = cost.mode.fault
-        is_similar = fault.kind == finding.fault.kind and fault.sort == finding.fault.sort
-        if is_similar and not _is_example(cost, finding):
-            similar_costs[cost.mode] = cost
-
-    # A regression names only its worst harm, which may come on top of the finding's.
-    with_other_harm = [mode for mode, cost in similar_costs.items() if cost.harm != finding.harm]
-    unchanged = evaluator.trials.replay(Scenario((), finding.placement), with_other_harm)
-    changed = evaluator.trials.replay(Scenario(change.settings, finding.placement), similar_costs)
-
-    moves = []
-    for mode, after in changed.items():
-        if is_reduced(finding.outcome, after, finding.harm):
-            continue  # This fault does clearly less harm than the finding's did.
-        if mode in unchanged and not is_reduced(after, unchanged[mode], finding.harm):
-            continue  # It did about as much of that harm without the change.
-        moves.append(similar_costs[mode])
-    return tuple(moves)

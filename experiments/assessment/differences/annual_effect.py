@@ -25,14 +25,13 @@ HOST_GAIN_S: Final = 60.0
 HOST_GAIN_SHARE: Final = 0.25
 """Heuristic: a new host must save this much harm a year, or this share of all harm."""
 
-Objection = Literal["", "harmful", "negligible", "costly", "moved"]
+Objection = Literal["", "harmful", "negligible", "costly"]
 """Why a change that helps against some fault is not recommended; empty if it is."""
 
 OBJECTIONS: Final[dict[Objection, str]] = {
     "harmful": "does more harm than good over a year",
     "negligible": "gains next to nothing over a year",
     "costly": "gains too little over a year to justify a new host",
-    "moved": "only moves the weakness elsewhere",
 }
 """Each objection as a predicate."""
 

@@ -1,23 +1,19 @@
 """A change with its costs and its configuration lines. The package ``advice`` searches for it."""
 
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from sengu.experiments.assessment.differences.regressions import Regression, list_costs
 from sengu.experiments.config_files.base.instructions import Step, describe_risks
 from sengu.models.base.system import ProposedChange
 
-if TYPE_CHECKING:
-    from sengu.experiments.assessment.differences.annual_effect import Objection
-
 
 class Remedy(NamedTuple):
-    """A change that was simulated against all single faults.
+    """A change, with its costs as far as they have been simulated.
 
     Attributes:
         change: the instruction, and its ``--set`` arguments.
         regressions: the faults that the change makes worse, the most serious first.
         steps: the lines and commands that apply the change to the real programs.
-        objection: why the change is not worth making; empty if it is.
         worst_cost: the single fault that gets worst.
         added_hosts, added_sites: the further hosts and sites that it needs.
     """
@@ -25,7 +21,6 @@ class Remedy(NamedTuple):
     change: ProposedChange
     regressions: tuple[Regression, ...] = ()
     steps: tuple[Step, ...] = ()
-    objection: Objection = ""
     worst_cost: Regression | None = None
     added_hosts: int = 0
     added_sites: int = 0

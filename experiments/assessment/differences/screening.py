@@ -10,7 +10,7 @@ from sengu.experiments.assessment.differences.changes import worsened_harm
 from sengu.experiments.assessment.differences.counterparts import match_faults
 from sengu.experiments.assessment.differences.regressions import Regression, find_regression
 from sengu.experiments.assessment.differences.trial_cache import TrialCache
-from sengu.experiments.assessment.differences.variants import BASELINE, Scenario, Settings
+from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.outcomes.failure_modes import (
     FailureMode,
 )
@@ -47,19 +47,18 @@ def screen_change(
     trials: TrialCache, change: ProposedChange, placement: Placement = INITIAL
 ) -> list[Regression]:
     """Return the single faults that a change makes worse, the most serious first."""
-    return list_worse_faults(trials, change.settings, BASELINE.settings, placement)
+    changed = Scenario(change.settings, placement)
+    return list_worse_faults(trials, changed, Scenario((), placement))
 
 
 def list_worse_faults(
-    trials: TrialCache, settings: Settings, reference: Settings, placement: Placement = INITIAL
+    trials: TrialCache, changed: Scenario, unchanged: Scenario
 ) -> list[Regression]:
-    """Return the single faults that are worse with some overrides than with others.
+    """Return the single faults that are worse in one scenario than in another.
 
     One trial of each fault selects the suspects. If a suspect now needs an operator in only
     some trials, one trial would miss similar faults, and all trials select them instead.
     """
-    changed = Scenario(settings, placement)
-    unchanged = Scenario(reference, placement)
     design = trials.variants.build(changed)
     original = trials.variants.build(unchanged)
     if design is None or original is None:
@@ -72,7 +71,7 @@ def list_worse_faults(
     rates = FaultRates(design, trials.variants.profile_for(design))
     regressions = []
     for before, after in suspects:
-        regression = find_regression(before, after, placement, design, rates)
+        regression = find_regression(before, after, changed.placement, design, rates)
         if regression is not None:
             regressions.append(regression)
     return sorted(regressions, key=lambda regression: regression.priority)

@@ -5,9 +5,12 @@ from functools import partial
 
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.variants import BASELINE, Scenario, Settings, Variants
+from sengu.experiments.estimate.annual.bounds import WIDE_RISK_BOUND
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual.estimator import OnProgress
-from sengu.experiments.estimate.annual_study import estimate_year
+from sengu.experiments.estimate.annual.harm import LONG
+from sengu.experiments.estimate.annual_study import estimate_year, read_levels
+from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.simulation.maps import MapInOrder, map_nested
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
@@ -21,7 +24,7 @@ class YearCache:
         self.seed = seed
         # The key is a design's JSON, and whether the estimate is rough.
         self._years: dict[tuple[str, bool], YearlyTotal] = {}
-        self._confirmed: dict[Settings, YearlyTotal] = {}
+        self._quick: dict[tuple[Settings, tuple[float, ...]], YearlyTotal] = {}
 
     def estimate(self, *changes: Settings, rough: bool = False) -> list[YearlyTotal]:
         """Return the annual estimate of the design with each of some valid overrides."""
@@ -66,20 +69,38 @@ class YearCache:
     def confirm(
         self, settings: Settings, on_progress: OnProgress = lambda share: None
     ) -> AnnualEffect:
-        """Return the annual effect of valid overrides, at the baseline's absolute precision."""
+        """Return the quick estimate of valid overrides: at the baseline's absolute precision."""
         (before,) = self.estimate(BASELINE.settings)
+        if not settings:
+            return AnnualEffect(before, before)
 
-        if settings not in self._confirmed:
+        after = self._estimate_quickly(settings, read_levels(before), on_progress)
+        return AnnualEffect(before, after)
+
+    def confirm_final(
+        self, settings: Settings, on_progress: OnProgress = lambda share: None
+    ) -> AnnualEffect:
+        """Like `confirm`, but sample on if no split brain was seen and its bound says little."""
+        before, after = self.confirm(settings, on_progress)
+        risk = after.risk()
+        if is_unseen(risk) and (risk.high or 0.0) > WIDE_RISK_BOUND:
+            after = self._estimate_quickly(settings, read_levels(before)[:LONG], on_progress)
+        return AnnualEffect(before, after)
+
+    def _estimate_quickly(
+        self, settings: Settings, min_levels: tuple[float, ...], on_progress: OnProgress
+    ) -> YearlyTotal:
+        if (settings, min_levels) not in self._quick:
             design = self.variants.require(Scenario(settings))
-            self._confirmed[settings] = estimate_year(
+            self._quick[settings, min_levels] = estimate_year(
                 design,
                 self.variants.profile_for(design),
                 self.seed,
-                relative_to=before,
+                min_levels=min_levels,
                 on_progress=on_progress,
                 map_over=self.variants.workers.map_over,
             )
-        return AnnualEffect(before, self._confirmed[settings])
+        return self._quick[settings, min_levels]
 
 
 def _estimate_point(

@@ -22,7 +22,7 @@ from sengu.experiments.display.rendering import Verbatim, format_notes
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.results.formatting import format_percent
-from sengu.experiments.text.advice.before_after import BeforeAfter, Outlook
+from sengu.experiments.text.advice.before_after import BeforeAfter, Outlook, format_with_years
 from sengu.experiments.text.advice.brief_changes import format_advice
 from sengu.experiments.text.advice.brief_findings import format_brief_findings
 from sengu.experiments.text.advice.brief_outlook import format_outlook
@@ -37,7 +37,6 @@ from sengu.experiments.text.estimates.guessed_rates import describe_guessed_rate
 from sengu.experiments.text.estimates.latent_faults import describe_latent_faults
 from sengu.experiments.text.estimates.year_table import read_year, year_table
 from sengu.experiments.text.evidence import describe_unmeasured
-from sengu.experiments.text.outcomes.annual_rows import list_annual_rows
 from sengu.experiments.text.outcomes.fault_table import format_all
 from sengu.experiments.text.outcomes.findings_text import format_findings
 from sengu.experiments.text.outcomes.source_table import format_sources
@@ -157,7 +156,7 @@ class FirstScreen(Report):
             yield from self._format_interrupted(plan)
 
         yield ""
-        yield table.format(list_annual_rows(years))
+        yield format_with_years(table, years)
         yield ""
 
         coverage = measure_coverage(findings[:SHOWN], year, self.design.spec, self.profile.spec)

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from sengu.experiments.advice.effects.before_purchase import SHOWN_HARMS, format_harm, judge_change
+from sengu.experiments.advice.steps.step import needs_later_step
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.incidents.harm_groups import count_total_losses
 from sengu.experiments.commands.review.annual_figures import build_bad_year
@@ -31,7 +32,7 @@ class AnnualChange(NamedTuple):
 def select_milestones(plan: Plan) -> list[int]:
     """Return the numbers of the steps after which a year is estimated, in their order.
 
-    The search has already estimated the last step, and the last one before a purchase.
+    They include the last step, and the last one before a purchase.
     """
     numbers = range(1, len(plan.steps) + 1)
     reducing = [number for number in numbers if plan.list_reduced_findings(number)]
@@ -48,14 +49,9 @@ def select_milestones(plan: Plan) -> list[int]:
         replaced = max((number for number in reducing if number <= last_free), default=0)
         candidates = [last_free, *(number for number in candidates if number != replaced)]
 
-    complete = [number for number in candidates if not _needs_later_step(plan, number)]
+    complete = [number for number in candidates if not needs_later_step(plan.steps, number)]
     chosen = list(dict.fromkeys([*numbers[-1:], *complete]))
     return sorted(chosen[:MAX_ESTIMATES])
-
-
-def _needs_later_step(plan: Plan, count: int) -> bool:
-    """Return whether one of the first steps is harmful without a step after them."""
-    return any(step.completed_by > count for step in plan.steps[:count])
 
 
 def list_annual_changes(effect: AnnualEffect, long_s: float) -> list[AnnualChange]:

@@ -3,14 +3,19 @@
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
+lazy from rich.table import Table
+
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.verdict.loss_frequency import estimate_loss_rate
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.trial_summary import FATAL, Harm, TrialSummary
+from sengu.experiments.results.margins import SERIOUS_WRITES, judge_trials
 from sengu.experiments.simulation.trials.causes import HarmKind
+from sengu.experiments.text.outcomes.annual_rows import list_annual_rows
 from sengu.experiments.text.outcomes.outcome_rows import (
     DesignTrials,
     Row,
@@ -31,10 +36,13 @@ lazy from sengu.experiments.advice.plan import Plan
 lazy from sengu.experiments.assessment.verdict.verdict import DesignVerdict
 
 MAX_WORSE: Final = 3
-"""Heuristic: further faults that get worse are only counted."""
+"""Heuristic: the statements on faults that get worse; further faults are only counted."""
 
 MAX_LOSSES: Final = 3
 """Heuristic: the statements on fatal losses; further losses are only counted."""
+
+QUICK: Final = f"{CHANGED} (quick estimate)"
+"""The column of the changed design, where it has the annual figures of the search."""
 
 _HARM_KINDS: Final[Mapping[Harm | None, tuple[HarmKind, ...]]] = {
     Harm.DATA_LOST: ("lost writes",),
@@ -68,12 +76,27 @@ class FaultEffect(NamedTuple):
         """The fault, as the final design names it."""
         return self.trials.outcome.mode.fault
 
+    @property
+    def loses_more_writes(self) -> bool:
+        """Whether it loses far more writes than before."""
+        if self.before is None:
+            return False
+        verdict = judge_trials(self.before.writes_lost, self.trials.writes_lost, SERIOUS_WRITES)
+        return verdict == "worse"
+
+    @property
+    def endangers_data(self) -> bool:
+        """Whether the harm is a split brain or a loss of data, rather than an outage."""
+        if self.harm is None:
+            return self.loses_more_writes
+        return self.harm in (Harm.TWO_MASTERS, Harm.DATA_LOST)
+
 
 class Outlook(NamedTuple):
     """The summary of the outcome table, and the single faults that the final ``design`` suffers.
 
     Attributes:
-        worse: the gravest faults that the steps make worse; ``more_worse`` counts the others.
+        worse: the stated faults that the steps make worse; ``more_worse`` counts the others.
         fatal_losses: the losses of hosts and sites that are fatal, unless ``worse`` says so.
         other_fatal: the further faults with a fatal trial, which nothing else names; the most
             frequent first.
@@ -117,13 +140,13 @@ class BeforeAfter:
 
             rows = reread_rows(rows, designs)
             all_worse = [_find_grown_harm(row, final) for row in rows if row.gets_worse]
-            all_worse.sort(key=lambda effect: _rank(effect, final), reverse=True)
-            worse = all_worse[:MAX_WORSE]
+            if plan and plan.residual:
+                all_worse = [self._blame_step(effect, plan) for effect in all_worse]
+            worse = _select_worse(all_worse, final)
 
             stated = {(effect.fault, effect.harm) for effect in worse}
             fatal_losses = [each for each in fatal_losses if (each.fault, each.harm) not in stated]
             if plan and plan.residual:
-                worse = [self._blame_step(effect, plan) for effect in worse]
                 worse = [self._add_frequency(effect, plan) for effect in worse]
                 fatal_losses[:MAX_LOSSES] = [
                     self._add_frequency(effect, plan) if effect.harm is Harm.DOWN else effect
@@ -178,6 +201,41 @@ class BeforeAfter:
             if self._evaluator.variants.build(Scenario(settings, effect.placement)):
                 return effect._replace(step=number)
         return effect
+
+
+def format_with_years(table: OutcomeTable, years: Sequence[YearlyTotal]) -> Table:
+    """Return a table below the rows of today's year, and of the search's estimate of the steps."""
+    if len(years) > 1:
+        table = table._replace(names=(NOW, QUICK))
+    return table.format(list_annual_rows(years) if years else ())
+
+
+def group_by_store(effects: Sequence[FaultEffect]) -> list[list[FaultEffect]]:
+    """Group the effects whose statements differ only by the data store that the fault affects."""
+    groups: dict[object, list[FaultEffect]] = {}
+    for index, effect in enumerate(effects):
+        key: object = index
+        if effect.harm and effect.fault.sort == "store":
+            trials = effect.trials
+            frequency = trials.is_usual(effect.harm), trials.is_nearly_certain(effect.harm)
+            statement = effect.step, effect.harm, frequency, trials.affects_all_users
+            key = effect.fault.kind, effect.placement, statement
+        groups.setdefault(key, []).append(effect)
+    return list(groups.values())
+
+
+def _select_worse(effects: Sequence[FaultEffect], final: DesignTrials) -> list[FaultEffect]:
+    """Return the effects of `MAX_WORSE` statements, those of faults with a rate first.
+
+    A new danger to the data gets a statement before any outage does.
+    """
+
+    def rank(effect: FaultEffect) -> tuple[object, ...]:
+        return final.rates.covers(effect.fault), _rank(effect, final)
+
+    groups = group_by_store(sorted(effects, key=rank, reverse=True))
+    stated = sorted(groups, key=lambda group: not group[0].endangers_data)[:MAX_WORSE]
+    return [*group for group in groups if group in stated]
 
 
 def _find_grown_harm(row: Row, final: DesignTrials) -> FaultEffect:

@@ -12,15 +12,19 @@ from sengu.experiments.assessment.verdict.outcome_wording import (
     name_store,
 )
 from sengu.experiments.display.fields import Field, format_fields
-from sengu.experiments.outcomes.clauses import build_label, label_faults
+from sengu.experiments.outcomes.clauses import build_clause, build_label, label_faults
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.trial_summary import Harm
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import format_rate, format_seconds, short_number
-from sengu.experiments.results.margins import SERIOUS_WRITES, judge_trials
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
-from sengu.experiments.text.advice.before_after import MAX_LOSSES, FaultEffect, Outlook
+from sengu.experiments.text.advice.before_after import (
+    MAX_LOSSES,
+    FaultEffect,
+    Outlook,
+    group_by_store,
+)
 from sengu.experiments.text.advice.error_line import count_error_needs
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.host_ranges import compress_names
@@ -53,10 +57,12 @@ def list_outlook(outlook: Outlook, plan: Plan, coverage: Sequence[HarmCoverage])
 
 def _describe_worse(outlook: Outlook, plan: Plan) -> Iterator[str]:
     """Yield the faults that the steps make worse, and the annual harms and errors that they add."""
-    for effect in outlook.worse:
-        event = _describe_event([effect], outlook.design)
+    for group in group_by_store(outlook.worse):
+        effect = group[0]
+        event = _describe_event(group, outlook.design)
+        harm = _describe_harm(effect, names_store=len(group) == 1)
         cause = f"After step {effect.step}" if effect.step else "With the changes"
-        yield f"{cause}, {_describe_harm(effect)} when {event}{_rate(effect)}."
+        yield f"{cause}, {harm} when {event}{_rate(effect)}."
     if outlook.more_worse:
         yield f"The steps make {pluralise(outlook.more_worse, 'more fault')} worse."
 
@@ -130,7 +136,7 @@ def _group_losses(losses: Sequence[FaultEffect], design: DesignSpec) -> list[lis
 
 
 def _describe_event(effects: Sequence[FaultEffect], design: DesignSpec) -> str:
-    """Name a fault, or some losses of one kind, as the clause after "when"."""
+    """Name a fault, or one kind of fault on several targets, as the clause after "when"."""
     first = effects[0]
     faults = [effect.fault for effect in effects]
     placement = first.placement
@@ -142,7 +148,10 @@ def _describe_event(effects: Sequence[FaultEffect], design: DesignSpec) -> str:
             return f"{event} that hit it as master"
         return f"{event} that began {placement.premise}" if placement.moves else event
 
-    if not first.fault.is_loss:
+    if first.fault.sort == "store":
+        stores = sorted(build_clause(fault, design).target for fault in faults)
+        event = build_clause(first.fault, design).template.format(join_words(stores, "or"))
+    elif not first.fault.is_loss:
         event = name_event(first.fault, design)
     elif first.fault.sort == "site":
         event = f"{targets} is lost"
@@ -158,7 +167,7 @@ def _begins_on_return(effect: FaultEffect) -> bool:
     return effect.fault.is_loss and effect.harm in (Harm.TWO_MASTERS, Harm.DATA_LOST)
 
 
-def _describe_harm(effect: FaultEffect) -> str:
+def _describe_harm(effect: FaultEffect, *, names_store: bool = True) -> str:
     """Describe what a fault does, as a clause."""
     trials = effect.trials
     harm = effect.harm
@@ -175,7 +184,7 @@ def _describe_harm(effect: FaultEffect) -> str:
         users = "users" if trials.affects_all_users else "some users"
         return f"{users} are {adverb}down"
 
-    store = name_store(trials, harm)
+    store = name_store(trials, harm) if names_store else ""
     if harm is Harm.TWO_MASTERS:
         return f"{store} {adverb}has two masters" if store else f"there are {adverb}two masters"
     return f"all data of {store} is {adverb}lost" if store else f"all data is {adverb}lost"
@@ -186,7 +195,7 @@ def _describe_growth(effect: FaultEffect) -> str:
     trials = effect.trials
     before = effect.before
     assert before is not None
-    if judge_trials(before.writes_lost, trials.writes_lost, SERIOUS_WRITES) == "worse":
+    if effect.loses_more_writes:
         return f"{short_number(trials.writes_lost)} writes are lost"
 
     instead = f" instead of {format_wait(before.wait_s)}" if round(before.wait_s) else ""

@@ -16,6 +16,10 @@ def export_steps(evaluator: FixEvaluator, plan: Plan, faults: Sequence[str]) -> 
     for number, step in enumerate(plan.steps, 1):
         remedy = step.remedy
         example = step.example
+        effect = plan.effect
+        if effect and number < len(plan.steps):
+            effect = estimate_effect(evaluator, step.settings)
+
         entry: dict[str, object] = {
             "step": number,
             "change": remedy.change.text,
@@ -31,7 +35,7 @@ def export_steps(evaluator: FixEvaluator, plan: Plan, faults: Sequence[str]) -> 
             "warning": remedy.warning,
             "set": [*step.settings],
             "apply": [line.to_json() for line in evaluator.variants.list_steps(plan.merge(number))],
-            "annual": estimate_effect(evaluator, step.settings).to_json() if plan.effect else None,
+            "annual": effect.to_json() if effect else None,
         }
         if plan.residual and number == len(plan.steps):
             entry["remaining"] = plan.residual.to_json()

@@ -175,13 +175,9 @@ def _describe_step(step: PlanStep, earlier: Sequence[PlanStep]) -> Iterator[str]
 
 
 def describe_vetoes(plan: Plan) -> Iterator[tuple[str, str]]:
-    """Yield each vetoed change with its place among the steps, and the reason as a clause."""
-    number_of = {step.settings: number for number, step in enumerate(plan.steps, 1)}
+    """Yield each vetoed change with the reason as a clause."""
     for veto in plan.vetoes:
         title = veto.change.text
-        if veto.base in number_of:
-            title += f" (tried after step {number_of[veto.base]})"
-
         if veto.cost:
             yield title, veto.cost.text
         elif veto.objection:

@@ -11,6 +11,7 @@ from sengu.experiments.config_files.base.instructions import Step, format_steps
 from sengu.experiments.display.number_table import compact_table
 from sengu.experiments.display.rendering import Verbatim
 from sengu.experiments.phrases import join_words
+from sengu.experiments.text.advice.before_after import QUICK
 from sengu.experiments.text.advice.proposals import (
     Proposal,
     count_purchases,
@@ -22,7 +23,7 @@ from sengu.experiments.text.advice.proposals import (
 from sengu.experiments.text.advice.remaining import describe_residual
 from sengu.experiments.text.outcomes.annual_rows import ANNUAL_HEADING, list_annual_rows
 from sengu.experiments.text.outcomes.findings_text import count_columns, wrap_item
-from sengu.experiments.text.outcomes.outcome_table import CHANGED, NOW
+from sengu.experiments.text.outcomes.outcome_table import NOW
 
 
 def format_changes(
@@ -103,7 +104,7 @@ def _format_alternative(alternative: Alternative) -> Iterator[Table | str]:
         yield wrap_item(f"Cost: {cost.text}.")
 
     rows = list_annual_rows([alternative.year])
-    yield compact_table([ANNUAL_HEADING, ""], *rows, text_columns=None)
+    yield compact_table([ANNUAL_HEADING, "quick estimate"], *rows, text_columns=None)
 
 
 def _format_proposals(
@@ -120,7 +121,7 @@ def _format_proposals(
 def _format_effect(effect: AnnualEffect) -> Table:
     """Return the annual rows of the outcome table, without and with the steps."""
     rows = list_annual_rows([effect.before, effect.after])
-    return compact_table([ANNUAL_HEADING, NOW, CHANGED], *rows, text_columns=None)
+    return compact_table([ANNUAL_HEADING, NOW, QUICK], *rows, text_columns=None)
 
 
 def indent_steps(steps: Iterable[Step], indent: int = 5) -> list[str]:

@@ -15,8 +15,8 @@ from sengu.experiments.advice.search.confirmation import confirm_first
 from sengu.experiments.advice.search.forward_pass import SearchHistory, StepSearch
 from sengu.experiments.advice.search.incident_sample import IncidentSample
 from sengu.experiments.advice.search.race import Finalist, choose
-from sengu.experiments.advice.steps.details import examine_steps
-from sengu.experiments.advice.steps.step import PlanStep, check_step
+from sengu.experiments.advice.steps.details import check_step, examine_steps
+from sengu.experiments.advice.steps.step import PlanStep
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.assessment.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.assessment.candidates.changes import proposed_changes, undoes
@@ -120,7 +120,7 @@ def test_a_harmful_last_step_is_dropped(faults):
     steps = make_steps(faults._evaluator, good, "applications.web.stores.shop.write-rate=9000/s")
     sample = IncidentSample(faults._evaluator, faults._year)
     history = SearchHistory(original_s=weigh_year(faults._year), samples=[sample])
-    search = StepSearch(faults._evaluator, sample, [], history)
+    search = StepSearch(faults._evaluator, sample, history)
     attempts = _shorten(search, steps, start=())
     assert confirm_first(search, start=(), attempts=attempts) == steps[:1]
 

@@ -9,7 +9,7 @@ import pytest
 import sengu
 from sengu.experiments.advice.advise import plan_changes
 from sengu.experiments.advice.plan import Plan
-from sengu.experiments.advice.search.confirmation import estimate_effect
+from sengu.experiments.advice.search.confirmation import estimate_final_effect
 from sengu.experiments.advice.search.incident_sample import Case
 from sengu.experiments.advice.search.race import Race
 from sengu.experiments.advice.steps.step import PlanStep
@@ -68,7 +68,7 @@ def test_a_loss_of_all_data_hides_no_other_harm():
     )
 
     assert plan.effect.after.mean_of("split_brain_s") < 5
-    assert plan.effect == estimate_effect(faults._evaluator, plan.settings)
+    assert plan.effect == estimate_final_effect(faults._evaluator, plan.settings)
     for draft in drafts:
         assert set(draft.settings) == set(merge_changes(step.remedy.change for step in draft.steps))
 
@@ -108,18 +108,16 @@ def test_a_shared_action_is_listed_once():
     assert combine(fence.actions[0], fence).text == fence.text
 
 
-def test_only_vetoes_on_the_way_to_the_plan_are_named():
-    """A change would be both advised and rejected, or rejected after a step that is not advised."""
-    relevant = Veto(MOVE, PERSIST.settings, objection="moved")
-    steps = (make_step(PERSIST),)
-    tried = [Veto(PERSIST), Veto(MOVE), relevant, Veto(GUARD, MOVE.settings)]
-    vetoes = select_vetoes(tried, PERSIST.settings)
+def test_only_vetoes_outside_the_plan_are_named():
+    """A change would be both advised and rejected, or rejected twice."""
+    relevant = Veto(MOVE, objection="negligible")
+    vetoes = select_vetoes([Veto(PERSIST), Veto(MOVE), relevant], PERSIST.settings)
     assert vetoes == (relevant,)
 
-    plan = Plan(steps, vetoes=vetoes)
+    plan = Plan((make_step(PERSIST),), vetoes=vetoes)
     assert list(format_changes(plan, everything=True))[-2:] == [
-        "-  Move c (tried after step 1).",
-        "   Why: it only moves the weakness elsewhere.",
+        "-  Move c.",
+        "   Why: it gains next to nothing over a year.",
     ]
     assert "Move c" not in " ".join(format_changes(plan))
 

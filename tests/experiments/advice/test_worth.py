@@ -4,19 +4,15 @@ import pytest
 
 from sengu.experiments.advice.plan import Plan
 from sengu.experiments.api.designs import Design, Profile, parse_design
-from sengu.experiments.assessment.candidates.changes import proposed_changes
-from sengu.experiments.assessment.causes.finding_trials import list_moves
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.screening import screen_change
 from sengu.experiments.assessment.differences.variants import BASELINE, Scenario
-from sengu.experiments.assessment.findings.finding_builder import build_finding
 from sengu.experiments.assessment.verdict.verdict import design_verdict
 from sengu.experiments.text.advice.report import format_changes
 from sengu.experiments.text.outcomes.findings_text import format_findings
 from sengu.models.base.stores.cause import Cause
 from sengu.models.base.system import ProposedChange
-from tests.support.single_faults import HOST_CRASHES, modes_of, rank_weaknesses, survey
-from tests.support.standard_fixes import examine
+from tests.support.single_faults import modes_of, rank_weaknesses, survey
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -42,30 +38,6 @@ mysqlfailover:
 applications: {web: {instances: [mon], stores: {db: {resolver: address, lookup: vip}}}}
 """)
 EVIDENCE = Profile.of("evidence-2026").spec
-
-
-def test_moving_a_weakness_is_no_fix():
-    """A fourth replica would be advised, which only becomes the synchronous standby itself."""
-    finding, evaluator = examine(PATRONI, "down pg2")
-    replicas = [each for each in proposed_changes(PATRONI.spec) if "Add a replica" in each.text]
-    assert any(list_moves(finding, evaluator, change) for change in replicas)
-
-
-def test_a_move_is_recognised_behind_a_worse_harm():
-    """Moving the majority to the other room would be advised, as its loss is a split brain."""
-    design = parse_design("""
-hosts: {db1: a, db2: a, db3: b, app1: a, app2: b}
-group-replication: {db: [db1, db2, db3]}
-mysql-router: {db: [app1, app2]}
-applications: {web: {instances: [app1, app2], stores: [db]}}
-""")
-    outcomes = survey(design, "down a", "down b")
-    finding = build_finding(outcomes[0], design.spec, "outage")
-    move = ProposedChange("Move db1", ("hosts.db1.site=b",))
-    evaluator = FixEvaluator(design, map, profile=HOST_CRASHES)
-    assert [(cost.fault, cost.harm) for cost in list_moves(finding, evaluator, move)] == [
-        ("down b", "split brain")
-    ]
 
 
 def test_a_cost_that_depends_on_timing_is_found():

@@ -13,7 +13,7 @@ from tempfile import TemporaryDirectory
 from typing import Final
 
 import sengu
-from sengu.experiments.advice.steps.step import StepExample
+from sengu.experiments.advice.steps.example import StepExample
 from sengu.experiments.assessment.findings.finding import SHOWN
 from sengu.experiments.outcomes.placements import Placement
 from sengu.experiments.text.outcomes import replay_commands

@@ -7,8 +7,14 @@ import pytest
 import sengu
 from sengu.experiments.advice.effects.residual import find_residual
 from sengu.experiments.advice.plan import Plan
-from sengu.experiments.advice.steps.costs import CLEAN_TRIALS, find_completion, replay_cost
-from sengu.experiments.advice.steps.step import PlanStep, check_step
+from sengu.experiments.advice.steps.costs import (
+    CLEAN_TRIALS,
+    assign_final_costs,
+    find_completion,
+    replay_cost,
+)
+from sengu.experiments.advice.steps.details import check_step
+from sengu.experiments.advice.steps.step import PlanStep
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.assessment.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.assessment.candidates.changes import proposed_changes
@@ -82,13 +88,14 @@ def test_an_error_and_a_fatal_loss_are_printed(evaluator):
 def test_the_textbook_design_leaves_nothing(evaluator, guard):
     """A cost that later steps remove would be reported as remaining."""
     last = step_with(GUARD, REPLICA, "hosts.c.site=north", "applications.web.readiness-check={}")
-    residual = find_residual(evaluator, [guard, last])
+    residual = find_residual(evaluator, assign_final_costs(evaluator, (guard, last)))
     assert [*describe_residual(residual)] == ["Then it survives the loss of any host or site."]
 
 
 def test_a_cost_without_a_rate_remains(evaluator, guard):
     """A cost that the annual figures omit would be mentioned nowhere."""
-    residual = find_residual(evaluator, [guard, step_with(GUARD, REPLICA)])
+    steps = assign_final_costs(evaluator, (guard, step_with(GUARD, REPLICA)))
+    residual = find_residual(evaluator, steps)
     costs = {cost.regression.fault: cost.text for cost in residual.costs}
     assert "down b" not in costs
     assert costs["down west"].startswith("when the site west is lost (no rate), nobody can write")

@@ -65,6 +65,7 @@ def test_a_new_site_pays_its_price_and_its_own_harm(
     left_s = {1: 1000, 3: 1000 - joint_gain_s}
     search = SimpleNamespace(
         sample=SimpleNamespace(cases=[object()] if has_cases else [], year=make_year(old=5000)),
+        evaluator=None,
         history=SimpleNamespace(host_price_s=HOST_PRICE_S),
         measure_left_s=lambda steps: left_s[len(steps)],
     )

@@ -9,6 +9,7 @@ import pytest
 import sengu
 from sengu.experiments.advice.advise import plan_changes
 from sengu.experiments.advice.effects.before_purchase import (
+    count_free_steps,
     describe_effect,
     estimate_before_purchase,
 )
@@ -54,9 +55,7 @@ def make_pass(changes, *, without_s, sampled_without_s=100, design=SHOP):
     sample = SimpleNamespace(
         settings=settings, measure=measure, year=year_with(total_downtime_s=100)
     )
-    return StepSearch(
-        evaluator, sample, [], SearchHistory(original_s=1000, samples=[sample])
-    ), steps
+    return StepSearch(evaluator, sample, SearchHistory(original_s=1000, samples=[sample])), steps
 
 
 @pytest.mark.parametrize(("without_s", "is_kept"), [(900, True), (130, True), (104, False)])
@@ -113,18 +112,18 @@ def test_a_dropped_timer_does_not_return_as_a_required_step():
         (
             {"total_downtime_s": 63, "writes_lost": 15_000},
             2,
-            "Steps 1 and 2 need no purchase, and cut the downtime to 63 s.",
+            "Steps 1 and 2 need no purchase, and cut the downtime to about 63 s.",
         ),
         (
             {"total_downtime_s": 63, "writes_lost": 22_000},
             3,
-            "Steps 1 to 3 need no purchase, and cut the downtime to 63 s, "
-            "but raise the lost writes to 22,000.",
+            "Steps 1 to 3 need no purchase, and cut the downtime to about 63 s, "
+            "but raise the lost writes to about 22,000.",
         ),
         (
             {"total_downtime_s": 720, "writes_lost": 500},
             1,
-            "Step 1 needs no purchase, and cuts the lost writes to 500.",
+            "Step 1 needs no purchase, and cuts the lost writes to about 500.",
         ),
         ({"total_downtime_s": 900, "writes_lost": 15_000}, 1, None),
     ],
@@ -142,6 +141,24 @@ def test_only_steps_before_a_purchase_get_an_estimate(changes):
     evaluator = FixEvaluator(SHOP, map)
     evaluator.years.confirm = lambda *_: pytest.fail("estimated")
     assert estimate_before_purchase(evaluator, make_steps(evaluator, changes)) is None
+
+
+@pytest.mark.parametrize(
+    ("marks", "count"),
+    [
+        ({}, 2),
+        ({0: {"completed_by": 2}}, 2),
+        ({1: {"completed_by": 3}}, 1),
+        ({0: {"completed_by": 2}, 1: {"completed_by": 3}}, 0),
+        ({1: {"joint_fix": TIMER.settings}, 2: {"joint_fix": TIMER.settings}}, 1),
+    ],
+    ids=["none waits", "for a free step", "for the purchase", "in a chain", "for a companion"],
+)
+def test_the_free_steps_end_where_none_waits(marks, count):
+    """A user would stop between a step and the later one without which it does harm."""
+    steps = make_steps(FixEvaluator(SHOP, map), (PERSIST, TIMER, SITE))
+    marked = tuple(step._replace(**marks.get(index, {})) for index, step in enumerate(steps))
+    assert count_free_steps(marked) == count
 
 
 def advise(design, profile):

@@ -11,7 +11,6 @@ from sengu.experiments.advice.search.attempts import _shorten
 from sengu.experiments.advice.search.confirmation import is_worth_making
 from sengu.experiments.advice.search.forward_pass import SearchHistory, StepSearch
 from sengu.experiments.advice.search.required_steps import add_required_steps
-from sengu.experiments.advice.steps import vetoes
 from sengu.experiments.advice.steps.step import PlanStep
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.assessment.candidates.errors import (
@@ -51,25 +50,22 @@ class FixedSample:
         return np.array([[600.0 + added_s, 0.0, 0.0]])
 
 
-def step_with(*settings, objection=""):
-    return PlanStep(Remedy(ProposedChange("Set it", settings), objection=objection), settings, None)
+def step_with(*settings):
+    return PlanStep(Remedy(ProposedChange("Set it", settings)), settings, None)
 
 
 @pytest.fixture
 def make_search(monkeypatch):
-    """Return a search in which every change passes the single faults, unless it is ``refused``."""
+    """Return a search in which the setting ``splitting`` causes a split brain without any fault."""
 
-    def make(added_s=None, refused=()):
-        def check_step(evaluator, change, findings):
-            objection = "moved" if {*refused} & {*change.settings} else ""
-            return step_with(*evaluator.add(change.settings), objection=objection)
-
-        monkeypatch.setattr(required_steps, "check_step", check_step)
-        monkeypatch.setattr(vetoes, "splits_without_faults", lambda design: False)
-        monkeypatch.setattr(required_steps, "_list_slow_failovers", lambda *_: [])
+    def make(added_s=None, splitting=""):
+        monkeypatch.setattr(
+            required_steps, "adds_constant_split", lambda _, settings: splitting in settings
+        )
+        monkeypatch.setattr(required_steps, "list_shortening_changes", lambda *_: [])
         sample = FixedSample(added_s)
         history = SearchHistory(original_s=600, samples=[sample])
-        return StepSearch(FixEvaluator(TWO_ERRORS, map), sample, [], history)
+        return StepSearch(FixEvaluator(TWO_ERRORS, map), sample, history)
 
     return make
 
@@ -99,9 +95,9 @@ def test_each_error_gets_a_step_without_a_gain(make_search):
     [
         ({"added_s": {"sentinel.kv.quorum=2": 10}}, True),
         ({"added_s": {"sentinel.kv.quorum=2": 100}}, False),
-        ({"refused": ["sentinel.kv.quorum=2"]}, False),
+        ({"splitting": "sentinel.kv.quorum=2"}, False),
     ],
-    ids=["small rise", "material rise", "single faults"],
+    ids=["small rise", "material rise", "constant split brain"],
 )
 def test_the_fix_of_an_error_does_no_harm(make_search, options, is_taken):
     """A design would pass `check`, and be worse than before."""
@@ -173,7 +169,7 @@ def test_a_design_without_steps_learns_what_its_error_needs():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("guard", [1, 0], ids=["harmless", "adds a split brain"])
-def test_an_error_without_a_rate_is_fixed_if_that_is_safe(guard):
+def test_an_error_without_a_rate_is_fixed_safely(guard):
     """An error whose fault has no rate would get no step, or one that adds a split brain."""
     design = parse_design(f"""
         hosts: {{x: [a, web1], y: [b, web2], z: [c]}}
@@ -186,10 +182,10 @@ def test_an_error_without_a_rate_is_fixed_if_that_is_safe(guard):
     faults = analyse_design(design, trials=2, workers=1, profile=profile)
     plan = plan_changes(faults._evaluator, faults._analysis.findings, faults._year)
 
-    if guard:
-        assert plan.steps[-1].fixed_rules == ("majority-at-one-site",)
-        assert plan.purchases == (0, 0)
-        assert not plan.residual.errors and not plan.residual.survival.losses
-    else:
-        assert not plan.steps
-        assert describe_errors(plan.errors).endswith("which is not recommended.")
+    assert ("majority-at-one-site",) in [step.fixed_rules for step in plan.steps]
+    assert plan.purchases == (0, 0)
+    assert not plan.residual.errors and not plan.residual.survival.losses
+
+    safeguards = [step.remedy.change.settings[0] for step in plan.steps if step.is_safeguard]
+    assert safeguards == ([] if guard else ["redis.kv.min-replicas-to-write=1"])
+    assert not [cost for cost in plan.residual.costs if cost.regression.harm == "split brain"]

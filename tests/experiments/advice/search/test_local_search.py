@@ -6,14 +6,20 @@ from types import SimpleNamespace
 import numpy as np
 import pytest
 
+import sengu
 from sengu.experiments.advice.search import dropping
 from sengu.experiments.advice.search.confirmation import is_worth_making
 from sengu.experiments.advice.search.forward_pass import SearchHistory, StepSearch
 from sengu.experiments.advice.search.incident_sample import Case
 from sengu.experiments.advice.search.race import Race
 from sengu.experiments.advice.search.required_steps import add_required_steps
+from sengu.experiments.advice.search.slow_failovers import (
+    _list_shortening,
+    list_slow_failovers,
+)
+from sengu.experiments.advice.steps import step as step_module
 from sengu.experiments.advice.steps.omission import choose_hosts_again
-from sengu.experiments.advice.steps.step import PlanStep, append_restated, get_settings
+from sengu.experiments.advice.steps.step import PlanStep, get_settings
 from sengu.experiments.api.designs import Design
 from sengu.experiments.assessment.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.assessment.candidates.changes import proposed_changes
@@ -54,31 +60,20 @@ def make_steps(*settings):
 
 def restate(search, steps):
     """Return the same steps with their lines for the real programs."""
-    return append_restated(search.evaluator, (), steps, [step.remedy.change for step in steps])
+    return step_module.make_steps(search.evaluator, [step.remedy.change for step in steps])
 
 
-def make_search(*samples, overrides=()):
+def make_search(*samples, design=SHOP, overrides=()):
     """Return the last of some passes, with one trial of each fault."""
-    evaluator = FixEvaluator(Design.of(SHOP, overrides), map)
+    evaluator = FixEvaluator(Design.of(design, overrides), map)
     evaluator.trials.seeds = range(1)
     history = SearchHistory(original_s=1000, samples=list(samples))
-    return StepSearch(evaluator, samples[-1], [], history)
+    return StepSearch(evaluator, samples[-1], history)
 
 
 def saving(first, gain_s):
     """Return a sample in which `RETRY` saves much, and another setting ``gain_s``."""
     return make_sample(lambda made: 100 + 500 * (RETRY not in made) + gain_s * (first not in made))
-
-
-@pytest.fixture
-def no_costs(monkeypatch):
-    """No change makes a single fault worse."""
-
-    def check_step(evaluator, change, findings):
-        return PlanStep(Remedy(change), evaluator.add(change.settings), None)
-
-    monkeypatch.setattr("sengu.experiments.advice.search.forward_pass.check_step", check_step)
-    monkeypatch.setattr(dropping, "list_worse_faults", lambda *_: [])
 
 
 @pytest.mark.parametrize(
@@ -113,7 +108,6 @@ def test_an_ineffective_change_is_retried_on_another_target(source, is_retried):
     assert bool(race.find_winner()) == is_retried
 
 
-@pytest.mark.usefixtures("no_costs")
 @pytest.mark.parametrize(
     ("gains_s", "is_dropped"),
     [([7], False), ([5], True), ([-50], True), ([50, 0], False), ([50, -60], True)],
@@ -126,7 +120,6 @@ def test_a_step_is_dropped_unless_it_pays(gains_s, is_dropped):
     assert dropping.drop_step(search, make_steps(PERSIST, RETRY)) == expected
 
 
-@pytest.mark.usefixtures("no_costs")
 @pytest.mark.parametrize(
     ("flaw", "fix"),
     [
@@ -141,11 +134,33 @@ def test_a_needed_step_stays_without_a_gain(flaw, fix):
     assert dropping.drop_step(search, make_steps(fix, RETRY)) is None
 
 
-def test_no_drop_makes_a_fault_fatal():
-    """A safeguard would go because the sample lacks its fault."""
+def test_a_safeguard_stays_without_a_gain():
+    """A safeguard of the final check would go because the sample lacks its fault."""
     guard = "redis.shop.min-replicas-to-write=1"
     search = make_search(saving(guard, 0), overrides=["redis.shop.replicas=[b, c]"])
-    assert dropping.drop_step(search, make_steps(guard, RETRY)) is None
+    first, second = make_steps(guard, RETRY)
+    assert dropping.drop_step(search, (first, second)) is not None
+    assert dropping.drop_step(search, (first._replace(is_safeguard=True), second)) is None
+
+
+def test_the_failover_from_the_second_master_counts_too():
+    """A monitor would notice a dead master at its own site, but wait minutes for the other one."""
+    design = sengu.parse_design("""
+        hosts: {north: [db1, ops, web], south: [db2]}
+        mysql: {db: [db1, db2]}
+        mysqlfailover: {monitor: {host: ops, interval: 5s}}
+        consul: [ops]
+        applications:
+          web: {instances: [web], stores: {db: {resolver: consul, read-timeout: 5s}}}
+    """)
+    search = make_search(make_sample(lambda made: 100), design=design)
+    first, second = list_slow_failovers(search.evaluator, ())
+    assert second.fault.target == second.placement.host == "db2"
+    assert second.typical.seconds > first.typical.seconds
+
+    settings = {*change.settings for change in _list_shortening(search.apply(()), second)}
+    assert "mysqlfailover.monitor.tcp-syn-retries=2" in settings
+    assert not any("monitor.host" in setting for setting in settings)
 
 
 def test_a_later_step_gets_the_host_that_a_drop_frees():

@@ -12,8 +12,8 @@ from sengu.experiments.advice.search import recipe_estimates
 from sengu.experiments.advice.search.dropping import drop_step
 from sengu.experiments.advice.search.forward_pass import SearchHistory, StepSearch
 from sengu.experiments.advice.search.incident_sample import Case
-from sengu.experiments.advice.search.recipe import NEW_SITE, Recipe, build_recipe, omit_parts
-from sengu.experiments.advice.search.recipe_pruning import check_recipe, prune_recipe
+from sengu.experiments.advice.search.recipe import NEW_SITE, build_recipe, omit_parts
+from sengu.experiments.advice.search.recipe_pruning import prune_recipe
 from sengu.experiments.advice.search.required_steps import add_required_steps
 from sengu.experiments.advice.steps.alternative import AlternativeParts, find_alternative
 from sengu.experiments.advice.steps.step import get_settings
@@ -29,6 +29,7 @@ from sengu.experiments.outcomes.placements import INITIAL
 from sengu.models.base.system import ProposedChange
 from sengu.models.redis.spec import RedisSpec
 from tests.support.paths import ROOT
+from tests.support.single_faults import year_with
 
 YARDSTICK = ROOT / "tests/benchmarks/advice/designs"
 SHOP_FILE = Path(__file__).parents[1] / "designs/my-design.yaml"
@@ -52,7 +53,7 @@ def make_search(design, downtime_s=lambda settings: 100, trials=1, profile=None)
     sample = SimpleNamespace(settings=(), cases=cases, measure=measure, has_overlaps=True)
     evaluator = FixEvaluator(design, map, profile=profile)
     evaluator.trials.seeds = range(trials)
-    return StepSearch(evaluator, sample, [], SearchHistory(original_s=1000, samples=[sample]))
+    return StepSearch(evaluator, sample, SearchHistory(original_s=1000, samples=[sample]))
 
 
 def make_changes(*settings):
@@ -195,21 +196,12 @@ def test_a_design_without_a_sample_gets_that_of_its_recipe():
     profile = sengu.profile({"faults": {"crash": {"fault": "kill", "on": "stores", "mtbf": "1y"}}})
     search = make_search(design, profile=profile.spec)
     search.sample.has_overlaps = False
-    search.sample.year = None
+    search.sample.year = year_with(total_downtime_s=0.0)
 
     recipe = recipe_estimates.sample_recipe(search, build_recipe(search.evaluator))
     assert "galera.bookings.begins-alone=[]" in recipe.settings
     assert "galera.bookings.restart=100ms" in recipe.settings
     assert search.history.samples[-1].settings == recipe.settings
-
-
-@pytest.mark.parametrize(("partner", "is_vetoed"), [((), True), ((REPLICA,), False)])
-def test_a_kept_change_is_checked_on_the_final_design(partner, is_vetoed):
-    """The recipe would add a fatal fault for a small gain, or lose a change for a cured cost."""
-    search = make_search(ONE_SITE, lambda made: 100 - 20 * (GUARD in made))
-    steps = check_recipe(search, Recipe(options=make_changes(GUARD, *partner)))
-    assert [veto.change.text for veto in search.history.vetoes] == ([GUARD] if is_vetoed else [])
-    assert len(steps) == (0 if is_vetoed else 2)
 
 
 @pytest.mark.parametrize(

@@ -2,8 +2,9 @@
 
 import sengu
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
-from sengu.experiments.assessment.differences.screening import list_worse_faults
+from sengu.experiments.assessment.differences.screening import screen_change
 from sengu.experiments.outcomes.placements import Placement, list_exposed_masters
+from sengu.models.base.system import ProposedChange
 
 DESIGN = sengu.parse_design("""
 hosts: [h1, h2, h3, h4]
@@ -22,5 +23,6 @@ def test_only_a_master_that_shares_its_host_is_exposed():
 
 def test_fencing_a_crashed_master_can_take_down_the_application():
     """The advice would omit that a crash of mysqld now stops the only web server."""
-    costs = list_worse_faults(FixEvaluator(DESIGN, map).trials, FENCING, (), Placement("db", "h2"))
+    change = ProposedChange("Fence", FENCING)
+    costs = screen_change(FixEvaluator(DESIGN, map).trials, change, Placement("db", "h2"))
     assert "kill mysql@h2" in {cost.fault for cost in costs if cost.is_serious}

@@ -6,7 +6,7 @@ import pytest
 
 import sengu
 from sengu.experiments.advice.search.recipe import build_recipe
-from sengu.experiments.advice.steps.step import check_step
+from sengu.experiments.advice.steps.details import check_step
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.assessment.candidates.changed_design import ChangedEvaluator, merge_changes
 from sengu.experiments.assessment.candidates.changes import list_stores_of, proposed_changes

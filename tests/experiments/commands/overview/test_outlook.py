@@ -155,6 +155,30 @@ def test_the_gravest_three_are_stated_and_the_others_counted():
     assert count == "The steps make 1 more fault worse."
 
 
+def test_lines_that_differ_only_by_the_store_are_merged():
+    """The same shutdown would take two of the three lines, and hide another fault."""
+    design = sengu.Design.of(TWO, ["redis.cart={master: c, replicas: [d]}"])
+    after = {"stop-all cart": [DOWN], "stop-all shop": [DOWN], "hang c": [SLOW], "hang d": [SLOW]}
+    verdicts = judge(dict.fromkeys(after, (QUICK,)), design=design), judge(after, design=design)
+    outlook, plan = summarise(*verdicts, design=design)
+
+    first, *others = "\n".join(format_outlook(outlook, plan, ())).splitlines()
+    assert first.endswith("when all servers of cart or shop are shut down and started again.")
+    assert [line.rpartition(" when ")[2] for line in others] == ["c hangs.", "d hangs."]
+
+
+def test_faults_with_a_rate_are_stated_first():
+    """A fault that the profile lacks would hide one that it has, or a new split brain would go."""
+    after = {"down c": [outage(90)], "hang c": [DOWN], "hang d": [DOWN], "isolate d": [SPLIT]}
+    after["hang b"] = [DOWN]
+    before = judge(dict.fromkeys(after, (QUICK,)))
+    first, *others, count, _remaining = read_statements(before, judge(after))
+
+    assert first.endswith("when c dies.")
+    assert any(line.endswith("two masters when d is isolated.") for line in others)
+    assert count == "The steps make 2 more faults worse."
+
+
 def test_the_steps_are_blamed_only_for_a_loss_that_was_survived():
     """A step would be blamed for an outage that the design has today, or not for a new one."""
     final = judge({"down west": [HALF_DOWN]}, {"down west": [HALF_DOWN]})
@@ -205,7 +229,7 @@ def test_the_step_that_makes_a_loss_fatal_is_found_by_simulation():
     before = SimpleNamespace(survival=find_final_survival(evaluator, ()))
     remedy = Remedy(ProposedChange("Do it", ()))
     steps = tuple(PlanStep(remedy, settings, example=None) for settings in (first, second, third))
-    steps = assign_final_costs(evaluator, steps, [INITIAL])
+    steps = assign_final_costs(evaluator, steps)
     plan = Plan(steps, residual=find_residual(evaluator, steps))
 
     outlook = BeforeAfter(evaluator, before, []).summarise(plan)

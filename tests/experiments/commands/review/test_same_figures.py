@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 import sengu
-from sengu.experiments.advice.search import forward_pass
+from sengu.experiments.advice.search.race import Race
 from sengu.experiments.cli import main
 from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.simulator import Simulator
@@ -44,7 +44,7 @@ def test_every_output_prints_the_same_annual_figures(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """If this fails, one design has a different annual downtime in each output."""
-    monkeypatch.setattr(forward_pass, "MAX_CHECKS", 0)
+    monkeypatch.setattr(Race, "find_winner", lambda race: None)
     design, profile = tmp_path / "shop.yaml", tmp_path / "crashes.yaml"
     design.write_text(DESIGN)
     profile.write_text(PROFILE)

@@ -212,7 +212,9 @@ def test_at_most_three_years_are_estimated(findings, needs, last_free, expected)
     """If this fails, a review repeats a known estimate, or shows a step that is harmful alone."""
     numbers = range(1, len(findings) + 1)
     plan = SimpleNamespace(
-        steps=[SimpleNamespace(completed_by=needs.get(number, 0)) for number in numbers],
+        steps=[
+            SimpleNamespace(completed_by=needs.get(number, 0), joint_fix=()) for number in numbers
+        ],
         list_reduced_findings=lambda number: findings[number - 1],
         before_purchase=SimpleNamespace(step_count=last_free) if last_free else None,
     )

@@ -1,0 +1,171 @@
+"""The check of the final design against the unchanged one, in all single faults.
+
+A *weakness* is a lasting split brain, a large loss of writes or a lasting outage, in a fault that
+had none. The first two get a safeguard if there is one. Otherwise the step that is to blame is
+dropped, unless it saves over a minute a year.
+"""
+
+from collections.abc import Iterator
+from typing import Final
+
+from sengu.experiments.advice.search.confirmation import estimate_effect
+from sengu.experiments.advice.search.dropping import drop_steps, measure_marginal_gain_s
+from sengu.experiments.advice.search.forward_pass import StepSearch
+from sengu.experiments.advice.search.race import MIN_GAIN_S
+from sengu.experiments.advice.search.required_steps import add_required_steps
+from sengu.experiments.advice.steps.costs import find_origin, removes_cost
+from sengu.experiments.advice.steps.final_table import list_worse_cases
+from sengu.experiments.advice.steps.omission import omit_step, remove_step
+from sengu.experiments.advice.steps.ordering import sort_steps
+from sengu.experiments.advice.steps.step import PlanStep, PlanSteps, get_settings, make_step
+from sengu.experiments.advice.steps.vetoes import Veto, adds_constant_split
+from sengu.experiments.assessment.candidates.changes import candidate_fixes, select_involved
+from sengu.experiments.assessment.candidates.redundancy import preserve_redundancy
+from sengu.experiments.assessment.differences.annual_effect import HOST_GAIN_S, AnnualEffect
+from sengu.experiments.assessment.differences.regressions import Regression
+from sengu.experiments.assessment.differences.variants import Scenario, Settings
+from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
+from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.results.margins import MANY_WRITES
+from sengu.models.base.system import ChangeKind, ProposedChange
+
+MAX_SAFEGUARDS: Final = 2
+"""Heuristic: the safeguards of one plan. Each needs another table and another annual estimate."""
+
+_PROTECTIVE_KINDS: Final = ChangeKind.PROTECTION, ChangeKind.WRITE_GUARD
+
+
+def check_final_design(search: StepSearch, steps: PlanSteps) -> PlanSteps:
+    """Return sorted steps with the safeguards that they need, and without those that add too much.
+
+    ``search`` is the last pass.
+    """
+    while steps and (revised := _remove_weakness(search, steps)) is not None:
+        steps = sort_steps(search.evaluator, revised)
+    return steps
+
+
+def is_weakness(cost: Regression) -> bool:
+    """Return whether a cost needs the check. Rare faults and planned restarts do not."""
+    if cost.is_rare or cost.is_planned or not cost.is_serious:
+        return False
+
+    before = fault_row(cost.before)
+    after = fault_row(cost.outcome)
+    if cost.harm == "split brain":
+        return before.two_masters.is_brief and not after.two_masters.is_brief
+    if cost.harm == "lost writes":
+        return before.writes_lost < MANY_WRITES
+
+    # An outage in place of two masters is what a safeguard is for.
+    return cost.harm == "outage" and not before.is_lasting
+
+
+def _remove_weakness(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
+    """Return the steps with a safeguard more or a step less; None if each weakness stays."""
+    costs = list_worse_cases(search.evaluator, get_settings(steps))
+    for cost in filter(is_weakness, costs):
+        index = find_origin(search.evaluator, steps, cost)
+        is_valuable = _saves_minute(search, steps, index)
+
+        if cost.harm != "outage" and search.history.safeguards < MAX_SAFEGUARDS:
+            safeguard = _find_safeguard(search, steps, cost, is_valuable=is_valuable)
+            if safeguard:
+                search.history.safeguards += 1
+                return *steps, safeguard
+
+        fewer_steps = None if is_valuable else _drop_blamed_step(search, steps, index, cost)
+        if fewer_steps is not None:
+            return fewer_steps
+    return None
+
+
+def _saves_minute(search: StepSearch, steps: PlanSteps, index: int) -> bool:
+    """Return whether a step, or the one that it guards, saves over a minute a year in a sample."""
+    if set(steps[index].remedy.change.settings) <= search.history.guards_valuable:
+        return True
+
+    samples = search.history.samples
+    gains_s = (measure_marginal_gain_s(each, search.evaluator, steps, index) for each in samples)
+    return any(gain_s > HOST_GAIN_S for gain_s in gains_s)
+
+
+def _find_safeguard(
+    search: StepSearch, steps: PlanSteps, cost: Regression, *, is_valuable: bool
+) -> PlanStep | None:
+    """Return a further step that removes a cost, and adds little annual harm.
+
+    Only for a step that ``is_valuable`` may it add a minute a year, or buy a host.
+    """
+    limit_s = MIN_GAIN_S
+    if is_valuable:
+        limit_s = max(HOST_GAIN_S, ANNUAL_SHARE * search.measure_left_s(steps))
+
+    for change in _list_safeguards(search, steps, cost):
+        step = make_step(search.apply(steps), change)
+        added_s = search.measure_left_s((*steps, step)) - search.measure_left_s(steps)
+        if added_s > limit_s or (step.purchases and not is_valuable):
+            continue
+        if _is_harmful(search, get_settings(steps), step.settings, limit_s):
+            continue
+
+        if is_valuable:
+            search.history.guards_valuable.update(change.settings)
+        return step._replace(is_safeguard=True, reduced_harm=METRIC_OF_HARM[cost.harm].name)
+    return None
+
+
+def _list_safeguards(
+    search: StepSearch, steps: PlanSteps, cost: Regression
+) -> Iterator[ProposedChange]:
+    """Yield the changes on the existing sites that remove a cost, with any replica they need."""
+    current = search.apply(steps)
+    design = current.design.spec
+
+    def helps(change: ProposedChange) -> bool:
+        if change.adds_site or current.is_undone_by(change):
+            return False
+        if current.variants.build(Scenario(change.settings)) is None:
+            return False
+
+        settings = current.add(change.settings)
+        is_removed = removes_cost(search.evaluator, settings, cost)
+        return is_removed and not adds_constant_split(search.evaluator, settings)
+
+    stores = set(cost.outcome.trial_of(cost.harm).stores_of(cost.harm))
+    changes = candidate_fixes(design, ("split brain", "lost writes"))
+    for change in select_involved(design, changes, stores):
+        protects = change.against != "outage" or change.kind in _PROTECTIVE_KINDS
+        if protects and not search.history.is_rejected(change) and helps(change):
+            redundant = preserve_redundancy(current, change, helps)
+            if redundant:
+                yield redundant
+
+
+def _drop_blamed_step(
+    search: StepSearch, steps: PlanSteps, index: int, cost: Regression
+) -> PlanSteps | None:
+    """Return the steps without one; None if a later one depends on it, or it saves a minute."""
+    remainder = omit_step(search.evaluator, steps, index)
+    if remainder is None:
+        return None
+    if _is_harmful(search, get_settings(steps), remainder.settings, HOST_GAIN_S):
+        return None  # The samples have missed its gain.
+
+    search.history.reject(Veto(steps[index].remedy.change, cost=cost))
+    steps = remove_step(search.evaluator, steps, index, remainder)
+
+    # Another step may only have served it, and its error may have another fix.
+    return add_required_steps(search, drop_steps(search, steps))
+
+
+def _is_harmful(search: StepSearch, before: Settings, after: Settings, limit_s: float) -> bool:
+    """Return whether annual estimates show that other overrides add more than some harm a year."""
+    if not search.sample.has_year:
+        return False
+
+    old_year = estimate_effect(search.evaluator, before).after
+    new_year = estimate_effect(search.evaluator, after).after
+    effect = AnnualEffect(before=old_year, after=new_year)
+    return bool(effect.worse) and -effect.net_gain_s > limit_s

@@ -1,0 +1,147 @@
+"""The final design is checked against the unchanged one: a safeguard, a drop, or a stated cost."""
+
+from types import SimpleNamespace
+
+import numpy as np
+import pytest
+
+from sengu.experiments.advice.search import final_check
+from sengu.experiments.advice.search.final_check import check_final_design, is_weakness
+from sengu.experiments.advice.search.forward_pass import SearchHistory, StepSearch
+from sengu.experiments.advice.steps.final_table import list_worse_cases
+from sengu.experiments.advice.steps.step import get_settings, make_steps
+from sengu.experiments.api.designs import Design, parse_design
+from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.differences.regressions import find_regression
+from sengu.experiments.outcomes.placements import INITIAL
+from sengu.models.base.system import ProposedChange
+from tests.support.made_up_trials import DOWN, QUICK, SPLIT, TWO, outage, outcomes_of
+from tests.support.single_faults import HOST_CRASHES, year_with
+
+# Too few Sentinels can agree to replace a master that is cut off, so there is never a second one.
+CAUTIOUS = parse_design("""
+hosts: [a, b, c, web]
+redis: {kv: {master: a, replicas: [b, c], appendonly: yes}}
+sentinel: {kv: {processes: [a, b, c], quorum: 3}}
+applications: {web: [web]}
+""")
+SINGLE_REPLICA = Design.of(CAUTIOUS, ["redis.kv.replicas=[b]", "sentinel.kv.quorum=2"])
+
+QUORUM = "sentinel.kv.quorum=2"
+GUARD = "redis.kv.min-replicas-to-write=1"
+REPLICA = "redis.kv.replicas=[b, c]"
+
+
+def check(design, gains_s, *settings, years_s=None):
+    """Return the checked steps and their search. Each setting saves its entry of ``gains_s``.
+
+    ``years_s`` are the gains in the annual estimates, if there are any.
+    """
+
+    def left_s(made, gains):
+        return 10_000 - sum(gains.get(setting, 0) for setting in made)
+
+    def measure(made, base=(), numbers=None):
+        return np.array([[left_s(made, gains_s), 0.0, 0.0]])
+
+    def confirm(made, on_progress):
+        year = year_with(total_downtime_s=left_s(made, years_s))
+        return AnnualEffect(year, year)
+
+    sample = SimpleNamespace(settings=(), cases=[], measure=measure, has_year=bool(years_s))
+    evaluator = FixEvaluator(design, map, profile=HOST_CRASHES)
+    evaluator.trials.seeds = range(1)
+    evaluator.years.confirm = confirm
+
+    search = StepSearch(evaluator, sample, SearchHistory(original_s=10_000, samples=[sample]))
+    steps = make_steps(evaluator, [ProposedChange(setting, (setting,)) for setting in settings])
+    return check_final_design(search, steps), search
+
+
+def list_split_brains(search, steps):
+    costs = list_worse_cases(search.evaluator, get_settings(steps))
+    return [cost.fault for cost in costs if cost.harm == "split brain"]
+
+
+@pytest.mark.parametrize("gain_s", [20, 600])
+def test_a_new_split_brain_gets_a_safeguard(gain_s):
+    """The advice would add a split brain that one more setting prevents."""
+    steps, search = check(CAUTIOUS, {QUORUM: gain_s}, QUORUM)
+    assert {QUORUM, GUARD} <= set(get_settings(steps))
+    assert [step.reduced_harm for step in steps if step.is_safeguard] == ["split brain"]
+    assert not list_split_brains(search, steps)
+
+
+@pytest.mark.parametrize(("gain_s", "is_kept"), [(50, False), (70, True)])
+def test_without_a_safeguard_a_step_must_save_a_minute(gain_s, is_kept, monkeypatch):
+    """A split brain would be the price of a few seconds, or would veto a large gain."""
+    monkeypatch.setattr(final_check, "MAX_SAFEGUARDS", 0)
+    steps, search = check(CAUTIOUS, {QUORUM: gain_s}, QUORUM)
+    assert (QUORUM in get_settings(steps)) == is_kept
+    assert bool(list_split_brains(search, steps)) == is_kept
+    assert [veto.cost.harm for veto in search.history.vetoes] == ["split brain"] * (not is_kept)
+
+
+@pytest.mark.parametrize(
+    ("gains_s", "years_s"),
+    [({QUORUM: 3000, GUARD: -2000}, None), ({QUORUM: 3000}, {QUORUM: 3000, GUARD: -2000})],
+    ids=["in the sample", "only in the annual estimate"],
+)
+def test_a_safeguard_that_adds_much_harm_is_left_out(gains_s, years_s):
+    """A fault without a rate would cost half an hour of downtime in every year."""
+    steps, _ = check(CAUTIOUS, gains_s, QUORUM, years_s=years_s)
+    assert get_settings(steps) == (QUORUM,)
+
+
+@pytest.mark.parametrize(
+    ("gain_s", "partners", "years_s", "is_kept"),
+    [
+        (20, (), None, False),
+        (70, (), None, True),
+        (20, (REPLICA,), None, True),
+        (20, (), {GUARD: 3000}, True),
+    ],
+    ids=["small gain", "large gain", "a later step cures it", "the sample misses the gain"],
+)
+def test_a_small_gain_allows_no_lasting_outage(gain_s, partners, years_s, is_kept):
+    """The loss of a host would become fatal for seconds, or a cured cost would drop a step."""
+    steps, _ = check(SINGLE_REPLICA, {GUARD: gain_s}, GUARD, *partners, years_s=years_s)
+    assert (GUARD in get_settings(steps)) == is_kept
+
+
+def test_a_split_brain_is_found_with_the_master_on_a_new_replica():
+    """A replica that is cut off with its clients would become a second master unnoticed."""
+    design = parse_design("""
+        hosts: {east: [a, b, s], west: [c, web]}
+        redis: {kv: {master: a, replicas: [b]}}
+        sentinel: {kv: [a, b, s]}
+        applications: {web: [web]}
+    """)
+    evaluator = FixEvaluator(design, map, profile=HOST_CRASHES)
+    evaluator.trials.seeds = range(1)
+    costs = list_worse_cases(evaluator, ("redis.kv.replicas=[c]",))
+
+    splits = {(cost.fault, cost.placement.host) for cost in costs if cost.harm == "split brain"}
+    assert ("cut east-west", "c") in splits
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "changes", "expected"),
+    [
+        (QUICK, SPLIT, {}, True),
+        (DOWN, SPLIT, {}, True),
+        (QUICK, SPLIT, {"is_rare": True}, False),
+        (QUICK, DOWN, {}, True),
+        (SPLIT, DOWN, {}, False),
+        (QUICK, outage(200), {}, False),
+        (QUICK, outage(20, lost=9000), {}, True),
+        (outage(20, lost=2000), outage(20, lost=9000), {}, False),
+    ],
+)
+def test_only_a_new_kind_of_harm_is_a_weakness(before, after, changes, expected):
+    """A harm that the design already has would veto the steps that reduce it elsewhere."""
+    (old,), (new,) = (outcomes_of(TWO, {"hang c": [trial]}) for trial in (before, after))
+    rates = FixEvaluator(TWO, map, profile=HOST_CRASHES).rates
+    cost = find_regression(old, new, INITIAL, TWO.spec, rates)
+    assert is_weakness(cost._replace(**changes)) == expected
