@@ -4,8 +4,10 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from sengu.experiments.advice.cached_plan import recall_alternative, recall_examples, recall_plan
+from sengu.experiments.advice.effects.rises import find_rises
 from sengu.experiments.advice.plan import Plan
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.differences.variants import Settings
 from sengu.experiments.assessment.findings.finding import SHOWN, Finding
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 
@@ -41,3 +43,23 @@ def add_details(
     if with_examples:
         plan = recall_examples(evaluator, findings, year, plan)
     return recall_alternative(evaluator, findings, year, plan)
+
+
+def estimate_in_full(evaluator: FixEvaluator, plan: Plan) -> Plan:
+    """Replace the search's quick annual estimates of a plan by those that `run` gives."""
+    if plan.effect and plan.residual:
+        effect = plan.effect._replace(after=estimate_full_year(evaluator, plan.settings))
+        residual = plan.residual._replace(rises=find_rises(effect))
+        plan = replace(plan, effect=effect, residual=residual)
+
+    if plan.alternative:
+        year = estimate_full_year(evaluator, plan.alternative.settings)
+        plan = replace(plan, alternative=plan.alternative._replace(year=year))
+    return plan
+
+
+def estimate_full_year(evaluator: FixEvaluator, settings: Settings) -> YearlyTotal:
+    """Return the annual estimate that `run` gives for the design with some valid overrides."""
+    with evaluator.reporter.phase("full annual estimate of the changes"):
+        (year,) = evaluator.years.estimate(settings)
+    return year

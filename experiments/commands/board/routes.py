@@ -2,12 +2,13 @@
 
 import warnings
 from collections.abc import Callable, Iterator, Mapping
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any, Final
 
-from sengu.experiments.advice.advise import plan_changes
+from sengu.experiments.advice.advise import estimate_in_full, plan_changes
 from sengu.experiments.advice.plan import Plan
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.assessment.assess import DesignAssessment, assess_design
@@ -170,9 +171,10 @@ def _handle_steps(board: BoardState, body: Body, send: Send) -> None:
     evaluator, (verdict, findings, year) = _assess(board, body)
 
     def send_draft(plan: Plan) -> None:
-        send(serialise_plan(plan))
+        send(serialise_plan(replace(plan, effect=None)))  # Its figures would change again.
 
     plan = plan_changes(evaluator, findings, year, send_draft, with_details=False)
+    plan = estimate_in_full(evaluator, plan)
     outlook = BeforeAfter(evaluator, verdict, findings).summarise(plan)
     send(serialise_plan(plan, outlook))
 

@@ -8,9 +8,13 @@ from itertools import product
 from pathlib import Path
 from typing import NamedTuple
 
-from sengu.experiments.advice.advise import add_details, plan_changes
+from sengu.experiments.advice.advise import (
+    add_details,
+    estimate_full_year,
+    estimate_in_full,
+    plan_changes,
+)
 from sengu.experiments.advice.plan import Plan
-from sengu.experiments.advice.search.confirmation import estimate_effect
 from sengu.experiments.api.designs import Design, get_display_title, list_titles
 from sengu.experiments.assessment.assess import assess_design, assess_faults
 from sengu.experiments.assessment.differences.added_targets import extend_profile
@@ -216,6 +220,7 @@ def add_changes(review: Review, execution: Execution) -> Review:
     with evaluator.workers.start(execution.workers, execution.dask):
         changes = plan_changes(evaluator, subject.findings, year, with_details=False)
         changes = add_details(evaluator, subject.findings, year, changes, with_examples=False)
+        changes = estimate_in_full(evaluator, changes)
         milestones = _estimate_milestones(evaluator, changes)
         changed = _estimate_changed(review.plan, evaluator, changes)
 
@@ -356,7 +361,7 @@ def _estimate_milestones(evaluator: FixEvaluator, changes: Plan) -> dict[int, Ye
     for number, count in enumerate(counts, 1):
         status = f"estimating a year after the steps: {number} of {len(counts)}"
         with show_status(status, in_pipe=False):
-            years[count] = estimate_effect(evaluator, changes.steps[count - 1].settings).after
+            years[count] = estimate_full_year(evaluator, changes.steps[count - 1].settings)
     return years
 
 
@@ -367,7 +372,7 @@ def _estimate_changed(
     if changes.effect is None:
         return None
 
-    # The search has estimated it under the first profile.
+    # The plan has its estimate under the first profile.
     first_profile, *other_profiles = _collect_profiles(plan)
     spec = evaluator.design.apply_change(changes.settings).spec
     others = _estimate_years(

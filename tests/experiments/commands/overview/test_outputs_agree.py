@@ -18,8 +18,10 @@ from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.simulator import Simulator
 from sengu.experiments.commands.board.state import BoardState
 from sengu.experiments.commands.review import appendix
+from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.text.advice.brief_findings import name_findings
+from sengu.experiments.text.outcomes.annual_rows import list_annual_rows
 from sengu.experiments.text.outcomes.fault_table import list_lines, select_harmful
 from sengu.experiments.workers.pool import InlineExecutor
 from sengu.sim.process_lock import PROCESS_LOCK
@@ -122,21 +124,29 @@ def test_all_outputs_agree(seed: int, tmp_path: Path, capsys, monkeypatch) -> No
 
 
 def check_figures(outputs: Outputs) -> None:
-    """Compare the annual figures, now and with the steps."""
+    """Compare the annual figures, now and with the steps. Only the screen's are quick ones."""
     (point,) = outputs.document["estimate"]["points"]
     years = list(filter(None, [point, outputs.document["with_steps"]]))
     (board_now,) = outputs.board["year"]["columns"]
     board_steps = {label: cells for label, *cells in outputs.board["steps"]["year"]}
     sheet = re.sub(r" <small>.*?</small>", "", outputs.html.partition('<section id="year">')[2])
 
+    full_rows = {}
+    if outputs.answer.steps:
+        assert "with the changes (quick estimate)" in outputs.screen
+        changed = sengu.Design.of("shop.yaml", outputs.answer.steps[-1]["set"])
+        full_year = estimate_year(changed.spec, sengu.profile("rates.yaml").spec)
+        full_rows = {label: [flatten(cell)] for label, cell in list_annual_rows([full_year])}
+
     for label, metric in METRICS.items():
         (line,) = re.findall(rf"(?m)^  {label}  +(.*)$", outputs.screen)
         cells = [flatten(cell) for cell in re.split(r"  +", line.strip())]
-        row = " ".join([label, *cells])
-        assert row in outputs.faults
-        assert row in read_page(sheet.partition("</table>")[0])
+        assert " ".join([label, *cells]) in outputs.faults
+
+        passed_on = [cells[0], *full_rows.get(label, ())]
+        assert " ".join([label, *passed_on]) in read_page(sheet.partition("</table>")[0])
         if outputs.answer.steps:
-            assert board_steps[label] == cells
+            assert [flatten(cell) for cell in board_steps[label]] == passed_on
 
         for cell, year in zip(cells, years, strict=True):
             assert_is_rounded(cell, year["metrics"][metric]["estimate"])

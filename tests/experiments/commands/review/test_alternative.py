@@ -6,6 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 import sengu
+from sengu.experiments.advice import advise
 from sengu.experiments.advice.plan import Plan
 from sengu.experiments.advice.steps.alternative import Alternative
 from sengu.experiments.commands.review import review
@@ -20,10 +21,14 @@ PROFILE = {"faults": {"crash": {"fault": "down", "on": ["a"], "mtbf": "1y", "mtt
 def test_the_page_has_the_price_and_the_changes_of_the_alternative(tmp_path, monkeypatch):
     """A design review would give up a site without offering the choice."""
     move = ProposedChange("Put <c> at a third site", ("hosts.c.site=third",))
-    year = year_with(total_downtime_s=1140)
-    alternative = Alternative(("west",), (move,), move.settings, year, added_hosts=0, added_sites=1)
+    quick = year_with(total_downtime_s=900)
+    full = year_with(total_downtime_s=1140)
+    alternative = Alternative(
+        ("west",), (move,), move.settings, quick, added_hosts=0, added_sites=1
+    )
     cost = SimpleNamespace(text="when <link> is cut, users are down")
     alternative = alternative._replace(costs=(cost,))
+    monkeypatch.setattr(advise, "estimate_full_year", lambda *_: full)
     monkeypatch.setattr(review, "plan_changes", lambda *_, **__: Plan())
     monkeypatch.setattr(review, "add_details", lambda *_, **__: Plan(alternative=alternative))
 
