@@ -243,9 +243,12 @@ class _Painter:
             for cell, left in zip(row.cells, lefts, strict=False):
                 if cell.is_lasting:
                     self._draw_tile(cell, left, top, height_ems)
+                elif _has_bars(row):
+                    margin_ems = (self._spare_ems + _PADDING_EMS) / 2
+                    self._draw_value(cell, left, top + margin_ems, section.find_scale(row))
                 else:
-                    scale = section.find_scale(row) if _has_bars(row) else 0.0
-                    self._draw_value(cell, left, top + (self._spare_ems + _PADDING_EMS) / 2, scale)
+                    margin_ems = (height_ems - _sum_heights(layout.fit_cell(cell))) / 2
+                    self._draw_value(cell, left, top + margin_ems, scale=0.0)
             top += height_ems
         return top
 

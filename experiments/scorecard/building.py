@@ -211,7 +211,8 @@ class ScorecardBuilder:
         if SPLIT_BRAIN_RISK in self.metrics:
             summary = main.reference.summary
             limit = format_seconds(summary.long_split_brain_s)
-            parts.append(f"Risk: two masters for over {limit} in {summary.period_length}.")
+            period = summary.period_length
+            parts.append(f"Risk: the chance of two masters for over {limit} in {period}.")
         if WORST_YEAR in self.metrics:
             parts.append("Bad year: 1 in 20.")
         return parts
@@ -231,7 +232,8 @@ class ScorecardBuilder:
         owners = [label_name(name) for name in profiles]
         text = "your own failure rates"
         if owners != ["profile"]:
-            text = f"the {rates} of {join_words(owners)}"
+            quoted = join_words([f"“{owner}”" for owner in owners])
+            text = f"the {rates} of {quoted}"
         return f"{self.names.subject}, with {text}." if self.names.subject else f"With {text}."
 
     def _list_cautions(self, shown: Sequence[IncidentRow]) -> list[str]:

@@ -171,9 +171,7 @@ def _cover_designs(differing: Sequence[Case]) -> list[Case]:
 
 
 def _is_alike(one: TrialSummary, other: TrialSummary) -> bool:
-    """Return whether two faults cost about the same, or may, given the number of their trials."""
-    if one.loses_writes != other.loses_writes:
-        return False
+    """Return whether two faults cause about the same outage, or may, given their trials."""
     if judge_trials(one.wait_s, other.wait_s, _OTHER_PATTERN_S) == "small":
         return True
 
