@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Mapping, Sequence
 
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
+from sengu.experiments.estimate.analysis.sweep.labels import label_name
 from sengu.experiments.estimate.conclusion.difference_sources import DifferenceSource
 from sengu.experiments.estimate.conclusion.record import Caution, Conclusion, Step
 from sengu.experiments.estimate.fault_trials import IncidentRow
@@ -19,7 +20,9 @@ def describe_caution(caution: Caution, conclusion: Conclusion) -> str:
         case "hypothetical":
             return describe_hypothetical(caution.settings)
         case "unattended":
-            return f"Nobody is on call in {caution.names[0]} to restore redundancy."
+            has_several = len({choice.profile for choice in conclusion.choices}) > 1
+            profile = f"“{label_name(caution.names[0])}”" if has_several else "the profile"
+            return f"Nobody is on call in {profile} to restore redundancy."
         case "unpunished":
             return "The profile has no pause or partition to punish a shorter timer."
         case "small":

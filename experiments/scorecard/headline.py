@@ -91,7 +91,8 @@ class HeadlineWriter:
         least, *others = sorted(filter(None, means), key=float)
         levels = dict.fromkeys(write_level(mean, amounts) for mean in (least, *others[-1:]))
         scope = ", depending on the profile" if len(levels) > 1 else ""
-        return Headline(capitalise_first(f"{name} is down {' to '.join(levels)} a year{scope}"))
+        subject = f"with {name}, users are" if self._main.reference.values else f"{name} is"
+        return Headline(capitalise_first(f"{subject} down {' to '.join(levels)} a year{scope}"))
 
     def _describe_effect(self) -> Headline:
         """Name the largest effect of a rate or a distribution."""

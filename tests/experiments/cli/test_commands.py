@@ -131,6 +131,7 @@ def test_run_writes_a_study(
         "spec.json",
         "stages.parquet",
         "stores.parquet",
+        "study-context.json",
     ]
     spec = json.loads((out / "spec.json").read_text())
     assert (spec["seed"], spec["years"], spec["horizon_s"]) == (0, 3, 20 * 86_400)

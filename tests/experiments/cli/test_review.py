@@ -143,9 +143,9 @@ def test_every_picture_has_alt_text(text: str) -> None:
 
 def test_the_title_names_each_advantage(text: str) -> None:
     """If this fails, the top of the page does not say what the chosen design is better at."""
-    assert read(text).words("h1").startswith("Choose “deck-redis-never-moved”: it cuts ")
-    better = text.partition("<dt>Better:</dt>")[2].partition("</dd>")[0]
-    assert "split-brain risk from " in better and "lost writes from " in better
+    assert read(text).words("h1").startswith("Choose “deck-redis-never-moved”: the split-brain")
+    for label in ("Split-brain risk", "Lost writes"):
+        assert 'title="better"' in text.partition(f">{label}</th>")[2].partition("</tr>")[0]
     front = extract_main_text(text)
     assert (
         front.count("design downtime a year in a bad year (1 in 20) split-brain risk lost writes")

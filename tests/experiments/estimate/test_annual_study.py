@@ -19,6 +19,7 @@ from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.storage import read_document
 from tests.experiments.estimate.annual.small_cases import ALONE
+from tests.support.given_sweeps import read_row
 
 SHOP = {
     "hosts": {"a": "east", "b": "west", "web": "north"},
@@ -55,17 +56,17 @@ def words(result) -> str:
 def test_a_sweep_finds_the_cost_of_a_quorum_of_all() -> None:
     """A hundred years would show no significant effect of a setting that prevents failover."""
     sweep = sengu.sweep(SHOP, CRASHES, {QUORUM: [2, 3]}, workers=1)
-    assert "Worse: downtime from" in sweep.conclusion
+    assert read_row(sweep.scorecard, "Downtime")[1].startswith("worse")
     assert "incidents for each row" in render_text(sweep.details())
     for kind in ("curve", "ccdf", "nines", "waterfall", "pareto"):
         assert sweep.figure(kind).figure.axes
 
 
 @pytest.mark.usefixtures("no_whole_years")
-def test_a_small_effect_gets_a_bound() -> None:
+def test_a_small_effect_is_a_tie() -> None:
     """A setting that hardly matters would be reported as undecided."""
     vary = {"sentinel.shop.down-after-milliseconds": ["5s", "5.05s"]}
-    assert "downtime changes by under" in sengu.sweep(SHOP, CRASHES, vary, workers=1).conclusion
+    assert "no value is clearly better" in sengu.sweep(SHOP, CRASHES, vary, workers=1).conclusion
 
 
 @pytest.mark.usefixtures("no_whole_years")

@@ -68,7 +68,7 @@ def test_a_setting_changes_only_the_risk_of_its_store(by_model) -> None:
     )
     assert risks.loc[3, "carts"] == pytest.approx(by_model.frame["split_brain_risk"][1])
     assert read_row(by_model.scorecard, "Split-brain risk in cache")[1] == "better none seen"
-    assert not any("risk in carts" in row.label for row in by_model.scorecard.grid.rows)
+    assert len(set(read_row(by_model.scorecard, "Split-brain risk in carts"))) == 1
     before, after = by_model.json()["points"]
     assert before["stores"]["cache"]["split_brain_risk"]["estimate"] == risks["cache"][2]
     difference = after["differences"]["split_brain_risk:cache"]

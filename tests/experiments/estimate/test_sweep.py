@@ -57,7 +57,7 @@ def test_a_value_of_the_profile_can_be_varied(capsys: pytest.CaptureFixture[str]
     """If this fails, failure rates cannot be swept."""
     vary = "profile.faults.vpn-flap.every.mean=5d,50d"
     assert main(["sweep", "deck-redis", "--vary", vary, "--profile", "cloud-2015", *SHORT]) == 0
-    assert re.search(r"vpn-flap\.every\.mean\s.* 50d ", capsys.readouterr().out, re.DOTALL)
+    assert re.search(r"MTBF of vpn-flap +5 d +50 d", capsys.readouterr().out)
 
 
 def test_an_invalid_variation_gives_a_one_line_error(capsys: pytest.CaptureFixture[str]) -> None:
@@ -107,4 +107,4 @@ def test_too_few_years_are_not_reported_as_no_difference(
     words = ["--profile", "cloud-2015", "--years", "3", "--workers", "1"]
     vary = "hosts.a.boot=2min,3min"
     assert main(["sweep", "sentinel-3-hosts", *words, "--vary", vary]) == 0
-    assert "The sample is too small; increase --years" in capsys.readouterr().out
+    assert "3 years are too few to rank these values." in capsys.readouterr().out

@@ -151,7 +151,7 @@ def test_nobody_on_call_is_a_caution_if_there_is_a_replica(base, rates, is_warne
     """A slide would show the losses of a system that nobody repairs, without saying so."""
     rates = rates or profile(crash=fault("down", ["db"], "1y", "1min"))
     points = build([20, 5], {"a": {}, "b": {}}, base=base, rates=rates)
-    assert ("Nobody is on call in p" in scorecard_of(points).source) == is_warned
+    assert ("Nobody is on call" in scorecard_of(points).source) == is_warned
 
 
 def test_a_gain_from_stuck_clients_is_a_caution():

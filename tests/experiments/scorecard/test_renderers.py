@@ -105,6 +105,14 @@ def test_all_renderers_agree_on_generated_designs(seed, system):
     check_incidents(sweep, {n: design.set(path, v) for n, v in zip(names, values, strict=True)})
 
 
+def test_all_renderers_agree_on_a_quorum():
+    """A lasting outage, or a year without an estimate, would differ between the outputs."""
+    path = "sentinel.shop.quorum"
+    sweep = sengu.sweep(SHOP, CRASHES, {path: [2, 3]}, years=1, workers=1)
+    check_renderers(sweep)
+    check_incidents(sweep, {f"quorum={n}": sengu.design(SHOP).set(path, n) for n in (2, 3)})
+
+
 @pytest.fixture(scope="module")
 def designs():
     today = sengu.design(SHOP | {"title": "today"})

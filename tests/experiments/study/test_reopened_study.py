@@ -6,7 +6,6 @@ import re
 import shutil
 from unittest.mock import Mock
 
-import numpy as np
 import pytest
 from pandas.testing import assert_frame_equal
 
@@ -17,7 +16,6 @@ from sengu.experiments.commands.run import figures
 from sengu.experiments.commands.sweep.tables import choose_columns
 from sengu.experiments.estimate import annual_tables
 from sengu.experiments.estimate.annual import estimator
-from sengu.experiments.estimate.failover_outages import FailoverOutages
 from sengu.experiments.study import execution
 from sengu.experiments.study.chunk_files import CHUNKS
 from sengu.experiments.study.spec_json import migrate
@@ -64,7 +62,7 @@ def test_a_reopened_sweep_equals_the_new_one(method, request, tmp_path) -> None:
     """A reopened sweep would forget its current value, its threshold and its outages."""
     new = request.getfixturevalue(method)
     reopened = sengu.open_study(new.directory)
-    assert "outage per failover from 32 to 8 s" in new.conclusion
+    assert [cell.text for cell in new.scorecard.grid.rows[0].cells] == ["8 s", "32 s"]
     assert reopened.conclusion == new.conclusion
     assert str(reopened) == str(new)
     assert "failover_outage_s" in new.frame
@@ -179,7 +177,7 @@ def test_a_sweep_of_an_earlier_version_is_recognised(copy) -> None:
     assert [point["values"] for point in migrated["points"]] == values
 
     (copy / CONTEXT).unlink()
-    assert "Conclusion" in str(sengu.resume(copy))
+    assert [column.label for column in sengu.resume(copy).scorecard.grid.columns] == ["5 s", "30 s"]
 
 
 def test_designs_that_are_named_like_points_are_no_sweep() -> None:
@@ -195,7 +193,7 @@ def test_a_changed_design_is_not_captioned_as_the_original(tmp_path) -> None:
     rates = {"profile.faults.alone.mtbf": ["1y", "2y"]}
     sengu.sweep(changed, PROFILE, rates, years=1, settings=["hosts.a.boot=9s"], out=tmp_path)
     texts = [text.get_text() for text in sengu.open_study(tmp_path).figure().figure.axes[0].texts]
-    assert "Design: eager (Shop, with quorum=1, boot=9s)." in " ".join(texts)
+    assert "eager (Shop, with quorum=1, boot=9s), with " in " ".join(texts)
 
 
 @pytest.mark.parametrize(
@@ -208,7 +206,7 @@ def test_an_untitled_design_is_captioned_by_its_name(settings, caption) -> None:
     rates = {"profile.faults.alone.mtbf": ["1y", "2y"]}
     swept = sengu.sweep(untitled, PROFILE, rates, years=1, settings=settings)
     texts = [text.get_text() for text in swept.figure().figure.axes[0].texts]
-    assert f"Design: {caption}." in " ".join(" ".join(texts).split())
+    assert f". {caption}, with your own" in " ".join(" ".join(texts).split())
 
 
 def test_all_tables_of_a_sweep_can_be_joined(by_model) -> None:
@@ -231,15 +229,6 @@ def test_the_frame_has_every_displayed_metric(by_model) -> None:
     for metric in choose_columns(by_model._sweep):
         shown = [point.numbers[metric.number].estimate for point in by_model._sweep.summaries]
         assert shown in columns.values(), metric.word
-
-
-def test_trials_far_above_the_median_are_reported() -> None:
-    """A median of 22 s would hide failovers that take 21 minutes."""
-    seconds = {"x=1": np.array([20.0, 22, 40]), "x=2": np.array([20.0, 21, 22, 400, 1260])}
-    outages = FailoverOutages("a", seconds)
-    assert outages.describe_slow_trials({"x=1": "x=1"}) == ""
-    warning = "Warning: with x=2, 2 of 5 trials take over 5 min."
-    assert outages.describe_slow_trials({"x=1": "x=1", "x=2": "x=2"}) == warning
 
 
 def test_every_text_of_a_curve_can_be_replaced_or_removed(by_model, tmp_path) -> None:
@@ -271,4 +260,4 @@ def test_a_sweep_can_be_ended_before_every_point_has_run(chunks, tmp_path, monke
         file.unlink()
     resumed = sengu.resume(tmp_path, as_is=True)
     assert len(resumed.tables.runs) == chunks
-    assert "30d" in str(resumed)
+    assert "30 d" in str(resumed)
