@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING, ClassVar, get_args
 
 from sengu.models.application.spec import ApplicationSpec, CallSpec, StoreUseSpec, VipProvider
 from sengu.models.application.system import APPLICATION
-from sengu.models.base.spec.base import FieldError, Probability, SupervisorDelay
+from sengu.models.base.spec.base import FieldError, Probability, StartAtBoot, SupervisorDelay
 from sengu.models.base.spec.blocks import Place, listed
 from sengu.models.base.system import PlacedProgram
 
@@ -25,6 +25,7 @@ class ApplicationGroupSpec(ApplicationSpec):
     default is an assumption; no published threshold is known.
     """
     restart: SupervisorDelay = None
+    start_at_boot: StartAtBoot = "always"
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
         """Yield each instance of the application, with its host."""

@@ -621,7 +621,7 @@ def _choose_replica_host(
 
 
 def propose_supervisor(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose a supervisor that restarts crashed programs, except in managed stores.
+    """Propose a supervisor that starts programs after a crash or boot, except in managed stores.
 
     The delay is systemd's: ``DefaultRestartSec`` in systemd-system.conf(5).
     """
@@ -630,20 +630,31 @@ def propose_supervisor(design: DesignSpec, system: System) -> Iterator[ProposedC
     for path, name, block in groups:
         delay = getattr(block, "restart", "")
         is_slow = getattr(delay, "mean_s", 0.0) >= _SLOW_RESTART_S
-        if (delay is None or is_slow) and name not in managed_stores:
-            programs = (program for program in programs_of(design, system) if program.group == name)
-            targets = tuple(f"{program.process}@{program.host}" for program in programs)
+        needs_restart = delay is None or is_slow
+        needs_boot = getattr(block, "start_at_boot", "always") != "always"
+        if not (needs_restart or needs_boot) or name in managed_stores:
+            continue
+
+        subject = f"{system.plural} ({name})" if len(groups) > 1 else system.plural
+        duties = []
+        settings = []
+        if needs_restart:
             when = "at once after a crash" if is_slow else "after a crash"
-            subject = f"{system.plural} ({name})" if len(groups) > 1 else system.plural
-            text = f"Let a supervisor restart {subject} {when}"
-            yield ProposedChange(
-                text,
-                (f"{path}.restart=100ms",),
-                "outage",
-                targets,
-                labels=("a supervisor",),
-                kind=ChangeKind.PROTECTION,
-            )
+            duties.append(f"restart {subject} {when}")
+            settings.append(f"{path}.restart=100ms")
+        if needs_boot:
+            duties.append("at boot" if needs_restart else f"start {subject} at boot")
+            settings.append(f"{path}.start-at-boot=always")
+
+        programs = (program for program in programs_of(design, system) if program.group == name)
+        yield ProposedChange(
+            f"Let a supervisor {' and '.join(duties)}",
+            tuple(settings),
+            "outage",
+            tuple(f"{program.process}@{program.host}" for program in programs),
+            labels=("a supervisor",),
+            kind=ChangeKind.PROTECTION,
+        )
 
 
 def propose_local_proxies(design: DesignSpec, system: System) -> Iterator[ProposedChange]:

@@ -35,7 +35,10 @@ def build_consul(
     if names is not None and not names.dnsmasq.caches(is_recursive=spec.recursors):
         uncached = list(infra.hosts if names.hosts is None else names.hosts)
 
-    agents = {host: infra.table.make("consul", host, spec.restart) for host in infra.hosts}
+    agents = {
+        host: infra.table.make("consul", host, spec.restart, spec.start_at_boot)
+        for host in infra.hosts
+    }
     cluster = ConsulCluster(infra.kernel, infra.trace, infra.network, spec, agents, uncached)
 
     for name in sorted(spec.services):

@@ -16,6 +16,7 @@ from sengu.models.base.spec.base import (
     FieldError,
     Name,
     PositiveDuration,
+    StartAtBoot,
     StrictModel,
     SupervisorDelay,
     YesNo,
@@ -357,6 +358,7 @@ class ConsulSpec(StrictModel):
     services: dict[Name, ConsulServiceSpec] = Field(default={})
     """The registered services and their checks."""
     restart: SupervisorDelay = None
+    start_at_boot: StartAtBoot = "always"
 
     @model_validator(mode="after")
     def _require_releases(self) -> ConsulSpec:

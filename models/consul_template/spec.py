@@ -6,6 +6,7 @@ from typing import ClassVar, Final, Literal
 from sengu.models.base.spec.base import (
     DistributionField,
     PositiveDuration,
+    StartAtBoot,
     StrictModel,
     SupervisorDelay,
 )
@@ -56,6 +57,7 @@ class ConsulTemplateSpec(StrictModel):
     """Time from a change in Consul to the file on disk, drawn once for each change. The default is
     an estimate."""
     restart: SupervisorDelay = None
+    start_at_boot: StartAtBoot = "always"
 
     @property
     def allows_stale(self) -> bool:

@@ -4,7 +4,7 @@ from typing import Annotated, ClassVar, Final, Literal
 
 from pydantic import BeforeValidator
 
-from sengu.models.base.spec.base import RELEASE_SCHEMA, StrictModel, SupervisorDelay
+from sengu.models.base.spec.base import RELEASE_SCHEMA, StartAtBoot, StrictModel, SupervisorDelay
 from sengu.models.base.spec.releases import Releases
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.distributions import Distribution, Fixed, Uniform
@@ -60,6 +60,7 @@ class DnsmasqSpec(StrictModel):
     `sysv-debian` and `rhel` were both common.
     """
     restart: SupervisorDelay = None
+    start_at_boot: StartAtBoot = "always"
 
     def caches(self, *, is_recursive: bool) -> bool:
         """Return whether it caches the answers of a server that does or does not recurse."""

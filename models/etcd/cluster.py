@@ -182,7 +182,9 @@ def start_etcd_cluster(
 ) -> EtcdCluster:
     """Start a cluster whose members run as ``program``; ``args`` go to `EtcdCluster`."""
     hosts = sorted(spec.members)
-    processes = {host: infra.table.make(program, host, restart) for host in hosts}
+    processes = {
+        host: infra.table.make(program, host, restart, spec.start_at_boot) for host in hosts
+    }
     cluster = EtcdCluster(infra.kernel, infra.trace, infra.network, spec, processes, *args)
     for process in processes.values():
         process.start()

@@ -12,6 +12,7 @@ from sengu.models.base.spec.base import (
     FieldError,
     Name,
     PositiveDuration,
+    StartAtBoot,
     StrictModel,
     SupervisorDelay,
     YesNo,
@@ -46,6 +47,7 @@ class EtcdSpec(StrictModel):
     3.4, a member that returns from a partition forces the leader to step down.
     """
     restart: SupervisorDelay = None
+    start_at_boot: StartAtBoot = "always"
 
     @model_validator(mode="after")
     def _validate_timers(self) -> EtcdSpec:

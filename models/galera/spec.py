@@ -15,6 +15,7 @@ from sengu.models.base.spec.base import (
     FieldError,
     Name,
     PositiveDuration,
+    StartAtBoot,
     StrictModel,
     SupervisorDelay,
     YesNo,
@@ -101,6 +102,7 @@ class GaleraSpec(StrictModel):
     to restart after a crash, because it tries to bootstrap a new cluster.
     """
     restart: SupervisorDelay = None
+    start_at_boot: StartAtBoot = "always"
     start_time: DistributionField = Uniform(0.9, 1.5)
     """Time from a start until a node has connected to the others."""
     ist_time: DistributionField = Uniform(1.0, 1.9)

@@ -37,10 +37,12 @@ class GaleraStore(BranchingStore[GaleraNode]):
         """Build the cluster in its steady state, all nodes synced."""
         spec, branches, network = infra.design.galera[name], Branches(), infra.network
         processes = [
-            infra.server_process("mysql", host, name, spec.restart) for host in spec.members
+            infra.server_process("mysql", host, name, spec.restart, spec.start_at_boot)
+            for host in spec.members
         ]
         arbitrators = [
-            infra.table.make("garbd", host, spec.restart, group=name) for host in spec.garbd
+            infra.table.make("garbd", host, spec.restart, spec.start_at_boot, group=name)
+            for host in spec.garbd
         ]
         cluster = Cluster(infra.kernel, name, spec, network, [*processes, *arbitrators])
         members = cluster.members

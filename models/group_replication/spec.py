@@ -16,6 +16,7 @@ from sengu.models.base.spec.base import (
     DistributionField,
     Duration,
     Name,
+    StartAtBoot,
     StrictModel,
     SupervisorDelay,
     YesNo,
@@ -103,6 +104,7 @@ class GroupReplicationSpec(StrictModel):
     no group at startup accepts writes.
     """
     restart: SupervisorDelay = None
+    start_at_boot: StartAtBoot = "always"
     start_time: DistributionField = Uniform(1.6, 2.8)
     """How long the server takes to accept connections after a clean restart."""
     crash_recovery: DistributionField = Uniform(1.9, 3.7)

@@ -23,7 +23,7 @@ class GroupStore(BranchingStore[GroupMember]):
         spec, branches = infra.design.group_replication[name], Branches()
         servers = {}
         for host in spec.hosts:
-            process = infra.server_process("mysql", host, name, spec.restart)
+            process = infra.server_process("mysql", host, name, spec.restart, spec.start_at_boot)
             member = GroupMember(process, spec, branches, infra.network)
             servers[member.address] = member
         first = servers[f"mysql@{spec.members[0]}"]

@@ -37,7 +37,7 @@ class Proxies:
         return {address: manager.health_port(address, section.check) for address in servers}
 
     def _start(self, infra: Infrastructure, spec: HaproxySpec, host: str) -> None:
-        process = infra.table.make("haproxy", host, spec.restart)
+        process = infra.table.make("haproxy", host, spec.restart, spec.start_at_boot)
         sections = {
             name: Listen(
                 process,

@@ -12,6 +12,7 @@ from sengu.models.base.spec.base import (
     FieldError,
     Name,
     PositiveDuration,
+    StartAtBoot,
     StrictModel,
     SupervisorDelay,
 )
@@ -125,6 +126,7 @@ class HaproxySpec(StrictModel):
     listen: dict[Name, ListenSpec] = Field(min_length=1)
     """The ports to which clients connect."""
     restart: SupervisorDelay = None
+    start_at_boot: StartAtBoot = "always"
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
         """Yield each of its processes with the host that runs it."""

@@ -34,7 +34,7 @@ def _start_instances(
 ) -> tuple[VrrpInstance, ...]:
     instances = []
     for host in sorted(spec.priority):
-        process = infra.table.make("keepalived", host, spec.restart)
+        process = infra.table.make("keepalived", host, spec.restart, spec.start_at_boot)
         scripts = tuple(
             TrackScript(
                 infra.kernel,

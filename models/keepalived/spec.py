@@ -13,6 +13,7 @@ from sengu.models.base.spec.base import (
     FieldError,
     Name,
     PositiveDuration,
+    StartAtBoot,
     StrictModel,
     SupervisorDelay,
     YesNo,
@@ -88,6 +89,7 @@ class VrrpInstanceSpec(StrictModel):
     track_script: dict[Name, TrackScriptSpec] = Field(default={})
     """The health checks that affect the election."""
     restart: SupervisorDelay = None
+    start_at_boot: StartAtBoot = "always"
 
     @property
     def advert_ns(self) -> int:

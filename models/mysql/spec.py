@@ -14,6 +14,7 @@ from sengu.models.base.spec.base import (
     FieldError,
     Name,
     PositiveDuration,
+    StartAtBoot,
     StrictModel,
     SupervisorDelay,
     YesNo,
@@ -174,6 +175,7 @@ class MySqlSpec(StrictModel):
     `resolver: consul-template` implies this key, and the two scripts of mysqlfailover.
     """
     restart: SupervisorDelay = None
+    start_at_boot: StartAtBoot = "always"
 
     @model_validator(mode="after")
     def _resolve_retry_count(self) -> MySqlSpec:

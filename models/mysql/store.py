@@ -74,7 +74,7 @@ class MySqlStore(StoreOf[MySqlServer]):
         acked_writes = AckedWrites(infra.kernel)
         servers = []
         for host in spec.hosts:
-            process = infra.server_process("mysql", host, name, spec.restart)
+            process = infra.server_process("mysql", host, name, spec.restart, spec.start_at_boot)
             servers.append(MySqlServer(process, spec, acked_writes, infra.network))
 
         group = MySqlGroup(tuple(servers))

@@ -13,6 +13,7 @@ from sengu.models.base.spec.base import (
     FieldError,
     Name,
     PositiveDuration,
+    StartAtBoot,
     StrictModel,
     SupervisorDelay,
     YesNo,
@@ -43,6 +44,7 @@ class MySqlRouterSpec(StrictModel):
     connect_timeout: PositiveDuration = from_seconds(5)
     """The timeout for connecting to a member."""
     restart: SupervisorDelay = None
+    start_at_boot: StartAtBoot = "always"
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
         """Yield each of its processes with the host that runs it."""

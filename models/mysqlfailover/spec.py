@@ -24,6 +24,7 @@ from sengu.models.base.spec.base import (
     FieldError,
     Name,
     PositiveDuration,
+    StartAtBoot,
     StrictModel,
     YesNo,
 )
@@ -263,6 +264,7 @@ class MonitorSpec(MysqlFailoverSpec):
     """The delay before a supervisor restarts the tool. Without a supervisor, the tool stays down
     and the master is unmonitored. The tool restarts in `fail` mode unless `force` is set.
     """
+    start_at_boot: StartAtBoot = "always"
 
     @property
     def hooks(self) -> dict[str, tuple[str, ...]]:

@@ -148,7 +148,7 @@ def _install_dnsmasq(
     def ask_agent(name: str) -> DnsAnswer:
         return consul.dns.answer(name, host)
 
-    process = table.make("dnsmasq", host, spec.restart)
+    process = table.make("dnsmasq", host, spec.restart, spec.start_at_boot)
     flush = partial(consul.dns.flush, host)
     file = names.files[host]
     names.dnsmasqs[host] = Dnsmasq(process, spec, file, ask_agent, UDP_ANSWER_LIMIT, flush)
@@ -164,7 +164,7 @@ def _install_template(
 ) -> None:
     """Create the consul-template of one host, which must have its dnsmasq already."""
     names.templates[host] = ConsulTemplate(
-        process=table.make("consul-template", host, spec.restart),
+        process=table.make("consul-template", host, spec.restart, spec.start_at_boot),
         spec=spec,
         datacenter=consul.spec.datacenter,
         view=consul.listing(host, allow_stale=spec.allows_stale),

@@ -96,7 +96,8 @@ class Orchestrators(ManagerOf[MySqlStore]):
         self.election = Timer(kernel, f"{self.path}/election")
         make = partial(infra.table.make, "orchestrator", group=store.name)
         self.programs = tuple(
-            Orchestrator(make(host, self.spec.restart), self) for host in self.spec.hosts
+            Orchestrator(make(host, self.spec.restart, self.spec.start_at_boot), self)
+            for host in self.spec.hosts
         )
         self.leader = self.programs[0]
         for node in self.programs:

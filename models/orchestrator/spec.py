@@ -29,6 +29,7 @@ from sengu.models.base.spec.base import (
     FieldError,
     Name,
     PositiveDuration,
+    StartAtBoot,
     StrictModel,
     SupervisorDelay,
     YesNo,
@@ -140,6 +141,7 @@ class OrchestratorSpec(StrictModel):
     fencing: FencingSpec = FencingSpec()
     """The options of these actions. By default, a failover is aborted if fencing fails."""
     restart: SupervisorDelay = None
+    start_at_boot: StartAtBoot = "always"
 
     @model_validator(mode="after")
     def _validate_options(self) -> Self:

@@ -392,7 +392,7 @@ class Patroni(Entity):
         self.thread.run(self.ha.shut_down())
 
     def on_stop(self) -> None:
-        """Handle the death of the process. PostgreSQL and an active watchdog keep running."""
+        """Handle the death of the process. An active watchdog keeps running."""
         self.busy, self.is_api_up, self.woken = True, False, False
         self.thread.stop()
         self.requests.thread.stop()
@@ -401,6 +401,8 @@ class Patroni(Entity):
         self.dcs.on_stop()
         if not self.process.enabled:
             self.watchdog.disable()
+        if self.spec.kill_mode == "control-group" and not self.process.host.down:
+            self.server.process.kill()
 
     def on_resume(self, paused_ns: int) -> None:
         """Continue after a suspension; an overdue cycle starts immediately."""

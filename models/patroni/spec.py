@@ -16,6 +16,7 @@ from sengu.models.base.spec.base import (
     FieldError,
     Name,
     PositiveDuration,
+    StartAtBoot,
     StrictModel,
     SupervisorDelay,
     YesNo,
@@ -183,6 +184,12 @@ class PatroniSpec(StrictModel):
     tags: dict[Name, TagsSpec] = Field(default={})
     """Tags by host, such as `{a03: {nofailover: yes}}`."""
     restart: SupervisorDelay = None
+    start_at_boot: StartAtBoot = "always"
+    kill_mode: Literal["process", "control-group"] = "process"
+    """Whether PostgreSQL outlives a crashed Patroni (`process`), as with Patroni's own systemd
+    unit. With `control-group` it dies too, as under systemd's default `KillMode`, and in a
+    container whose main process is Patroni.
+    """
 
     @property
     def timers(self) -> Timers:

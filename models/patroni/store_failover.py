@@ -39,7 +39,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         self.dcs_cluster = dcs_cluster = build_patroni_keys(infra, clusters, spec)
         self.patronis = {}
         for host, server in store.on_hosts.items():
-            process = infra.table.make("patroni", host, spec.restart)
+            process = infra.table.make("patroni", host, spec.restart, spec.start_at_boot)
             tags, dcs = spec.tags.get(host, TagsSpec()), dcs_cluster.client(process)
             patroni = Patroni(process, spec, tags, server, dcs, infra.network, self.patronis)
             self.patronis[host] = patroni

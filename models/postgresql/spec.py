@@ -15,6 +15,7 @@ from sengu.models.base.spec.base import (
     DistributionField,
     Name,
     PositiveDuration,
+    StartAtBoot,
     StrictModel,
     SupervisorDelay,
 )
@@ -89,6 +90,7 @@ class PostgresqlSpec(StrictModel):
     restart: SupervisorDelay = None
     """The delay before a supervisor restarts a crashed server. Patroni restarts its servers itself.
     """
+    start_at_boot: StartAtBoot = "always"
 
     @property
     def hosts(self) -> tuple[str, ...]:

@@ -47,7 +47,9 @@ class PostgresqlStore(BranchingStore[PostgresqlServer]):
         group = PostgresqlGroup(
             tuple(
                 PostgresqlServer(
-                    infra.server_process("postgresql", host, name, spec.restart),
+                    infra.server_process(
+                        "postgresql", host, name, spec.restart, spec.start_at_boot
+                    ),
                     spec,
                     branches,
                     infra.network,

@@ -12,6 +12,7 @@ from sengu.models.base.spec.base import (
     FieldError,
     Name,
     PositiveDuration,
+    StartAtBoot,
     StrictModel,
     SupervisorDelay,
 )
@@ -80,6 +81,7 @@ class ProxySqlSpec(StrictModel):
     connect_timeout_server_max: PositiveDuration = from_seconds(10)
     """How long a request waits for a backend before the client gets an error."""
     restart: SupervisorDelay = None
+    start_at_boot: StartAtBoot = "always"
 
     def related_tunables(
         self, design: DesignSpec, name: str

@@ -10,6 +10,7 @@ from sengu.models.base.spec.base import (
     FieldError,
     Name,
     PositiveDuration,
+    StartAtBoot,
     StrictModel,
     SupervisorDelay,
     YesNo,
@@ -178,6 +179,7 @@ class RedisGroupSpec(RedisSpec):
     with an init container. A restart of the process alone does not ask.
     """
     restart: SupervisorDelay = None
+    start_at_boot: StartAtBoot = "always"
 
     @property
     def hosts(self) -> tuple[str, ...]:

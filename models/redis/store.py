@@ -31,7 +31,12 @@ class RedisStore(BranchingStore[RedisServer]):
         servers: dict[str, RedisServer] = {}
         for program in sorted(programs, key=lambda program: (program.host, program.process)):
             process = infra.server_process(
-                program.process, program.host, name, spec.restart, program.system.process
+                program.process,
+                program.host,
+                name,
+                spec.restart,
+                spec.start_at_boot,
+                program.system.process,
             )
             server_spec = spec.server_on(program.host)
             server = self.server_class(process, server_spec, history, infra.network)

@@ -10,6 +10,7 @@ from sengu.models.base.spec.base import (
     FieldError,
     Name,
     PositiveDuration,
+    StartAtBoot,
     SupervisorDelay,
     YesNo,
 )
@@ -86,11 +87,13 @@ class RedisClusterSpec(RedisSpec):
     instead.
     """
     restart: SupervisorDelay = None
+    start_at_boot: StartAtBoot = "always"
 
     def shard_specs(self, name: str) -> dict[str, ShardGroupSpec]:
         """Return the spec of each shard as a data store, by name."""
         options = {key: getattr(self, key) for key in RedisSpec.model_fields}
         options["restart"] = self.restart
+        options["start_at_boot"] = self.start_at_boot
         return {
             f"{name}-{number}": ShardGroupSpec(master=master, replicas=tuple(replicas), **options)
             for number, (master, *replicas) in enumerate(self.shards, 1)

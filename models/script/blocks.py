@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Annotated, ClassVar
 from pydantic import AfterValidator, Field
 
 from sengu.models.base.local_shell import join
-from sengu.models.base.spec.base import FieldError, Name, StrictModel, SupervisorDelay
+from sengu.models.base.spec.base import FieldError, Name, StartAtBoot, StrictModel, SupervisorDelay
 from sengu.models.base.spec.blocks import Place, listed
 from sengu.models.base.system import PlacedProgram
 from sengu.models.script.code import find_code, format_script_args
@@ -29,6 +29,7 @@ class ScriptOnHostsSpec(ScriptSpec):
         "arguments": "options",
     }
     restart: SupervisorDelay = None
+    start_at_boot: StartAtBoot = "always"
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
         """Yield each script process with its host."""

@@ -109,7 +109,9 @@ class SentinelMover(Entity):
 
         self.moved += 1
         program = f"{self.store.name}-moved{self.moved}"
-        process = self.table.make(program, target, self.sentinel_spec.restart)
+        process = self.table.make(
+            program, target, self.sentinel_spec.restart, self.sentinel_spec.start_at_boot
+        )
         process.start()
         added = self.group.add(process, self.sentinel_spec, self.network, master)
         self.operator.record("sentinel-moved", stopped=leaving.name, started=added.name)

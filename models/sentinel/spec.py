@@ -10,6 +10,7 @@ from sengu.models.base.spec.base import (
     FieldError,
     Name,
     PositiveDuration,
+    StartAtBoot,
     StrictModel,
     SupervisorDelay,
 )
@@ -80,6 +81,7 @@ class SentinelSpec(StrictModel):
         "client-reconfig-script": "set published in the redis block of the same name",
     }
     restart: SupervisorDelay = None
+    start_at_boot: StartAtBoot = "always"
 
     @model_validator(mode="after")
     def _check_version(self) -> SentinelSpec:

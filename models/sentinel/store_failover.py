@@ -68,7 +68,9 @@ class Sentinels(ManagerOf[RedisStore]):
 
         for program in sorted(spec.processes):
             host_name = spec.processes[program]
-            process = infra.table.make(program, host_name, spec.restart, group=store.name)
+            process = infra.table.make(
+                program, host_name, spec.restart, spec.start_at_boot, group=store.name
+            )
             process.start()
             sentinel = self.group.add(process, spec, infra.network, master)
             sentinel.stale_entries = spec.stale_entries.get(host_name, 0)

@@ -47,7 +47,7 @@ def _start_daemons(
 ) -> tuple[VipManager, ...]:
     daemons: list[VipManager] = []
     for host in sorted(spec.hosts):
-        process = infra.table.make("vip-manager", host, spec.restart)
+        process = infra.table.make("vip-manager", host, spec.restart, spec.start_at_boot)
         default = "200" if spec.dcs_type == "patroni" else host
         checker = _build_checker(infra.design, context, process, spec)
         value = spec.trigger_value or default

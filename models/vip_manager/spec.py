@@ -14,6 +14,7 @@ from sengu.models.base.spec.base import (
     FieldError,
     Name,
     PositiveDuration,
+    StartAtBoot,
     StrictModel,
     SupervisorDelay,
 )
@@ -82,6 +83,7 @@ class VipManagerSpec(StrictModel):
     hosts: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b", "c"]])
     """The hosts that run vip-manager. They must be members of the Patroni cluster."""
     restart: SupervisorDelay = None
+    start_at_boot: StartAtBoot = "always"
 
     @model_validator(mode="after")
     def _validate_options(self) -> VipManagerSpec:

@@ -28,6 +28,9 @@ _SWITCHES: Final[Mapping[str, object]] = {"yes": True, "no": False}
 _MODELLED_SCRIPTS: Final = (DEREGISTER_SCRIPT, REGISTER_SCRIPT)
 """The hooks that sengu adds to publish a name. They stand for scripts that have other names."""
 
+_FACTS: Final = ("version", "start-at-boot", "kill-mode")
+"""The keys that describe the installation, and are no options of the program."""
+
 Options = Mapping[str, object]
 """New values for some keys of one block."""
 
@@ -191,7 +194,7 @@ def list_option_blocks(design: DesignSpec) -> list[OptionBlock]:
     client_sections = set()
     for program in design.programs():
         section = file_key(str(program.place[0]))
-        facts = facts_by_section.setdefault(section, {"version"})
+        facts = facts_by_section.setdefault(section, {*_FACTS})
         facts.update(program.system.facts)
         if program.system.routes_clients:
             client_sections.add(section)

@@ -34,7 +34,7 @@ class Option(NamedTuple):
     unit: str
 
 
-_DESIGN_ONLY: Final = ("version", "restart")
+_DESIGN_ONLY: Final = ("version", "restart", "start_at_boot", "kill_mode")
 """Keys of a design that have no option in the program's file."""
 
 

@@ -319,7 +319,7 @@ def _create_script_processes(infra: Infrastructure) -> None:
         if not spec.has_code:
             raise SpecError(f"scripts.{name}", 0, 0, missing_code_error(name, spec.code))
         for host in sorted(spec.hosts):
-            infra.table.make(name, host, spec.restart)
+            infra.table.make(name, host, spec.restart, spec.start_at_boot)
 
 
 def start_scripts(world: World, infra: Infrastructure, runbooks: Mapping[str, Runbook]) -> None:

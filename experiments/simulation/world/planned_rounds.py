@@ -4,7 +4,7 @@ Operators wait between the steps. The order of the steps and the condition that 
 for determine whether writes stop for seconds or for minutes.
 """
 
-from collections.abc import Generator, Sequence
+from collections.abc import Collection, Generator, Sequence
 from typing import Any, Final, Literal, NamedTuple
 
 from sengu.experiments.simulation.world.host_work import (
@@ -288,6 +288,9 @@ class Round:
                 before, after = manager.prepare_maintenance(step_targets)
                 commands = [*before, *commands, *after]
 
+        manual = self._list_manual_starts(step_targets)
+        commands += (f"# start {process.path}, which does not start at boot" for process in manual)
+
         masters = self.find_affected_masters(target)
         self._add_step(kind, " and ".join(step_targets), masters, typed=tuple(commands))
         if kind != "reboot":
@@ -306,7 +309,17 @@ class Round:
 
         for fault in faults:
             board.end(fault)
+        for process in manual:
+            process.start()
         yield from self._wait(target)
+
+    def _list_manual_starts(self, hosts: Collection[str]) -> list[Process]:
+        """Return the processes that the operator must start after a reboot of these hosts."""
+        return [
+            process
+            for process in self.world.processes.values()
+            if process.host.name in hosts and process.boot and process.boot_policy != "always"
+        ]
 
     def _add_step(
         self,

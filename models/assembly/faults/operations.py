@@ -240,7 +240,7 @@ def _shut_down(fault: FaultContext, *, includes_boot: bool, waits_for_exit: bool
         should_power_on = False
         host.power_on()
         for process in stopping if includes_boot else ():
-            process.start()
+            process.start_at_boot()
 
     def all_exited() -> bool:
         return host.halting > 0 and not any(process.alive for process in processes)

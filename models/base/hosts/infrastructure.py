@@ -5,6 +5,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
+from sengu.models.base.spec.base import BootPolicy
 from sengu.models.base.spec.cache import cache_per_design
 from sengu.models.base.system import qualified_name
 from sengu.sim.distributions import Distribution, Uniform
@@ -71,6 +72,7 @@ class ProcessTable:
         program: str,
         host: str,
         restart: Distribution | None,
+        start_at_boot: BootPolicy = "always",
         *,
         boots: bool = True,
         runs: str = "",
@@ -90,7 +92,13 @@ class ProcessTable:
             raise ValueError(f"two processes are called {name}")
         boot = self.design.hosts[host].boot if boots else None
         process = Process(
-            self.kernel, name, self.hosts[host], supervisor=restart, boot=boot, runs=runs
+            self.kernel,
+            name,
+            self.hosts[host],
+            supervisor=restart,
+            boot=boot,
+            boot_policy=start_at_boot,
+            runs=runs,
         )
         self.by_name[name] = process
         return process
@@ -124,10 +132,21 @@ class Infrastructure:
         return cls(kernel, trace, design, hosts, network, table, started_by_manager)
 
     def server_process(
-        self, program: str, host: str, store: str, restart: Distribution | None, runs: str = ""
+        self,
+        program: str,
+        host: str,
+        store: str,
+        restart: Distribution | None,
+        start_at_boot: BootPolicy,
+        runs: str = "",
     ) -> Process:
         """Create the process of a server of the data store ``store``."""
         standalone = store not in self.started_by_manager
         return self.table.make(
-            program, host, restart if standalone else None, boots=standalone, runs=runs
+            program,
+            host,
+            restart if standalone else None,
+            start_at_boot,
+            boots=standalone,
+            runs=runs,
         )

@@ -18,6 +18,7 @@ from sengu.sim.distributions import Distribution
 from sengu.sim.engine import Kernel
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.timer import Timer
+lazy from sengu.models.base.spec.base import BootPolicy
 
 START_LIMIT_BURST: Final = 5
 START_LIMIT_INTERVAL_NS: Final = 10 * NS_PER_S
@@ -68,6 +69,8 @@ class Process(Entity):
         running: whether it is executing now, as opposed to dead, hung or on a paused host.
         incarnation: the number of starts. A connection belongs to one incarnation of its peer.
         boot: the delay from the host's boot to its start; None if another program starts it.
+        boot_policy: the boots after which it starts.
+        misses_boot: whether its policy skips the start at the next boot.
         runs: the name of the program, by default taken from the path.
         latent_faults: the number of defects that appear only on promotion, such as configuration
             drift.
@@ -78,7 +81,7 @@ class Process(Entity):
             logins.
         disk_full: the number of active faults that prevent writes to its data directory.
         held_down: the number of active faults that keep it stopped, whoever tries to start it.
-        given_up: whether the supervisor has hit its start limit and leaves it dead.
+        given_up: whether the supervisor leaves it dead: at its start limit, or after a boot.
         shutting_down: whether its program has begun to shut down.
 
     The fault counters are stored here, but the program implements their effects.
@@ -88,6 +91,8 @@ class Process(Entity):
     runs: Final[str]
     supervisor: Final[Distribution | None]
     boot: Final[Distribution | None]
+    boot_policy: Final[BootPolicy]
+    misses_boot: bool = hidden(False)
     alive: bool = state(False)
     hung: int = hidden(0)
     running: bool = state(False)
@@ -117,6 +122,7 @@ class Process(Entity):
         *,
         supervisor: Distribution | None,
         boot: Distribution | None,
+        boot_policy: BootPolicy = "always",
         runs: str = "",
     ) -> None:
         super().__init__(kernel, path)
@@ -124,6 +130,7 @@ class Process(Entity):
         self.runs = runs or path.partition("@")[0]
         self.supervisor = supervisor
         self.boot = boot
+        self.boot_policy = boot_policy
         self.start_timer = Timer(kernel, f"{path}/start")
         host.power_listeners = (*host.power_listeners, self._on_power)
         host.pause_listeners = (*host.pause_listeners, self._on_host_pause_changed)
@@ -188,13 +195,23 @@ class Process(Entity):
         if self._window_expired:
             self.window_ns, self.window_starts = self.kernel.now, 0
         self.window_starts += 1
-        self.given_up = self.shutting_down = False
+        self.given_up = self.shutting_down = self.misses_boot = False
         self.alive = True
         self.incarnation += 1
         self._update_running()
         self.record("started")
         if self.program is not None:
             self.program.on_start()
+
+    def start_at_boot(self) -> None:
+        """Start the process now that its host has booted, unless its policy leaves it dead."""
+        if not self.misses_boot:
+            self.start()
+            return
+
+        self._cancel_start()
+        self.given_up = True
+        self.record("not-started-at-boot")
 
     def reveal_latent_faults(self) -> None:
         """Expose any latent faults, because the process has been promoted."""
@@ -282,10 +299,6 @@ class Process(Entity):
             self._die("stopped")
             self.start()
 
-    def start_after(self, delay: Distribution) -> None:
-        """Start the process after a time drawn from ``delay``."""
-        self._call_after(delay, self.start)
-
     def _call_after(self, delay: Distribution, start: Callable[[], object]) -> None:
         self._cancel_start()
         drawn_ns = delay.sample_ns(self.kernel.stream(self.path, "start"))
@@ -324,10 +337,14 @@ class Process(Entity):
     def _on_power(self, on: bool) -> None:
         if on:
             if self.boot is not None:
-                self.start_after(self.boot)
+                self._call_after(self.boot, self.start_at_boot)
         else:
             self._cancel_start()
             self.window_ns = -1
+            # Only a clean shutdown has stopped the process by now.
+            was_stopped = self.misses_boot or not self.is_wanted
+            policy = self.boot_policy
+            self.misses_boot = policy == "never" or (policy == "after-crash" and was_stopped)
             if self.alive:
                 self._die("lost")
 

@@ -6,7 +6,7 @@ per second or a `Distribution`.
 """
 
 from collections.abc import Mapping
-from typing import Annotated, ClassVar, Final
+from typing import Annotated, ClassVar, Final, Literal
 
 from pydantic import (
     AfterValidator,
@@ -193,3 +193,14 @@ SupervisorDelay = Annotated[
     ),
 ]
 """The type of the `restart` key of every program."""
+
+BootPolicy = Literal["always", "after-crash", "never"]
+
+StartAtBoot = Annotated[
+    BootPolicy,
+    Field(
+        description="Whether the process starts when its host boots. With `after-crash`, it does "
+        "only if the host was not shut down cleanly. Otherwise it waits for an operator."
+    ),
+]
+"""The type of the `start-at-boot` key."""

@@ -115,7 +115,9 @@ class RoutingProxies[P: RoutingProxy](dict[str, list[P]]):
         for name, spec in sorted(blocks.items()):
             self[name] = []
             for host in spec.hosts:
-                process = infra.table.make(program, host, spec.restart, group=name)
+                process = infra.table.make(
+                    program, host, spec.restart, spec.start_at_boot, group=name
+                )
                 proxy = make(process, spec, context.stores[name], infra.network)
                 process.start()
                 proxy.settle()
