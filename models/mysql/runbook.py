@@ -13,6 +13,7 @@ from sengu.models.base.stores.store import Clusters
 from sengu.models.consul.cluster import ConsulCluster
 from sengu.models.consul.http_api import HttpApi
 from sengu.models.consul.scripts import deregister_master_db, register_master_db
+from sengu.models.consul.spec import DEREGISTER_SCRIPT, REGISTER_SCRIPT
 from sengu.models.mysql.server import MySqlServer
 from sengu.models.mysql.store import MySqlStore
 from sengu.models.mysql.versions import command_for_version
@@ -20,7 +21,7 @@ from sengu.sim.state import hidden
 
 
 class MySqlRunbook(RunbookOf[MySqlStore]):
-    """An operator's actions on a MySQL group. Scripts run on the host that is being promoted.
+    """An operator's actions on a MySQL group. The manager says where its hooks run.
 
     ``stopped_master`` is the server on which writes were stopped for a switchover.
     """
@@ -128,12 +129,8 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         """Make a server the writable master, repoint the others, and update the names."""
         master = self.store.servers[server.address]
         host = master.process.host.name
-        published = self.store.spec.published
-        api = self._get_consul_api(master)
-
-        if published is not None and api is not None:
-            deregister = partial(deregister_master_db, api, published, lambda code: None)
-            self.execute(deregister, f"ssh {host} ./deregister-master-db.sh")
+        old = master.master or self.stopped_master or master
+        self._run_hook(DEREGISTER_SCRIPT, old, master)
 
         templates = _PROMOTE if self._has_gtids else _PROMOTE_AT_POSITION
         commands = (template.format(host) for template in templates)
@@ -145,15 +142,35 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
                 command = _FOLLOW.format(other.process.host.name, host, position)
                 self.execute(partial(_follow, other, master), command)
 
-        if published is not None and api is not None:
-            publish_slave = partial(self._publish_slave, master)
-            register = partial(
-                register_master_db, api, published, host, lambda code: publish_slave()
-            )
-            self.execute(register, f"ssh {host} ./register-master-db.sh {host}")
-
+        self._run_hook(REGISTER_SCRIPT, old, master)
         self.manager.restart(master)
         self.final_commands = self.manager.restart_commands(master)
+
+    def _run_hook(self, script: str, old: MySqlServer, new: MySqlServer) -> None:
+        """Run a script that changes the master's name, with the arguments of mysqlfailover.
+
+        Source: ``failover`` in ``common/topology.py`` of MySQL Utilities 1.5.3 and 1.6.5.
+        """
+        published = self.store.spec.published
+        if published is None or self.consul is None:
+            return
+
+        old_host = old.process.host.name
+        new_host = new.process.host.name
+        host = self.manager.find_hook_host(script, new)
+        if not host:
+            return
+
+        api = self.consul.http(host)
+        command = f"ssh {host} ./{script} {old_host} 3306 {new_host} 3306"
+        if script == DEREGISTER_SCRIPT:
+            self.execute(partial(deregister_master_db, api, published, lambda code: None), command)
+            return
+
+        def publish_slave(code: int) -> None:
+            self._publish_slave(new)
+
+        self.execute(partial(register_master_db, api, published, new_host, publish_slave), command)
 
     @property
     def _has_gtids(self) -> bool:

@@ -13,7 +13,7 @@ from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters
 from sengu.models.base.system import Lane
 from sengu.models.consul.cluster import ConsulCluster
-from sengu.models.consul.spec import HooksSpec
+from sengu.models.consul.spec import REGISTER_SCRIPT, HooksSpec
 from sengu.models.mysql.semisync import describe_blocked_replica
 from sengu.models.mysql.store import MySqlStore
 from sengu.models.mysqlfailover.hooks import ActionScript, ConsulScripts, Hooks, MasterQuery
@@ -33,11 +33,13 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
     title: ClassVar[str] = "mysqlfailover"
     network: Final[Network]
     programs: Final[tuple[MysqlFailover, ...]]
+    specs: Final[Mapping[str, MonitorSpec]]
 
     def __init__(self, infra: Infrastructure, store: MySqlStore, clusters: Clusters) -> None:
         """Start the monitors in the steady state."""
         super().__init__(infra, store)
         self.network = infra.network
+        self.specs = infra.design.mysqlfailover
         consul: ConsulCluster | None = clusters.get("consul")
         self.fencing = Fencing(infra, store)
 
@@ -46,7 +48,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
             if spec.of != store.name:
                 continue
 
-            process = infra.table.make(name, spec.host, spec.restart)
+            process = infra.table.make(name, spec.host, spec.restart, spec.start_at_boot)
             published = store.spec.published
             scripts = _bind_scripts(spec, consul, published) if consul and published else None
             hooks = _create_hooks(spec, self.fencing, scripts)
@@ -145,6 +147,19 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         return tuple(_build_lane(tool) for tool in self.programs)
 
     # For operators --------------------------------------------------------------------------------
+
+    def find_hook_host(self, script: str, master: Server) -> str:
+        """Return the host of a reachable monitor with this hook.
+
+        Without any monitor that publishes the master, the operator uses a copy on the master.
+        """
+        reachable = (tool for tool in self.programs if self._can_reach(tool, master))
+        specs = (self.specs[tool.process.runs] for tool in reachable)
+        publishers = [spec for spec in specs if REGISTER_SCRIPT in spec.actions]
+        if not publishers:
+            return super().find_hook_host(script, master)
+
+        return next((spec.host for spec in publishers if script in spec.actions), "")
 
     def programs_to_restart(self, master: Server) -> tuple[str, ...]:
         """Return the reachable monitors that would not fail over from this master."""

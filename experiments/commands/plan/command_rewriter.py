@@ -427,6 +427,9 @@ class CommandRewriter:
             self.prerequisites["`mysql` needs an administrator's account in your ~/.my.cnf."] = None
             return f"{match[0]} -P {port}" if (port := find_port(match[1])) else match[0]
 
+        def add_hook_port(match: re.Match[str]) -> str:
+            return f"{match[1]} {find_port(match[1]) or 3306}"
+
         def add_source_port(match: re.Match[str]) -> str:
             return (
                 f"{match[0]}, {match[1]}_PORT={port}" if (port := find_port(match[2])) else match[0]
@@ -450,6 +453,7 @@ class CommandRewriter:
             command = command.replace(
                 "PERSIST read_only = 0", "PERSIST super_read_only = 0; SET PERSIST read_only = 0"
             )
+        command = re.sub(r"(?<= )(\S+) 3306\b", add_hook_port, command)
         command = re.sub(r"mysql -h (\S+)(?!\S| -P)", add_client_port, command)
         return re.sub(r"(MASTER|SOURCE)_HOST='([^']+)'", add_source_port, command)
 

@@ -279,6 +279,10 @@ class ManagerOf(Entity, Generic[D_co]):
         """Request a fresh copy of a server's data. Return False if it must be made manually."""
         return False
 
+    def find_hook_host(self, script: str, master: Server) -> str:
+        """Return the host on which an operator runs a hook for a new master; empty to skip it."""
+        return master.process.host.name
+
     def programs_to_restart(self, master: Server) -> tuple[str, ...]:
         """Return the programs that must be restarted before they can fail this master over."""
         return ()

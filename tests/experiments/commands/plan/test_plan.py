@@ -178,11 +178,11 @@ def test_a_mysql_switchover_is_complete() -> None:
     commands = list_switchover_commands("deck-mysql", "foo-db")
     words = (
         '-h db01 -e "SET GLOBAL read_only = 1',
-        "deregister-master-db.sh",
+        "ssh admin01 ./deregister-master-db.sh db01 3306 db02 3306",
         "AFTER_GTIDS",
         "RESET SLAVE ALL",
         "-h db01 -e \"SET GLOBAL read_only = 1; STOP SLAVE; CHANGE MASTER TO MASTER_HOST='db02'",
-        "register-master-db.sh db02",
+        "ssh admin01 ./register-master-db.sh db01 3306 db02 3306",
         "SELECT CONCAT('KILL '",
         "stop mysqlfailover",
         "--master=db02 --slaves=db01",
