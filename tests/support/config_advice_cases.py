@@ -345,8 +345,8 @@ ADVICE = {
     ),
     "nobody-restarts-it": Advice(
         "Restart=on-failure",
-        {"db": patroni(watchdog="automatic"), "unit": unit("patroni", "no")},
-        {"unit": unit("patroni", "on-failure")},
+        {"db": patroni(watchdog="automatic"), "unit": unit("patroni", "no\nKillMode=process")},
+        {"unit": unit("patroni", "on-failure\nKillMode=process")},
         f"kill patroni@{A} at 60s",
     ),
     "failover-paused": Advice(

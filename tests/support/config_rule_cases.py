@@ -436,6 +436,11 @@ CASES = {
         "patroni: Restart=on-success",
         files(unit=unit("patroni /etc/patroni.yml")),
     ),
+    "stops-with-dependency": Case(
+        files(unit="[Unit]\nRequires=etcd.service\n" + unit("patroni /etc/patroni.yml")),
+        "patroni: Requires=etcd.service",
+        files(unit="[Unit]\nWants=etcd.service\n" + unit("patroni /etc/patroni.yml")),
+    ),
     "single-member": Case(
         files(patroni=etcd("etcd1:2379")),
         "etcd3: etcd1 alone",

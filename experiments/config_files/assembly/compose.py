@@ -14,6 +14,10 @@ from typing import Final
 
 from sengu.experiments.config_files.assembly.compose_file import ComposeFile, network_values
 from sengu.experiments.config_files.assembly.config import Config, Instance, Release
+from sengu.experiments.config_files.assembly.container_supervision import (
+    find_swarm_evidence,
+    supervise_service,
+)
 from sengu.experiments.config_files.assembly.dockerfile import Image, read_dockerfile
 from sengu.experiments.config_files.assembly.embedded import (
     extract_connections,
@@ -21,6 +25,7 @@ from sengu.experiments.config_files.assembly.embedded import (
     scalar_lines,
 )
 from sengu.experiments.config_files.assembly.interpolation import read_env_file
+from sengu.experiments.config_files.assembly.lone_containers import make_placeholder
 from sengu.experiments.config_files.assembly.processes import (
     CONFIG_NAME,
     TOOLS,
@@ -30,7 +35,6 @@ from sengu.experiments.config_files.assembly.processes import (
     split_image,
 )
 from sengu.experiments.config_files.assembly.programs import MANAGERS
-from sengu.experiments.config_files.assembly.restart_policies import read_restart_policy
 from sengu.experiments.config_files.base.containers import Container, Mount, start_command
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.gaps import report_gap
@@ -370,9 +374,8 @@ class _Service(ContainerPrograms):
             guesses.append(f"that {service} is scaled as in {script}")
 
         instance = replace(instance or self._build_instance(), guesses=tuple(guesses))
-        policy = read_restart_policy(self.container)
         configs = [
-            replace(config, unread=(*self.missing, *config.unread), restart_policy=policy)
+            replace(self._supervise(config), unread=(*self.missing, *config.unread))
             for config in super().configs(instance)
         ]
         if not count.isdecimal() or count in ("0", "1"):
@@ -385,7 +388,8 @@ class _Service(ContainerPrograms):
 
     def standalone_configs(self) -> list[Config]:
         """Return the settings in the command and environment of a service outside any cluster."""
-        others = [config for config in self.configs() if not config.program.store]
+        configs = self.configs()
+        others = [config for config in configs if not config.program.store]
         stores = [
             replace(config, role_reset=self._find_role_reset(config.program, config.root))
             for config in self.inline_configs
@@ -401,8 +405,16 @@ class _Service(ContainerPrograms):
             merged = self._merge_settings(derived[0], Instance(self.container.mark))
             stores = [replace(merged, hosts=())]
 
-        policy = read_restart_policy(self.container)
-        return [*(replace(config, restart_policy=policy) for config in stores), *others]
+        placeholders = [
+            make_placeholder(config, self.container.mark.source)
+            for config in configs
+            if config.program.store and config.instance and config.instance.files
+        ]
+        return [*map(self._supervise, stores), *others, *placeholders]
+
+    def _supervise(self, config: Config) -> Config:
+        swarm = find_swarm_evidence(self.project.document)
+        return replace(config, supervision=supervise_service(self.container, config.program, swarm))
 
 
 def _find_config_target(line: Directive) -> str:

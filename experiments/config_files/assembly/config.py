@@ -10,6 +10,7 @@ from sengu.experiments.config_files.base.findings import OTHER_VALUE, UNREAD_SET
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
 from sengu.experiments.config_files.base.shell.expansion import is_known
+from sengu.experiments.config_files.base.supervision import Supervision
 from sengu.experiments.config_files.programs.kubernetes.pods import PodSet
 from sengu.experiments.config_files.programs.redis.role_reset import RoleReset
 from sengu.experiments.config_files.programs.redis.sentinel_query import SentinelQuery
@@ -29,16 +30,6 @@ class Release(NamedTuple):
     number: str
     line: Directive | None = None
     floating: bool = False
-
-
-class RestartPolicy(NamedTuple):
-    """The ``delay`` until Docker restarts a crashed container; None if it stays stopped.
-
-    ``line`` is the policy, or the service if it has none.
-    """
-
-    delay: str | None
-    line: Directive
 
 
 @dataclass(frozen=True)
@@ -100,7 +91,9 @@ class Config:
         scripts: the given files that have the name of a script that it runs.
         role_reset: for a Redis server or its unit, why each start restores its initial role.
         sentinel_query: for a Redis server, where its start asks the Sentinels for its role.
-        restart_policy: that of its Compose service, unless something else restarts the program.
+        supervision: that of a container's program, or of the program that a unit starts.
+        installed_at: the path of a systemd file that a script writes or ``systemctl cat`` lists.
+        unit_name: the name of a systemd unit, once its drop-ins are merged into it.
         hides_announced: whether its announced address is no alias of its host, because another
             host has or announces it too.
     """
@@ -116,7 +109,9 @@ class Config:
     scripts: tuple[str, ...] = ()
     role_reset: RoleReset | None = None
     sentinel_query: SentinelQuery | None = None
-    restart_policy: RestartPolicy | None = None
+    supervision: Supervision | None = None
+    installed_at: str = ""
+    unit_name: str = ""
     hides_announced: bool = False
 
     @cached_property

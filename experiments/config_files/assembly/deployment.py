@@ -12,11 +12,13 @@ from sengu.experiments.config_files.assembly.config import (
     TEMPLATE_NOTE,
     Config,
     Release,
-    RestartPolicy,
 )
+from sengu.experiments.config_files.assembly.drop_ins import merge_drop_ins
 from sengu.experiments.config_files.assembly.inventory import Inventory, build_inventory
+from sengu.experiments.config_files.assembly.lone_containers import apply_lone_containers
 from sengu.experiments.config_files.assembly.machines import Machines
 from sengu.experiments.config_files.assembly.overlooked import OverlookedTimer
+from sengu.experiments.config_files.assembly.paths import shared_path_depth
 from sengu.experiments.config_files.assembly.placement import (
     choose_platform,
     drop_redis_includes,
@@ -24,6 +26,7 @@ from sengu.experiments.config_files.assembly.placement import (
     place_files,
 )
 from sengu.experiments.config_files.assembly.programs import PROGRAMS, STORES, SYSTEMD
+from sengu.experiments.config_files.assembly.unit_supervision import supervise_units
 from sengu.experiments.config_files.assembly.units import (
     apply_role_resets,
     apply_unit_options,
@@ -35,8 +38,10 @@ from sengu.experiments.config_files.base.gaps import is_within
 from sengu.experiments.config_files.base.hosts import host_in_path
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
+from sengu.experiments.config_files.base.supervision import Supervision
 from sengu.experiments.config_files.programs.application.reader import Connection, list_writers
 from sengu.experiments.config_files.programs.haproxy.defaults import sort_parts
+from sengu.experiments.config_files.programs.haproxy.reader import backends
 from sengu.experiments.config_files.programs.names.lookups import Lookups
 from sengu.experiments.config_files.programs.names.name_servers import NameServers
 from sengu.experiments.config_files.programs.sentinel.announcements import (
@@ -146,11 +151,14 @@ class Deployment:
         if not self.is_design:  # it has no manifests, so its rules need not load their readers
             configs = resolve_pods(configs)
 
+        configs = apply_lone_containers(configs)
+        configs = merge_drop_ins(configs)
         configs = drop_redis_includes(configs)
         configs = place_files(configs)
         configs = _join_haproxy_parts(configs)
         configs = choose_platform(configs)
         configs = apply_unit_options(configs)
+        configs = supervise_units(configs)
         if not self.is_design:  # its units state only the restart policy
             configs = apply_role_resets(configs)
         object.__setattr__(self, "configs", configs)
@@ -210,14 +218,28 @@ class Deployment:
         """Return the systemd units that start a program, such as ``redis-server``."""
         return [unit for unit in self.of(SYSTEMD) if find_started_program(unit.root) == program]
 
-    def unit_of(self, program: str) -> Directive | None:
-        """Return the first systemd unit that starts a program."""
-        return next((unit.root for unit in self.units_of(program)), None)
+    def supervisions_of(self, program: str) -> list[tuple[Config, Supervision]]:
+        """Return the units and containers that run a program, each with its supervision."""
+        return [
+            (config, config.supervision)
+            for config in self.configs
+            if config.supervision and config.supervision.program == program
+        ]
 
-    def containers_of(self, program: str) -> list[tuple[Config, RestartPolicy]]:
-        """Return the Compose containers that run a program, each with its restart policy."""
-        configs = (config for config in self.configs if config.program.started_as[:1] == (program,))
-        return [(config, config.restart_policy) for config in configs if config.restart_policy]
+    def supervisions_near(self, config: Config) -> list[Supervision]:
+        """Return the supervision of a file's container, or else of the nearest units."""
+        if config.supervision:
+            return [config.supervision]
+
+        supervised = self.supervisions_of(config.program.started_as[0])
+        depths = [shared_path_depth(other.name, config.name) for other, _ in supervised]
+        pairs = zip(supervised, depths, strict=True)
+        return [supervision for (_, supervision), depth in pairs if depth == max(depths)]
+
+    @property
+    def has_backends(self) -> bool:
+        """Whether an HAProxy routes to any server."""
+        return bool(backends(self))
 
     def site_of(self, host: str) -> str | None:
         """Return the site of a host, if the user gave one."""

@@ -20,21 +20,23 @@ from sengu.experiments.config_files.assembly.host_assignment import require_know
 from sengu.experiments.config_files.assembly.inventory import Inventory
 from sengu.experiments.config_files.assembly.programs import PROGRAMS_IN_DESIGN_ORDER
 from sengu.experiments.config_files.assembly.start_failures import StartFailures
-from sengu.experiments.config_files.assembly.units import restarts_itself
-from sengu.experiments.config_files.base.differences import Difference, Setting
+from sengu.experiments.config_files.assembly.supervision_options import (
+    report_unsimulated_units,
+    supervision_options,
+)
+from sengu.experiments.config_files.base.differences import Difference
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.gaps import is_within
 from sengu.experiments.config_files.base.groups import Group
 from sengu.experiments.config_files.base.options import Options
 from sengu.experiments.config_files.base.placeholders import is_placeholder
-from sengu.experiments.config_files.base.values import to_duration
 from sengu.experiments.config_files.programs.application.destinations import STORE_BLOCKS
 from sengu.experiments.config_files.programs.application.reader import APPLICATION_FILES
 from sengu.experiments.spec.errors import Mark
 from sengu.experiments.spec.gap import Gap
 from sengu.models.assembly.design.client_paths import choose_path
 from sengu.models.assembly.design.unchecked import BlockContext
-from sengu.models.base.spec.sourced import ASSUMED, RESTART, Sourced
+from sengu.models.base.spec.sourced import ASSUMED, Sourced
 
 
 class Draft(Inventory):
@@ -91,6 +93,7 @@ class Draft(Inventory):
             self._complete_paths()
             self._drop_unused_groups()
             self._report_guessed_paths()
+            report_unsimulated_units(self)
 
     def _report_version_conflicts(self) -> None:
         """Report options that are newer than the version given with ``--version``."""
@@ -241,6 +244,7 @@ class Draft(Inventory):
     server_settings = server_settings
     merge_options = merge_options
     choose = choose
+    supervision_options = supervision_options
 
     def options(self, options: Options, directives: Iterable[Directive]) -> dict[str, Sourced]:
         """Convert directives to design options, unless this is an outline."""
@@ -280,43 +284,6 @@ class Draft(Inventory):
             if is_series or not release.floating:
                 return {"version": Sourced(prefix + release.number, self.origin(release.line))}
         return {"version": Sourced(default, ASSUMED)} if default else {}
-
-    def restart_option(self, program: str, master: str = "") -> dict[str, Any]:
-        """Return a program's ``restart`` delay, from its units or containers, or else a default."""
-        settings = []
-        for unit in self.deployment.units_of(program):
-            server = self.server_settings(unit, ())
-            server = server._replace(is_master=bool(master) and server.host == master)
-            delay = self._read_restart(program, unit.root)
-            text = f"after {delay.value}" if delay else "no"
-            settings.append(Setting(server, text, text, unit.root.at("service", "restart"), delay))
-
-        for config, policy in self.deployment.containers_of(program):
-            server = self.server_settings(config, ())
-            server = server._replace(is_master=bool(master) and server.host == master)
-            delay = Sourced(policy.delay, self.origin(policy.line))
-            text = f"after {policy.delay}" if policy.delay else "no"
-            settings.append(Setting(server, text, text, policy.line, delay))
-
-        if not settings:
-            return {"restart": Sourced(RESTART, ASSUMED)}
-        delay = self.choose("restart", settings, f"Restart of {program}", package=program).drafted
-        return {"restart": delay} if delay else {}
-
-    def _read_restart(self, program: str, unit: Directive) -> Sourced | None:
-        if restarts_itself(unit):
-            return Sourced("0s", f"{program} restarts itself")
-
-        restart = unit.at("service", "restart")
-        if restart is None or restart.value == "no":
-            return None
-
-        # systemd.service(5): RestartSec= is 100 ms by default.
-        wait = unit.at("service", "restartsec")
-        if wait is None:
-            return Sourced("100ms", self.origin(restart))
-        delay = to_duration(wait.value, "s") or "100ms"
-        return Sourced(delay, self.origin(restart, wait))
 
     def add_operator(self, store: str, monitor: str) -> None:
         """Add an assumed operator, who restores redundancy.

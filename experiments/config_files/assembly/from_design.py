@@ -18,6 +18,7 @@ from sengu.experiments.spec.errors import Mark
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.redis.versions import REDIS_RELEASES
+from sengu.sim.distributions import Fixed
 
 Locator = Callable[[Sequence[str]], Mark]
 """Maps a path such as ``("redis", "shop", "master")`` to its position in the design file."""
@@ -80,5 +81,8 @@ class DesignFileBuilder:
         lines = [
             self.line(path, "execstart", f"/usr/bin/{program}"),
             self.line([*path, "restart"], "restart", restart),
+            self.line([*path, "kill-mode"], "killmode", getattr(spec, "kill_mode", "process")),
         ]
+        if isinstance(spec.restart, Fixed):
+            lines.append(self.line([*path, "restart"], "restartsec", f"{spec.restart.value_s:f}"))
         return self.config(SYSTEMD, path, [self.line(path, "service", inside=lines)])

@@ -33,6 +33,7 @@ from sengu.experiments.config_files.base.instructions import (
 )
 from sengu.experiments.config_files.base.places import Place, format_places
 from sengu.experiments.config_files.base.targets import State, Target, identify
+from sengu.experiments.spec.errors import Mark
 from sengu.models.base.spec.quantities import file_key
 lazy from sengu.experiments.config_files.assembly.deployment import Deployment
 lazy from sengu.experiments.config_files.assembly.programs import PROGRAMS
@@ -47,6 +48,20 @@ _SERVERS: Final = {
     **dict.fromkeys(("mysql", "galera", "group_replication"), "mysqld"),
 }
 """The executables that are not named like their system's unit or process."""
+
+_RESTART_POLICIES: Final = {
+    "compose": ("in the services at {}, in place of any other restart", "restart: unless-stopped"),
+    "deploy": ("under deploy.restart_policy at {}, which overrides restart", "condition: any"),
+    "docker run": ("in the commands at {}, in place of any other", "--restart unless-stopped"),
+    "ansible": ("in the tasks at {}, in place of any other", "restart_policy: unless-stopped"),
+}
+"""For each syntax, the place and line that start a container after a crash and at boot."""
+
+_BOOT_STATES: Final = {
+    "always": "starts at boot: its unit is enabled, or its container restarts unless stopped",
+    "after-crash": "starts at boot only after a crash of its host",
+    "never": "does not start at boot",
+}
 
 _PROGRAMS: Final = (
     *("consul", "etcd", "kubernetes", "patroni", "cloudnative-pg", "postgresql", "redis"),
@@ -98,7 +113,8 @@ def list_steps(
     steps = [*list_host_steps(before, after)]
     changes = sorted(_list_changes(before, after), key=lambda item: [*PACKAGES].index(item[0]))
     for block, change in changes:
-        restarts, options = change.split("restart")
+        _, options = change.split("restart", "start-at-boot", "kill-mode")
+        restarts, _ = change.split("restart")
         program = _find_program(block) if deployment else None
         options = options._replace(
             deployment=deployment, program=program, with_commands=with_commands
@@ -111,8 +127,10 @@ def list_steps(
         programs = _list_all_programs(after, block, change.name)
         if any(restarts.values()) and "restart" in renderer.warnings:
             steps.append(renderer.warn_about("restart"))
-        services = [*_list_compose_steps(programs, restarts, deployment)]
+        services = [*_list_container_steps(programs, change, deployment)]
         steps += services or _list_supervisor_steps(programs, restarts, change)
+        if not services:
+            steps += _list_unit_states(programs, change)
         supervisor = find_renderer(block).supervisor
         if supervisor and any(restarts.values()) and not (change.is_new or services):
             steps.append(supervisor)
@@ -249,22 +267,50 @@ def _list_programs(design: DesignSpec, block: str, name: str) -> list[PlacedProg
     return [program for program in programs if program.text] or programs
 
 
-def _list_compose_steps(
-    programs: list[PlacedProgram], restarts: Values, deployment: Deployment | None
+def _list_container_steps(
+    programs: list[PlacedProgram], change: BlockChange, deployment: Deployment | None
 ) -> Iterator[Step]:
-    """Yield the restart policy for the Compose services of a block that have none."""
-    if not restarts.get(("restart",)) or deployment is None or not programs:
+    """Yield the restart policy for those containers of a block that lack it."""
+    restarts = bool(change.values.get(("restart",)))
+    boots = change.values.get(("start-at-boot",)) == "always"
+    if not (restarts or boots) or deployment is None or not programs:
         return
 
     system = programs[0].system
     executable = _SERVERS.get(system.name) or system.unit or system.process
-    containers = deployment.containers_of(executable)
-    marks = [policy.line.mark for _, policy in containers if policy.delay is None]
-    if marks:
-        places = format_places([Place(mark.source, mark.line) for mark in marks])
-        text = f"in the services at {places}; needs new containers. Docker chooses the delay"
-        file = PurePath(marks[0].source).name
-        yield Step(text, ("restart: unless-stopped",), file, targets=_list_supervised(programs))
+    supervisions = [supervision for _, supervision in deployment.supervisions_of(executable)]
+    targets = _list_supervised(programs)
+    for syntax, (place, line) in _RESTART_POLICIES.items():
+        marks = [
+            each.line.mark
+            for each in supervisions
+            if each.syntax == syntax and (each.delay is None or each.start_at_boot != "always")
+        ]
+        if marks:
+            where = place.format(_format_marks(marks))
+            text = f"{where}; needs new containers. Docker chooses the delay"
+            yield Step(text, (line,), PurePath(marks[0].source).name, targets=targets)
+
+    marks = [each.line.mark for each in supervisions if each.is_swarm]
+    if marks and restarts:
+        text = f"under deploy.restart_policy of the services at {_format_marks(marks)}; for Swarm"
+        line = f"delay: {_format_restart(change.new, ('restart',))}"
+        yield Step(text, (line,), PurePath(marks[0].source).name, targets=targets)
+
+
+def _format_marks(marks: Iterable[Mark]) -> str:
+    return format_places([Place(mark.source, mark.line) for mark in marks])
+
+
+def _list_unit_states(programs: list[PlacedProgram], change: BlockChange) -> Iterator[Step]:
+    """Yield a changed start at boot, and a changed fate of a program's children."""
+    for path, value in change.values.items():
+        own = [program for program in programs if len(path) == 1 or path[0] == program.process]
+        hosts = ", ".join(dict.fromkeys(program.host for program in own))
+        if path[-1] == "start-at-boot" and own:
+            yield require(f"on {hosts}, {own[0].system.singular} {_BOOT_STATES[str(value)]}")
+        elif path[-1] == "kill-mode":
+            yield require(f"on {hosts}, Patroni's systemd unit has KillMode={value}")
 
 
 def _list_supervisor_steps(

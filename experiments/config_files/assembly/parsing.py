@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Final
 
 from sengu.experiments.config_files.assembly.config import TEMPLATE_NOTE, Config
+from sengu.experiments.config_files.assembly.drop_ins import split_listing
 from sengu.experiments.config_files.assembly.includes import Includes
 from sengu.experiments.config_files.assembly.programs import (
     SYSTEMD,
@@ -39,6 +40,9 @@ _ParsedFiles = list[tuple[Directive, Directive | None]]
 
 _WITH_TEMPLATES: Final = (CONSUL_TEMPLATE_FILES, HOSTS_TEMPLATES)
 """Programs whose own syntax has template tags."""
+
+_IN_UNITS: Final = (SYSTEMD, MYSQLFAILOVER_FILES, ETCD_FILES)
+"""The programs as whose file a systemd unit may be detected."""
 
 
 def parse_plain(text: str, name: str) -> list[Config]:
@@ -71,7 +75,9 @@ def parse_lines(lines: Text, name: str, parse: Parser = parse_plain) -> list[Con
         root = relocate(config.root)
         perhaps = relocate(config.perhaps) if config.perhaps else None
         notes = tuple(note.replace(f"{virtual_name}:", f"{source}:") for note in config.unread)
-        configs.append(replace(config, name=source, root=root, perhaps=perhaps, unread=notes))
+        relocated = replace(config, name=source, root=root, perhaps=perhaps, unread=notes)
+        is_unit_file = config.program is SYSTEMD
+        configs.append(replace(relocated, installed_at=name) if is_unit_file else relocated)
     return configs
 
 
@@ -90,13 +96,17 @@ def parse_detected(program: ConfiguredProgram, text: str, name: str) -> list[Con
             return []
         raise
 
-    if program in (SYSTEMD, MYSQLFAILOVER_FILES) and is_unit(text):
+    if program in _IN_UNITS and is_unit(text):
         # The file is both a systemd unit and the configuration of the program that it starts.
-        if "initial-cluster" in text:
+        if program is not ETCD_FILES and "initial-cluster" in text:
             configs += parse_as(ETCD_FILES, text, name)
         other_program = APPLICATION_FILES if program is SYSTEMD else SYSTEMD
-        other_configs = parse_as(other_program, text, name)
-        return configs + [config for config in other_configs if config.root.inside]
+        configs += (each for each in parse_as(other_program, text, name) if each.root.inside)
+        return [
+            file
+            for config in configs
+            for file in (split_listing(config, text) if config.program is SYSTEMD else [config])
+        ]
 
     if program is APPLICATION_FILES:  # many files mention a database without connecting to it
         return [config for config in configs if (config.perhaps or config.root).inside]

@@ -318,4 +318,5 @@ def _attach_file(config: Config, file: Config) -> Config:
         perhaps=None,
         instance=replace(config.instance, files=(file.name,), lacks_files=False),
         role_reset=config.role_reset,
+        supervision=config.supervision,
     )

@@ -7,11 +7,13 @@ import contextlib
 import os
 import re
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
 from sengu.experiments.config_files.assembly.compose import read_compose
 from sengu.experiments.config_files.assembly.config import Config
+from sengu.experiments.config_files.assembly.container_supervision import CREATOR
 from sengu.experiments.config_files.assembly.parsing import Parser, parse_lines
 from sengu.experiments.config_files.assembly.processes import CONFIG_NAME, configs_from_commands
 from sengu.experiments.config_files.assembly.programs import PROGRAMS
@@ -39,10 +41,17 @@ _KEYS: Final = {
     "--entrypoint": "entrypoint",
     "--ip": "ipv4_address",
     "--mount": "volumes",
+    "--restart": "restart",
 }
 """The key of a Compose service for each option of ``docker run``."""
 
-_SWITCH: Final = re.compile(r"-[ditP]+|--(?:rm|detach|privileged|init|tty|interactive|read-only)")
+_SWITCH: Final = re.compile(
+    r"-[ditPq]+|--(?:rm|detach|privileged|init|tty|interactive|read-only|publish-all|quiet|replace"
+    r"|no-\w+|oom-kill-disable|sig-proxy)"
+)
+
+_ENGINES: Final = ("docker", "podman", "docker_container")
+"""The commands that create containers. Ansible's module is emulated as the last."""
 
 
 def is_script(text: str, name: str) -> bool:
@@ -120,11 +129,20 @@ def _collect_configs(shell: Shell, parse: Parser) -> list[Config]:
 def read_docker_runs(shell: Shell) -> list[Config]:
     """Read the ``docker run`` commands as the services of one Compose file."""
     services: dict[str, Directive] = {}
-    for command in shell.commands:
-        if command.name not in ("docker", "podman"):
+    for call in shell.commands:
+        if call.name not in _ENGINES:
             continue
+
+        command = call
+        if call.arguments[:1] == ["container"]:
+            command = replace(call, spans=(call.spans[0], *call.spans[2:]))
         for entry in _docker_run_to_service(command):
             services[entry.words[0]] = entry
+
+        if command.arguments[:1] == ["update"] and (policy := command.option("--restart")):
+            line = Directive(("restart", policy), command.mark)
+            for name in services.keys() & command.operands:
+                services[name] = replace(services[name], inside=(*services[name].inside, line))
 
         # Drop containers that only bootstrap.
         if command.arguments[:1] in (["kill"], ["stop"], ["rm"]):
@@ -150,11 +168,12 @@ def _docker_run_to_service(command: Command) -> Iterator[Directive]:
         return
 
     spans = list(command.spans[2:])
-    lines: list[Directive] = []
+    lines = [Directive((CREATOR, command.name), command.mark)]
     while len(spans) > 1 and spans[0].text.startswith("-"):
         word, mark = spans.pop(0)
         option, equals, value = word.partition("=")
-        if not equals and not _SWITCH.fullmatch(word):
+        is_switch = _SWITCH.fullmatch(word) or spans[0].text.startswith("--")
+        if not equals and not is_switch:
             value = spans.pop(0).text
         lines += _option_to_keys(option, value, mark)
 

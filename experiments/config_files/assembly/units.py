@@ -22,6 +22,18 @@ _STARTED_AS: Final = {
 
 _STARTED: Final = re.compile(rf"(?:^|[\s/'\"])({'|'.join(_STARTED_AS)})(?:\.py)?(?=[\s'\"]|$)")
 
+_UNIT_NAMES: Final = {
+    **_STARTED_AS,
+    **dict.fromkeys(("redis", "valkey", "keydb"), "redis-server"),
+    **dict.fromkeys(("mysql", "mariadb"), "mysqld"),
+    "sentinel": "redis-sentinel",
+    "garb": "garbd",
+}
+"""Heuristic: the program of each usual unit name."""
+
+_UNIT: Final = re.compile(r"(.+?)(?:[-_]?\d+|@.*)?\.(?:service|container)")
+"""A unit's name, without a port or an instance."""
+
 _WITH_COMMAND_LINE_OPTIONS: Final = ("mysqld", "redis-server", "redis-sentinel", "consul")
 """The programs whose command line can set the options of their configuration file."""
 
@@ -40,6 +52,12 @@ def find_started_program(unit: Directive) -> str:
     program = _STARTED_AS[match[1]]
     is_sentinel = program == "redis-server" and "--sentinel" in command.split()
     return "redis-sentinel" if is_sentinel else program
+
+
+def find_named_program(unit_name: str) -> str:
+    """Return the program that a unit such as ``redis.service`` is named after; empty if unknown."""
+    match = _UNIT.fullmatch(unit_name)
+    return _UNIT_NAMES.get(match[1], "") if match else ""
 
 
 def restarts_itself(unit: Directive) -> bool:
@@ -71,7 +89,7 @@ def apply_unit_options(configs: Sequence[Config]) -> list[Config]:
         if name not in _WITH_COMMAND_LINE_OPTIONS or not has_options:
             continue
 
-        nearest = _find_nearest_files(unit, name, configs)
+        nearest = find_nearest_files(unit, name, configs)
         if name == "consul":  # the files in a directory belong to one agent
             first_files = {
                 PurePath(configs[index].name).parent: index for index in reversed(nearest)
@@ -98,7 +116,7 @@ def _append_options(config: Config, executable: str, container: Container) -> Co
     return replace(config, root=root)
 
 
-def _find_nearest_files(unit: Config, program: str, configs: Sequence[Config]) -> list[int]:
+def find_nearest_files(unit: Config, program: str, configs: Sequence[Config]) -> list[int]:
     """Return the indices of the program's files that are nearest to its unit."""
     depths = {
         index: shared_path_depth(config.name, unit.name)
@@ -116,9 +134,9 @@ def apply_role_resets(configs: Sequence[Config]) -> list[Config]:
         if unit.program is not SYSTEMD or find_started_program(unit.root) != "redis-server":
             continue
 
-        container = unit_as_container(unit, configs)
+        container = unit_as_container(unit)
         if reset := find_role_reset(container):
-            server_files = _find_nearest_files(unit, "redis-server", configs)
+            server_files = find_nearest_files(unit, "redis-server", configs)
             for index in (position, *server_files):
                 result[index] = replace(result[index], role_reset=reset)
     return result

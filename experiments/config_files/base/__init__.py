@@ -15,6 +15,7 @@ values.py         parsing of durations, integers and Booleans for lint rules
 hosts.py          host names and IP addresses
 addresses.py      listen addresses
 containers.py     the image, command and environment of a container
+supervision.py    whether a program restarts, starts at boot, and takes its children with it
 servers.py        deduplication of the servers that several files mention
 components.py     connected components, such as servers that replicate from each other
 chains.py         the guess that a chain of replicas is flat

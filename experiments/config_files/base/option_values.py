@@ -9,7 +9,7 @@ from typing import Annotated, Any, Final, Literal, get_origin
 from pydantic import TypeAdapter, ValidationError
 
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.values import is_enabled, to_duration
+from sengu.experiments.config_files.base.values import is_disabled, is_enabled, to_duration
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.shapes import get_shape
 
@@ -25,8 +25,6 @@ _BYTES: Final = {
     "gb": 1 << 30,
 }
 """The size units of ``redis.conf``, as defined at the top of that file."""
-
-_OFF: Final = ("no", "false", "off", "0")
 
 
 def is_scalar(annotation: Any) -> bool:
@@ -61,7 +59,7 @@ def _candidate_values(line: Directive, unit: str) -> Iterator[Any]:
 
     if not text or is_enabled(line):
         yield from ("yes", "on")
-    if word in _OFF:
+    if is_disabled(line):
         yield from ("no", "off")
 
     if _NUMBER.fullmatch(text):

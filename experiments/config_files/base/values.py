@@ -96,6 +96,11 @@ def is_enabled(line: Directive | None) -> bool:
     return line is not None and line.value.lower() in ("yes", "true", "on", "1")
 
 
+def is_disabled(line: Directive | None) -> bool:
+    """Return whether a Boolean option is set to off: ``no``, ``false``, ``off`` or ``0``."""
+    return line is not None and line.value.lower() in ("no", "false", "off", "0")
+
+
 def to_duration(text: str, unit: str) -> str | None:
     """Convert a word to a duration such as ``20s``; a bare number is in this unit."""
     value_s = read_time(text, unit)

@@ -18,6 +18,10 @@ from sengu.experiments.config_files.assembly.kubernetes.helm import is_values_fi
 from sengu.experiments.config_files.assembly.kubernetes.kustomize import Patch, read_overlays
 from sengu.experiments.config_files.assembly.kubernetes.manifests import IS_MANIFEST
 from sengu.experiments.config_files.assembly.kubernetes.pod_clusters import expand_pods
+from sengu.experiments.config_files.assembly.lone_containers import (
+    LONE_CONTAINER,
+    apply_lone_containers,
+)
 from sengu.experiments.config_files.assembly.overlooked import find_overlooked
 from sengu.experiments.config_files.assembly.programs import resembles_design
 from sengu.experiments.config_files.assembly.reading import (
@@ -261,6 +265,7 @@ def _read_listed_files(file_set: FileSet, listed: dict[str, bool]) -> None:
             _read_file(file_set, source, patches, overrides, in_directory=in_directory)
     file_set.designs.sort(key=lambda file: positions.get(file, len(positions)))
 
+    _apply_lone_containers(file_set)
     _skip_samples(file_set, listed)
     inputs = _expand_containers(file_set, list(listed))
     _skip_unneeded_resolver_files(file_set)
@@ -285,6 +290,17 @@ def _list_code(
             continue
         code.append(file)
     return code
+
+
+def _apply_lone_containers(file_set: FileSet) -> None:
+    """Supervise the files that lone containers mount; skip a container whose file is missing."""
+    declaring = {config.name for config in file_set.configs if config.program is LONE_CONTAINER}
+    file_set.configs = apply_lone_containers(file_set.configs)
+
+    used = {config.name for config in file_set.configs}
+    used.update(each.supervision.line.mark.source for each in file_set.configs if each.supervision)
+    reason = "a container with no supported settings; pass the file that it mounts"
+    file_set.skipped += (ForeignFileError(file, 0, 0, reason) for file in sorted(declaring - used))
 
 
 def _skip_samples(file_set: FileSet, listed: Mapping[str, bool]) -> None:

@@ -5,6 +5,8 @@ from typing import Final
 
 from tests.validation.advice.trial import NO_PROGRAM, A, B, C, Change, D, Trial
 
+_UNIT: Final = "[Service]\nExecStart=/usr/bin/env patroni /etc/patroni.yml\n"
+
 
 def patroni_file(more: str = "", *dynamic: str, name: str = "db1", host: str = A) -> str:
     """Return a server's file, with ``dynamic`` under ``bootstrap.dcs`` and ``more`` appended."""
@@ -134,7 +136,12 @@ TRIALS: Final[Mapping[str, Trial]] = {
         (Change("patroni.yml", f"{B}:2379", f"{D}:2379", in_words=True),),
     ),
     "nobody-restarts-it": Trial(
-        {"patroni.service": "[Service]\nExecStart=/usr/bin/env patroni /etc/patroni.yml\n"},
+        {"patroni.service": _UNIT},
         (Change("patroni.service", "ExecStart", "Restart=on-failure\nExecStart"),),
+    ),
+    "stops-with-dependency": Trial(
+        {"patroni.service": f"[Unit]\nRequires=etcd.service\n{_UNIT}Restart=on-failure\n"},
+        (Change("patroni.service", "Requires=etcd.service", "Wants=etcd.service"),),
+        tried=NO_PROGRAM,
     ),
 }

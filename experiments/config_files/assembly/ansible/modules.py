@@ -212,10 +212,13 @@ def _run_container(call: ModuleCall) -> None:
     volumes = as_list(call.arguments.get("volumes"))
     options = [f"--env={name}={value}" for name, value in variables.items()]
     options += [f"--volume={volume}" for volume in volumes]
+    if policy := call.text("restart_policy"):
+        retries = call.text("restart_retries")
+        options.append(f"--restart={policy}:{retries}" if retries else f"--restart={policy}")
 
     command = call.arguments.get("command")
     words = command.split() if isinstance(command, str) else map(str, as_list(command))
-    call.run("docker", "run", "--name", call.text("name"), *options, call.text("image"), *words)
+    call.run(call.module, "run", "--name", call.text("name"), *options, call.text("image"), *words)
 
 
 def _run_sql(call: ModuleCall) -> None:

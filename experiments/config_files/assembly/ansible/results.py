@@ -8,6 +8,8 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.config_files.assembly.ansible.aliases import find_aliases, merge_aliases
 from sengu.experiments.config_files.assembly.config import Config, Instance
+from sengu.experiments.config_files.assembly.drop_ins import merge_drop_ins
+from sengu.experiments.config_files.assembly.lone_containers import apply_lone_containers
 from sengu.experiments.config_files.assembly.parsing import Parser, parse_lines, parse_synthetic
 from sengu.experiments.config_files.assembly.processes import (
     CONFIG_NAME,
@@ -172,11 +174,11 @@ def _find_unknown_hostnames(run: PlaybookRun) -> Iterator[tuple[str, str]]:
 
 def _collect_host_configs(host: Host, instance: Instance, parse: Parser) -> list[Config]:
     """Return one configuration for each program of a host; for Redis, one for each port."""
-    files = list(_parse_files(host, parse))
+    files = merge_drop_ins(list(_parse_files(host, parse)), is_one_host=True)
     from_commands = _collect_other_configs(host, instance, files)
 
     by_key: dict[tuple[object, ...], Config] = {}
-    for config in (*files, *read_docker_runs(host.shell), *from_commands):
+    for config in apply_lone_containers([*files, *read_docker_runs(host.shell), *from_commands]):
         program = config.program
         if config.instance and config.instance.is_container and config.hosts:
             key: tuple[object, ...] = (program, config.hosts[0])
@@ -191,7 +193,7 @@ def _collect_host_configs(host: Host, instance: Instance, parse: Parser) -> list
         elif program.images or program.store:
             key = (program,)
         else:
-            key = (program, config.name)
+            key = (program, config.name, config.unit_name)
         by_key[key] = _combine(by_key[key], config) if key in by_key else config
 
     configs = [config for config in by_key.values() if any(config.program.machines(config.root))]

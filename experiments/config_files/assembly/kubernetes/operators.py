@@ -157,7 +157,8 @@ def _crunchy_files(resource: Directive, spec: Directive, name: str) -> Iterator[
         dynamic += [directive(line.mark, key, line.value) for line in patroni.each(field)]
 
     pods = _crunchy_pods(spec, name, tuple(unsimulated))
-    yield from _patroni_files(pods, dynamic)
+    # The container's command is Patroni itself (``internal/patroni``), unlike in Spilo.
+    yield from (file._replace(is_main_process=True) for file in _patroni_files(pods, dynamic))
     if section := spec.at("proxy", "pgBouncer"):
         yield pooler_file(section, "replicas", 1)
 

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Final
 
 from sengu.experiments.config_files.assembly.config import Config, Instance
+from sengu.experiments.config_files.assembly.container_supervision import supervise_pod_container
 from sengu.experiments.config_files.assembly.dockerfile import Image, read_dockerfile
 from sengu.experiments.config_files.assembly.embedded import read_entries, scalar_lines
 from sengu.experiments.config_files.assembly.kubernetes.manifests import Manifest
@@ -185,7 +186,8 @@ class Workload:
             implied = _parse_implied_settings(config, signature, entry.mark)
             root = replace(config.root, inside=implied + config.root.inside)
             if root.inside or is_server or not config.program.store:
-                yield replace(config, root=root)
+                supervision = supervise_pod_container(processes.container, config.program)
+                yield replace(config, root=root, supervision=supervision)
 
     def _start_containers(self, pod: str) -> Iterator[ContainerPrograms]:
         """Evaluate a pod's containers in order; each sees what earlier ones wrote to volumes."""

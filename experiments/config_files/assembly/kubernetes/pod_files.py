@@ -13,6 +13,7 @@ from sengu.experiments.config_files.assembly.parsing import parse_synthetic
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.formats.lines import read_lines
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
+from sengu.experiments.config_files.base.supervision import supervise_pod
 from sengu.experiments.config_files.base.values import read_int
 from sengu.experiments.config_files.programs.kubernetes.pods import (
     PodSet,
@@ -32,12 +33,16 @@ from sengu.models.base.spec.sourced import MAX_HOSTS
 
 
 class PodFile(NamedTuple):
-    """A program's file in one pod, or in every pod of the set if ``pod`` is empty."""
+    """A program's file in one pod, or in every pod of the set if ``pod`` is empty.
+
+    ``is_main_process`` is true if the program's container is known to end with it.
+    """
 
     program: ConfiguredProgram
     root: Directive
     pod_set: PodSet | None = None
     pod: str = ""
+    is_main_process: bool = False
 
 
 def pod_config(file: PodFile) -> Config:
@@ -45,6 +50,11 @@ def pod_config(file: PodFile) -> Config:
     mark = file.root.mark
     is_declared = file.pod and (file.pod_set is None or file.program is MYSQL_FILES)
     frequency = file.pod_set.asks_sentinel if file.pod_set else None
+    supervision = None
+    if file.pod and file.program.started_as:
+        name = file.program.started_as[0]
+        supervision = supervise_pod(name, mark, is_main_process=file.is_main_process)
+
     return Config(
         program=file.program,
         name=mark.source,
@@ -53,6 +63,7 @@ def pod_config(file: PodFile) -> Config:
         pod_set=file.pod_set,
         instance=Instance(mark, is_container=True) if is_declared else None,
         sentinel_query=SentinelQuery(mark, frequency) if frequency else None,
+        supervision=supervision,
     )
 
 

@@ -11,7 +11,7 @@ from sengu.experiments.config_files.base.groups import Group
 from sengu.experiments.config_files.base.hosts import dns_name, host_of, is_generic_host, is_local
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
-from sengu.experiments.config_files.base.values import is_enabled, read_time
+from sengu.experiments.config_files.base.values import is_disabled, is_enabled, read_time
 from sengu.experiments.config_files.programs.application.connections.connection import (
     HOST_VARIABLE,
     READER,
@@ -128,7 +128,7 @@ class Connection:
         option = self.option("failOverReadOnly")
         if option is None:
             return self.driver.writes_to_first_host
-        return option.value != "false"
+        return not is_disabled(option)
 
     @property
     def balances_load(self) -> bool:

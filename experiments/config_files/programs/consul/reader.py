@@ -104,7 +104,7 @@ def _add(draft: Draft) -> None:
         ttl_lines = [config.root.at("dns_config", "service_ttl") for config in dns_configs]
         draft.origin(*filter(None, ttl_lines))
         block["services"] = services
-    draft.blocks["consul"] = {**block, **draft.restart_option("consul")}
+    draft.blocks["consul"] = {**block, **draft.supervision_options("consul")}
 
 
 def _find_lines(configs: Sequence[Config], option: str) -> list[Directive]:

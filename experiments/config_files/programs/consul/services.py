@@ -227,7 +227,7 @@ def draft_services(
 ) -> dict[str, Any]:
     """Return the ``services`` block. ``ttls`` has the ``service_ttl`` entries of each agent.
 
-    If the files define neither a service nor a data store, a service called ``web`` is assumed.
+    If the files have no service, data store or proxied application, a service ``web`` is assumed.
     """
     services = _draft_ping_service(draft, configs, ttls)
     definitions = list(registrations(configs))
@@ -249,7 +249,7 @@ def draft_services(
         _report_disabled_scripts(draft, check, configs)
         services[name] = service | _service_ttl(draft, name, ttls)
 
-    if not services and not draft.stores:
+    if not services and not draft.stores and not draft.deployment.has_backends:
         hosts = _instance_hosts(draft, "web", copies=(), configs=())
         interval = {"interval": Sourced(PAGE["interval"], ASSUMED)}
         services["web"] = _build_application_service(draft, "web", hosts, ASSUMED, interval)

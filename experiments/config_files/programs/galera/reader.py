@@ -142,7 +142,7 @@ def _add(draft: Draft) -> None:
     arbitrators = [host for host in group.voters if host not in group.hosts]
     if arbitrators:
         cluster["garbd"] = Sourced(arbitrators, draft.hosts[arbitrators[0]])
-    cluster |= draft.restart_option("mysqld")
+    cluster |= draft.supervision_options("mysqld")
 
     draft.blocks["galera"] = {STORE: cluster}
     draft.stores[STORE] = {"resolver": "hosts"}

@@ -11,6 +11,7 @@ from sengu.experiments.config_files.base.hosts import host_aliases
 from sengu.experiments.config_files.base.options import Options
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
 from sengu.experiments.config_files.base.servers import Roster, Server
+from sengu.experiments.config_files.base.values import is_disabled
 from sengu.experiments.config_files.programs.mysql.comparison import list_settings
 from sengu.experiments.config_files.programs.mysql.drafting import (
     is_complete,
@@ -127,7 +128,7 @@ def _add(draft: Draft) -> None:
     weights = _member_weights(draft, members)
     if weights:
         group["member-weights"] = weights
-    group |= draft.restart_option("mysqld")
+    group |= draft.supervision_options("mysqld")
 
     draft.blocks["group-replication"] = {STORE: group}
     draft.stores[STORE] = {"resolver": "hosts"}
@@ -137,7 +138,7 @@ def _report_unsimulated_modes(draft: Draft, servers: Sequence[Directive]) -> Non
     """Report several primaries or several groups; one of each is simulated."""
     for server in servers:
         single_primary = server.last("group-replication-single-primary-mode")
-        if single_primary and single_primary.value.lower() in ("off", "0", "false"):
+        if single_primary and is_disabled(single_primary):
             place = draft.origin(single_primary)
             draft.uncertain.append(
                 f"how multi-primary mode fails (simulated with a single primary, {place})"

@@ -244,7 +244,7 @@ def _add(draft: Draft) -> None:
             "hosts": draft.groups["haproxy", "proxy"].listed,
             **limits,
             "listen": listen,
-            **draft.restart_option("haproxy"),
+            **draft.supervision_options("haproxy"),
         }
         draft.blocks["haproxy"] = {"proxy": proxy}
 

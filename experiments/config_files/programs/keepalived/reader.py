@@ -135,7 +135,7 @@ def _add(draft: Draft) -> None:
         )
     _report_other_addresses(draft, sharing)
 
-    block |= draft.restart_option("keepalived")
+    block |= draft.supervision_options("keepalived")
     draft.blocks["keepalived"] = {"address": block}
 
 

@@ -10,6 +10,7 @@ from typing import Final, Literal
 
 from sengu.experiments.config_files.base.containers import Frequency
 from sengu.experiments.config_files.base.directives import Directive
+from sengu.experiments.config_files.base.values import is_disabled
 from sengu.experiments.spec.errors import Mark
 
 ZONE: Final = "topology.kubernetes.io/zone"
@@ -190,7 +191,7 @@ def unknown_keys(section: Directive, known: str) -> tuple[str, ...]:
 
 def _is_set(line: Directive) -> bool:
     """Return whether a key has a value or children, and is not switched off."""
-    if line.value in ("false", "null") or line.text("enabled") == "false":
+    if line.value == "null" or is_disabled(line) or is_disabled(line.last("enabled")):
         return False
     return bool(line.value or line.inside)
 

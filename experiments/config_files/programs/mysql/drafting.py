@@ -283,7 +283,7 @@ def _add(draft: Draft) -> None:
     group |= draft.options(SERVER, topology_lines(draft.deployment))
     group |= _read_only_option(draft, sections)
 
-    group |= draft.restart_option("mysqld", members.hosts[0])
+    group |= draft.supervision_options("mysqld", members.hosts[0])
     draft.blocks["mysql"] = {STORE: group}
 
     # An application that stayed with the first master would gain nothing from a failover.

@@ -109,7 +109,7 @@ def _add(draft: Draft) -> None:
         parameters = re.findall(r"[?&](?!role=)(\w+)=", uris)
         draft.left_out.setdefault(config.name, []).extend(parameters)
 
-    router = {"hosts": group.listed, **options, **draft.restart_option("mysqlrouter")}
+    router = {"hosts": group.listed, **options, **draft.supervision_options("mysqlrouter")}
     draft.blocks["mysql-router"] = {STORE: router}
     draft.stores[STORE] = {"resolver": "router"}
 

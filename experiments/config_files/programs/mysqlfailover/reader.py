@@ -218,7 +218,7 @@ def _build_monitor_block(draft: Draft, call: Directive, group: dict[str, Any]) -
         "master": group["master"],
         "slaves": group["slaves"],
         **options,
-        **draft.restart_option("mysqlfailover"),
+        **draft.supervision_options("mysqlfailover"),
     }
 
 

@@ -347,8 +347,8 @@ def _build_names_block(draft: Draft) -> dict[str, Any]:
             if wait := draft.options(_WAIT, template.inside_of("wait")):
                 template_block["wait"] = wait
 
-    if draft.deployment.unit_of("consul-template"):
-        template_block |= draft.restart_option("consul-template") or {"restart": None}
+    if draft.deployment.supervisions_of("consul-template"):
+        template_block |= draft.supervision_options("consul-template")
     dnsmasq_block = _build_dnsmasq_block(draft, command)
 
     block: dict[str, Any] = _template_hosts(draft)

@@ -167,8 +167,8 @@ def _add(draft: Draft) -> None:
 
     nodes = draft.groups["orchestrator", STORE]
     block: dict[str, Any] = {"hosts": nodes.listed}
-    if len(nodes.hosts) > 1 and not nodes.voters:
-        block["raft-enabled"] = Sourced("no", ASSUMED)
+    if not nodes.voters:
+        block["raft-enabled"] = Sourced("no", f"{ASSUMED}, as no file enables Raft")
     copies = [draft.server_settings(file, _option_lines(file.root)) for file in files]
     block |= draft.merge_options(OPTIONS, copies)
 
@@ -192,7 +192,7 @@ def _add(draft: Draft) -> None:
     if not knows_data_centers:
         block.pop("prevent-cross-data-center-master-failover", None)  # all in one data center
 
-    block |= draft.restart_option("orchestrator")
+    block |= draft.supervision_options("orchestrator")
     draft.blocks["orchestrator"] = {STORE: block}
     draft.add_operator(STORE, "orchestrator" if recovers else "an Orchestrator that promotes")
 
@@ -330,8 +330,8 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     if POWER_OFF in before and spec.fencing.on_failure != "continue":
         lines.append(writer.line(path, "prefailoverprocesses", POWER_OFF))
 
+    lines.append(writer.line(path, "raftenabled", str(spec.raft_enabled).lower()))
     if spec.raft_enabled:
-        lines.append(writer.line(path, "raftenabled", "true"))
         lines += [writer.line([*path, "hosts"], "raftnodes", host) for host in spec.hosts]
 
     yield writer.config(ORCHESTRATOR_FILES, path, lines)

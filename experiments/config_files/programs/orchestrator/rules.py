@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.findings import Breach, rule
 from sengu.experiments.config_files.base.placeholders import is_filled_in
-from sengu.experiments.config_files.base.values import is_enabled, read_int
+from sengu.experiments.config_files.base.values import is_disabled, is_enabled, read_int
 from sengu.experiments.config_files.programs.mysql.drafting import (
     net_timeout_line,
     read_only_lines,
@@ -101,7 +101,7 @@ def promotion_not_applied(deployment: Deployment) -> Iterator[Breach]:
     name = "ApplyMySQLPromotionAfterMasterFailover"
     for root in _settings(deployment):
         line = root.last(name.lower())
-        if line is not None and line.value == "false" and not has_failover_hook(root):
+        if line is not None and is_disabled(line) and not has_failover_hook(root):
             yield Breach(line.mark, f"{name}: false", f'"{name}": true')
 
 

@@ -23,6 +23,7 @@ from sengu.experiments.config_files.base.options import Options
 from sengu.experiments.config_files.base.programs import ConfiguredProgram, key_pattern
 from sengu.experiments.config_files.base.values import (
     TimeSetting,
+    is_disabled,
     is_enabled,
     read_int,
     time_setting,
@@ -152,7 +153,7 @@ def _add(draft: Draft) -> None:
     if store in ("etcd", *SIMULATED_AS_ETCD):
         members = draft.groups[store, ""].listed
         timers = merge_etcd_options(draft)
-        draft.blocks["etcd"] = {"members": members, **timers, **draft.restart_option("etcd")}
+        draft.blocks["etcd"] = {"members": members, **timers, **draft.supervision_options("etcd")}
     elif store == "kubernetes":
         sections = [root.at("kubernetes") for root in files]
         section = next(section for section in sections if section)
@@ -173,7 +174,7 @@ def _report_chain(draft: Draft, files: Iterable[Directive]) -> None:
     """Report a ``replicatefrom`` tag, which makes a chain whenever its member is a replica."""
     for root in files:
         tag = root.section("tags", "replicatefrom")
-        if tag.value not in ("", "false", "null"):
+        if tag.value not in ("", "null") and not is_disabled(tag):
             draft.uncertain.append(describe_chain(draft, tag))
             return
 
@@ -195,16 +196,21 @@ def _list_settings(
         if path:  # the top level is only cluster-wide
             roots += (*fragments, config.root)
 
-        lines = (line for root in roots for line in root.section(*path).inside)
+        lines = _drop_nulls(line for root in roots for line in root.section(*path).inside)
         is_main = bool(config.hosts) or not has_declared_hosts
         server = draft.server_settings(config, lines, is_main=is_main)
         servers.append(server._replace(is_master=server.host == primary))
     return servers
 
 
+def _drop_nulls(lines: Iterable[Directive]) -> list[Directive]:
+    """Drop the keys without a value, which in other formats turn an option on."""
+    return [line for line in lines if line.value or line.inside]
+
+
 def _read_tags(draft: Draft, section: Directive) -> dict[str, Sourced]:
     """Return the tags of a member that differ from their defaults."""
-    tags = draft.options(TAGS, section.inside)
+    tags = draft.options(TAGS, _drop_nulls(section.inside))
     return {name: tag for name, tag in tags.items() if tag.value not in ("no", 1)}
 
 
@@ -232,7 +238,7 @@ def _build_patroni_block(
     if tagged:
         block["tags"] = tagged
 
-    return {**block, **draft.restart_option("patroni", primary)}
+    return {**block, **draft.supervision_options("patroni", primary, has_children=True)}
 
 
 def rest_api_ports(deployment: Deployment, *, filled_in: bool = True) -> set[str]:

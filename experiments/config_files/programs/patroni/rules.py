@@ -36,6 +36,8 @@ if TYPE_CHECKING:
 
 _DOCS: Final = "https://patroni.readthedocs.io/en/latest"
 
+_HANGS: Final = "Without an active watchdog, a primary keeps accepting writes when Patroni hangs"
+
 _REJOIN_OPTIONS: Final = ("use_pg_rewind", "remove_data_directory_on_diverged_timelines")
 _REWIND_WARNING: Final = (
     "pg_rewind discards the writes that only the old primary has; it needs wal_log_hints or data "
@@ -162,10 +164,10 @@ def session_too_short_for_consul(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "notice",
     "Without an active watchdog, a primary keeps accepting writes when Patroni dies",
-    happens="Only a watchdog stops a PostgreSQL whose Patroni has crashed or hangs. Without one, "
-    "another host is promoted when the lease expires. Two primaries then accept writes, and the "
-    "writes to the old primary are lost. In mode automatic, the watchdog protects only the hosts "
-    "on which Patroni can open the device.",
+    happens="Only a watchdog stops a PostgreSQL whose Patroni hangs, or has crashed and left it "
+    "running. Without one, another host is promoted when the lease expires. Two primaries then "
+    "accept writes, and the writes to the old primary are lost. In mode automatic, the watchdog "
+    "protects only the hosts on which Patroni can open the device.",
     source="https://github.com/patroni/patroni/blob/master/docs/watchdog.rst",
 )
 def no_watchdog(deployment: Deployment) -> Iterator[Breach]:
@@ -173,10 +175,12 @@ def no_watchdog(deployment: Deployment) -> Iterator[Breach]:
     for config in deployment.of(PATRONI_FILES):
         synchronous = dynamic_setting(deployment, config, "synchronous_mode")
         is_single_pod = config.pod_set is not None and len(config.pod_set.pods) == 1
-        is_synchronous = synchronous is not None and synchronous.value not in ("off", "false")
-        if is_single_pod or is_synchronous:
+        if is_single_pod or _may_be_synchronous(synchronous):
             continue
 
+        supervisions = deployment.supervisions_near(config)
+        dies_with_patroni = supervisions and all(each.kill_line for each in supervisions)
+        title = _HANGS if dies_with_patroni else ""
         instead, warnings = _advise_fencing(deployment, config)
         watchdog = config.root.at("watchdog")
         if watchdog is None:
@@ -185,14 +189,20 @@ def no_watchdog(deployment: Deployment) -> Iterator[Breach]:
             describes_member = config.root.at("scope") or config.root.at("name")
             if server and describes_member:
                 values = _describe_watchdog(config, "automatic (default)")
-                yield Breach(server.mark, values, instead, warnings=warnings)
+                yield Breach(server.mark, values, instead, warnings=warnings, title=title)
             continue
 
         mode = watchdog.last("mode")
         word = mode.value if mode else "automatic (default)"
         if word != "required" and is_filled_in(mode):
             values = _describe_watchdog(config, word)
-            yield Breach((mode or watchdog).mark, values, instead, warnings=warnings)
+            yield Breach((mode or watchdog).mark, values, instead, warnings=warnings, title=title)
+
+
+def _may_be_synchronous(mode: Directive | None) -> bool:
+    if mode is None:
+        return False
+    return is_enabled(mode) or mode.value.lower() == "quorum" or not is_filled_in(mode)
 
 
 def _advise_fencing(deployment: Deployment, config: Config) -> tuple[str, tuple[str, ...]]:

@@ -177,7 +177,7 @@ def _add(draft: Draft) -> None:
     for config in configs:
         options |= _weights(draft, config)
 
-    draft.blocks["proxysql"] = {STORE: {**options, **draft.restart_option("proxysql")}}
+    draft.blocks["proxysql"] = {STORE: {**options, **draft.supervision_options("proxysql")}}
     draft.stores[STORE] = {"resolver": "proxysql"}
 
 

@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.findings import Breach, rule
+from sengu.experiments.config_files.base.values import is_disabled
 from sengu.experiments.config_files.programs.mysql.drafting import read_only_lines
 from sengu.experiments.config_files.programs.mysql.instructions import READ_ONLY_WARNING
 from sengu.experiments.config_files.programs.mysql.membership import list_members
@@ -65,10 +65,10 @@ def monitor_disabled(deployment: Deployment) -> Iterator[Breach]:
             continue
 
         switches = [row.last("active") for row in groups]
-        has_active_row = not all(map(_is_off, switches))
+        has_active_row = not all(map(is_disabled, switches))
         switches.append(root.at("mysql_variables", "monitor_enabled"))
         for line in switches:
-            if line is None or not _is_off(line):
+            if line is None or not is_disabled(line):
                 continue
 
             name = line.words[0]
@@ -77,7 +77,3 @@ def monitor_disabled(deployment: Deployment) -> Iterator[Breach]:
             if name == "active" and has_active_row:
                 doubt = "these hostgroups are unused"
             yield Breach(line.mark, f"{name}={line.value}", instead, unless=doubt)
-
-
-def _is_off(line: Directive | None) -> bool:
-    return line is not None and line.value.lower() in ("0", "false")

@@ -274,7 +274,7 @@ def build_block(draft: Draft, group: Group) -> dict[str, Any]:
         block.pop(_PRIORITY, None)
         block["replica-priorities"] = priorities
 
-    return block | draft.restart_option("redis-server", group.hosts[0])
+    return block | draft.supervision_options("redis-server", group.hosts[0])
 
 
 def _read_priorities(draft: Draft, group: Group) -> dict[str, Sourced]:

@@ -212,7 +212,7 @@ def _add(draft: Draft) -> None:
             "shards": Sourced(hosts, origin),
             **draft.version_option("redis"),
             **_options(draft, group),
-            **draft.restart_option("redis-server"),
+            **draft.supervision_options("redis-server"),
         }
         draft.stores[group.name] = {"resolver": "cluster"}
 

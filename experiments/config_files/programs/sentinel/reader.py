@@ -386,7 +386,7 @@ def _add_sentinels(draft: Draft, monitored: MonitoredMaster) -> bool:
         **options,
         "processes": Sourced(processes, group.origin),
         **_draft_stale_entries(draft, monitored),
-        **draft.restart_option("redis-sentinel"),
+        **draft.supervision_options("redis-sentinel"),
     }
     return True
 

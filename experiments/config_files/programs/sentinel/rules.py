@@ -8,6 +8,7 @@ from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.findings import Breach, rule
 from sengu.experiments.config_files.base.hosts import is_local
 from sengu.experiments.config_files.base.placeholders import is_filled_in
+from sengu.experiments.config_files.base.supervision import Supervision, Syntax
 from sengu.experiments.config_files.base.values import is_enabled, read_int
 from sengu.experiments.config_files.programs.redis.instructions import RENDERER
 from sengu.experiments.config_files.programs.redis.reader import REDIS_FILES, min_replicas_line
@@ -19,12 +20,20 @@ from sengu.experiments.config_files.programs.sentinel.write_quorum import (
     Topology,
     smallest_topology,
 )
+from sengu.sim.clock import parse_duration, to_seconds
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
     from sengu.experiments.config_files.assembly.deployment import Deployment
 
 _DOCS: Final = "https://github.com/redis/redis-doc/blob/master/docs/management"
+
+_NO_PERSISTENCE: Final = 'save "", appendonly no'
+_DEFAULT_DOWN_AFTER_S: Final = 30
+"""The default of ``down-after-milliseconds`` in ``sentinel.conf``."""
+
+_FAILOVER_S: Final = 5
+"""Heuristic: enough time for the Sentinels to agree, promote a replica and repoint the others."""
 
 
 @rule(
@@ -243,31 +252,47 @@ def no_replica_to_promote(deployment: Deployment) -> Iterator[Breach]:
 )
 def restart_loses_everything(deployment: Deployment) -> Iterator[Breach]:
     """Find replicated servers that have no persistence and are restarted after a crash."""
-    unit = deployment.unit_of("redis-server")
-    restart = unit.at("service", "restart") if unit else None
-    unit_restarts = restart is not None and restart.value != "no" and is_filled_in(restart)
-    if unit and not unit_restarts:
-        return
-
-    containers = deployment.containers_of("redis-server")
-    if containers and not unit and not any(policy.delay for _, policy in containers):
-        return
-
-    restarted_by = f"Restart={restart.value}" if restart else "restarted by systemd or by hand"
-    values = f'save "", appendonly no, {restarted_by}'
-    for line in save_lines_without_persistence(deployment):
-        yield Breach(line.mark, values, _ENABLE_AOF, warnings=(RENDERER.warnings["appendonly"],))
+    warnings = (RENDERER.warnings["appendonly"],)
+    for config, line in find_servers_without_persistence(deployment):
+        usual = Supervision("redis-server", "unit", line, "restarted by systemd or by hand")
+        for supervision in deployment.supervisions_near(config) or [usual.assume_restart()]:
+            if _returns_before_failover(deployment, supervision):
+                yield Breach(
+                    mark=line.mark,
+                    values=f"{_NO_PERSISTENCE}, {supervision.policy}",
+                    instead=_advise_persistence(supervision.syntax),
+                    warnings=warnings,
+                    unless="" if supervision.is_certain else "this means no restart, or a late one",
+                )
 
 
-_ENABLE_AOF: Final = (
-    "appendonly yes; first run config set appendonly yes on the live server. Alternatively, "
-    "Restart=no in its systemd unit"
-)
+def _returns_before_failover(deployment: Deployment, supervision: Supervision) -> bool:
+    """Return whether a crashed master may restart before the Sentinels have replaced it."""
+    if supervision.delay is None:
+        return False
+
+    timeouts_s = []
+    for sentinel in deployment.of(SENTINEL_FILES):
+        lines = [*sentinel.root.each("sentinel", "down-after-milliseconds")]
+        if not all(line.value.isdecimal() for line in lines):
+            return True
+        timeouts_s += [read_int(line, 0) / 1000 for line in lines] or [_DEFAULT_DOWN_AFTER_S]
+
+    delay_s = to_seconds(parse_duration(supervision.delay))
+    return not timeouts_s or delay_s < max(timeouts_s) + _FAILOVER_S
 
 
-def save_lines_without_persistence(deployment: Deployment) -> list[Directive]:
-    """Return the ``save`` lines of replicated servers that write nothing to disk."""
-    lines = []
+def _advise_persistence(syntax: Syntax) -> str:
+    advice = "appendonly yes; first run config set appendonly yes on the live server"
+    if syntax == "pod":
+        return advice
+    place = "Restart=no in its systemd unit" if syntax == "unit" else "no restart policy"
+    return f"{advice}. Alternatively, {place}"
+
+
+def find_servers_without_persistence(deployment: Deployment) -> list[tuple[Config, Directive]]:
+    """Return the replicated servers that write nothing to disk, each with its ``save`` line."""
+    servers = []
     for config in deployment.of(REDIS_FILES):
         saves = list(config.root.each("save"))
         appendonly = config.root.last("appendonly")
@@ -276,8 +301,8 @@ def save_lines_without_persistence(deployment: Deployment) -> list[Directive]:
         has_no_aof = not is_enabled(appendonly) and is_filled_in(appendonly)
         is_replicated = deployment.of(SENTINEL_FILES) or master_line(config.root)
         if has_no_dumps and has_no_aof and is_replicated:
-            lines.append(saves[-1])
-    return lines
+            servers.append((config, saves[-1]))
+    return servers
 
 
 @rule(

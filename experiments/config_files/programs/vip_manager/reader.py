@@ -58,7 +58,7 @@ def _add(draft: Draft) -> None:
         "hosts": group.listed,
         **draft.version_option("vip-manager"),
         **options,
-        **draft.restart_option("vip-manager"),
+        **draft.supervision_options("vip-manager"),
     }
     draft.blocks["vip-manager"] = {"address": block}
 

@@ -239,6 +239,7 @@ ELSEWHERE = {
 """Rules with a test of their own above."""
 
 NOT_SIMULATED = {
+    "no program stops with another": {"stops-with-dependency"},
     "a program that does not start, or finds no other": {
         "fail-check-with-retry",
         *("refused-line", "number-cut-off", "listens-at-localhost", "master-at-localhost"),

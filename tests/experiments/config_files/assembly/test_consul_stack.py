@@ -147,3 +147,18 @@ def test_options_in_a_unit_reach_the_server(tmp_path: Path) -> None:
         "mariadb.service:2"
     ]
     assert draft_design(tmp_path).galera["mysql"].begins_alone == ("n2",)
+
+
+def test_no_application_is_invented_beside_a_proxied_one(tmp_path: Path) -> None:
+    """If this fails, HAProxy's real servers would seem to be down whenever Consul is."""
+    files = {
+        "consul.json": '{"server": true, "bootstrap_expect": 1, "node_name": "consul1"}',
+        "ct.hcl": 'template {\n  source = "haproxy.ctmpl"\n  destination = "haproxy.cfg"\n}\n',
+        "haproxy.cfg": "listen shop\n  bind *:80\n  option httpchk GET /health\n"
+        "  server shop1 192.0.2.21:8080 check\n  server shop2 192.0.2.22:8080 check\n",
+    }
+    design = sengu.parse_design(sengu.draft(write(tmp_path, files)))
+    trial = sengu.inject(design, "down consul1 at 60s for 10min").frame.iloc[0]
+
+    assert [*design.spec.applications] == ["app", "shop"]
+    assert trial["total_downtime_s"] == 0

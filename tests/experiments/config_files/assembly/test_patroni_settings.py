@@ -51,3 +51,23 @@ def test_show_config_replaces_all_initial_settings(tmp_path: Path) -> None:
     assert design.postgresql["pg"].wal_sender_timeout == 60 * NS_PER_S
     assert rules(tmp_path) == {"no-watchdog"}
     assert "live.yml replaces bootstrap.dcs" in " ".join(sengu.check(tmp_path).remarks())
+
+
+@pytest.mark.parametrize(
+    ("value", "is_on"),
+    [
+        *(
+            (word, False)
+            for word in ("false", "False", "FALSE", "no", "No", "Off", "0", "", "null")
+        ),
+        *((word, True) for word in ("true", "True", "ON", "1", "quorum", "Quorum")),
+    ],
+)
+def test_the_rule_and_the_draft_read_a_switch_alike(
+    value: str, is_on: bool, tmp_path: Path
+) -> None:
+    """If this fails, a spelling of "off" hides the notice about two primaries."""
+    write(tmp_path, {"patroni.yml": f"{MEMBER}bootstrap:\n  dcs:\n    synchronous_mode: {value}\n"})
+
+    assert bool(design_of(tmp_path).patroni["pg"].synchronous_mode) == is_on
+    assert ("no-watchdog" in rules(tmp_path)) != is_on
