@@ -40,7 +40,8 @@ def propose_orchestrator(design: DesignSpec, system: System) -> Iterator[Propose
         host, host_setting = new_host(site)
         location = describe_location(design, site)
 
-        block = f"{{hosts: [{host}], recover-non-writeable-master: yes, restart: 100ms}}"
+        options = "raft-enabled: no, recover-non-writeable-master: yes, restart: 100ms"
+        block = f"{{hosts: [{host}], {options}}}"
         settings = [host_setting, f"orchestrator.{name}={block}"]
         for option in ("gtid-mode=yes", "read-only=yes", *FAST_DETECTION):
             settings.append(f"mysql.{name}.{option}")

@@ -26,6 +26,20 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
+def propose_raft_cluster(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose more nodes, with Raft. Without it, nodes that share no backend each fail over."""
+    paths = [
+        f"orchestrator.{name}"
+        for name, spec in design.orchestrator.items()
+        if not spec.raft_enabled
+    ]
+    for change in propose_more_voters(design, system):
+        changed = {setting.partition(".hosts=")[0] for setting in change.settings}
+        raft = [f"{path}.raft-enabled=yes" for path in paths if path in changed]
+        text = f"{change.text}, with Raft" if raft else change.text
+        yield change._replace(text=text, settings=(*change.settings, *raft))
+
+
 def propose_advised_settings(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose the settings in ``docs/configuration-failure-detection.md`` and ``-recovery.md``."""
     for name, spec in design.orchestrator.items():
@@ -167,7 +181,7 @@ ORCHESTRATOR: Final = System(
         propose_hooks,
         propose_own_hosts,
         propose_voter_move,
-        propose_more_voters,
+        propose_raft_cluster,
         propose_supervisor,
     ),
 )

@@ -39,13 +39,30 @@ def list_host_steps(before: DesignSpec, after: DesignSpec) -> Iterator[Step]:
         if not host.pod:
             yield _describe_host(before, after, name)
         elif not is_new:
-            rule = "topologyKey: topology.kubernetes.io/zone"
-            text = "in the pods' required anti-affinity rule"
-            yield Step(text, (rule,), "the manifest", targets=State.PLACED.on(host.site, [name]))
+            yield _spread_pods(after)._replace(targets=State.PLACED.on(host.site, [name]))
 
     for name in (name for name in after.address if name not in before.address):
         hosts = ", ".join(after.address[name].hosts)
         yield require(f"the master has a virtual IP, {name}, in the subnet of {hosts}")
+
+
+def _spread_pods(design: DesignSpec) -> Step:
+    """Return the lines that keep pods in different zones.
+
+    CloudNativePG writes the pods' rule itself, as a preference by default (its ``scheduling.md``).
+    """
+    rule = "topologyKey: topology.kubernetes.io/zone"
+    if not design.cloudnative_pg:
+        return Step("in the pods' required anti-affinity rule", (rule,), "the manifest")
+
+    lines = (
+        "spec:",
+        "  affinity:",
+        "    enablePodAntiAffinity: true",
+        f"    {rule}",
+        "    podAntiAffinityType: required",
+    )
+    return Step("in the Cluster; a pod stays pending if no zone is free", lines, "the manifest")
 
 
 def _describe_host(before: DesignSpec, after: DesignSpec, name: str) -> Step:

@@ -19,8 +19,8 @@ lazy from sengu.models.assembly.design.design import DesignSpec
 # Source: ``enable_local_script_checks`` in Consul's agent options, and its changelog.
 _SCRIPT_CHECK: Final = (
     "The check is a script, so the host needs a copy, and the agent needs a restart with "
-    "enable_local_script_checks = true (before Consul 1.3.0, enable_script_checks; before 0.9.0, "
-    "neither)"
+    "enable_local_script_checks = true (since Consul 1.3.0, and in 0.9.4, 1.0.8, 1.1.1 and 1.2.4). "
+    "Upgrade other releases since 0.9.0: their enable_script_checks lets the API run any command"
 )
 
 

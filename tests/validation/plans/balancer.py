@@ -73,6 +73,7 @@ class Balancer:
         return {
             rf"^afterwards, {self.name} serves /": self._add_readiness_page,
             r"in place of its backend": self._replace_backend,
+            r"^if the old check sent a Host header": self._send_host,
             r"^at the end of haproxy\.cfg, with the lines .* kept": self._write_backend,
             r"^in the frontend": self._extend_frontend,
             r"^haproxy -c ": self._check_file,
@@ -137,6 +138,10 @@ class Balancer:
 
         self._kept_lines = file.sections[section]
         await self._write_backend(instruction)
+
+    async def _send_host(self, instruction: Instruction) -> None:
+        lines = (line.replace("HOST_NAME", self.name) for line in instruction.lines)
+        self._open_file().append(f"backend {_BACKEND}", lines)
 
     async def _write_backend(self, instruction: Instruction) -> None:
         self._open_file().write_backend(map(self._fill_in, instruction.lines), self._kept_lines)

@@ -15,7 +15,7 @@ _CHECK_LINES: Final = (
     "tcp-check",
     "timeout check",
 )
-_CHECK_OPTIONS: Final = ("addr", "port", "inter", "fastinter", "downinter", "fall", "rise")
+_CHECK_OPTIONS: Final = ("track", "addr", "port", "inter", "fastinter", "downinter", "fall", "rise")
 """The options of a server's check. Each takes one value."""
 
 

@@ -26,10 +26,16 @@ _FALLBACK: Final = f"{_BACKEND}-any"
 # ``http-check expect`` would fail a ready instance.
 _OLD_LINES: Final = (
     "Remove its old check: option httpchk or any other option that defines one, every http-check, "
-    "tcp-check and timeout check line, and addr, port, inter, fastinter, downinter, fall and rise "
-    "of its servers and default-server. Keep its other lines, and the servers' names and other "
-    "options"
+    "tcp-check and timeout check line, and track, addr, port, inter, fastinter, downinter, fall "
+    "and rise of its servers and default-server. Keep its other lines, and the servers' names and "
+    "other options"
 )
+
+_NEEDS_HOST: Final = (
+    "if the old check sent a Host header, or the servers need one: below option httpchk, which by "
+    "itself sends HTTP/1.0 without it"
+)
+_SEND_HOST: Final = f"http-check send meth GET uri {_PAGE} ver HTTP/1.1 hdr Host HOST_NAME"
 
 
 def write_readiness_check(change: BlockChange) -> Iterator[Step]:
@@ -44,6 +50,7 @@ def write_readiness_check(change: BlockChange) -> Iterator[Step]:
         f"{_BACKEND} here (a listen section stays one). {_OLD_LINES}"
     )
     yield Step(text, _format_checked_backend(change), _FILE)
+    yield Step(_NEEDS_HOST, (_SEND_HOST,))
 
     had_fallback = old is not None and old.fail_open
     if change.new.readiness_check.fail_open and not had_fallback:

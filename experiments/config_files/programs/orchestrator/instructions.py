@@ -57,14 +57,12 @@ WILDCARD_WARNING: Final = "* allows a failover in every cluster that Orchestrato
 
 class _OrchestratorRenderer(Renderer):
     file = "orchestrator.conf.json"
-    joining = (
-        "Orchestrator runs on {hosts}, with the same configuration and scripts, and its own backend"
-    )
+    joining = "Orchestrator runs on {hosts}, with the same configuration and scripts"
     procedure = f"{_MANUAL}/deployment-raft.md"
     advice: ClassVar = {
         "promotion-rules": "the server is not in PromotionIgnoreHostnameFilters, and "
         "register-candidate, in its cron job too, uses --promotion-rule {value}",
-        "raft-enabled": "RaftEnabled is {value}; Raft needs RaftDataDir, RaftBind and RaftNodes",
+        "raft-enabled": "RaftEnabled is {value}",
         "replication-lag-query": "ReplicationLagQuery is {value}: a query that returns the lag "
         "in seconds from a heartbeat table, which the master must update",
     }
@@ -102,7 +100,9 @@ class _OrchestratorRenderer(Renderer):
             yield warn(_HEALTHY_MASTER, _SPARE_HEALTHY_MASTER)
 
         _, options = change.split(*_HOOKS, *_GUARDS, "fencing")
-        yield from super().steps(options)
+        yield from super().steps(options.split("raft-enabled")[1])
+        if ("raft-enabled",) in change.values or (change.added and len(change.hosts) > 1):
+            yield _describe_election(change)
         if options.values.get(_FILTERS):
             yield Step(WILDCARD_WARNING)
 
@@ -135,6 +135,24 @@ class _OrchestratorRenderer(Renderer):
 
     def format_lines(self, change: BlockChange) -> tuple[str, ...]:
         return format_json({name: json.loads(text) for name, text in self.spell(change).items()})
+
+
+def _describe_election(change: BlockChange) -> Step:
+    """Return what makes several nodes elect one leader. Without it, each fails over by itself."""
+    if not change.new.raft_enabled and len(change.hosts) == 1:
+        return require(f'Orchestrator {change.where} has "RaftEnabled": false, the default')
+    if not change.new.raft_enabled:
+        return require(
+            f'Orchestrator {change.where} has "RaftEnabled": false, and all nodes share one MySQL '
+            "backend, in which they elect the active one",
+            f"{_MANUAL}/deployment-shared-backend.md",
+        )
+    return require(
+        f'each Orchestrator {change.where} has "RaftEnabled": true, its own backend and '
+        "RaftDataDir, its own address as RaftBind, and the addresses of all nodes as RaftNodes; "
+        "that applies at the next start",
+        f"{_MANUAL}/configuration-raft.md",
+    )
 
 
 RENDERER: Final = _OrchestratorRenderer()

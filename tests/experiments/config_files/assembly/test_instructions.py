@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+import sengu
 from sengu import Design
 from sengu.experiments.api.designs import draft_document
 from sengu.experiments.assessment.candidates.options import list_option_blocks
@@ -23,6 +24,7 @@ from sengu.experiments.config_files.assembly.instructions import (
 from sengu.experiments.config_files.base.instructions import Step, describe_risks, format_steps
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.system import ProposedChange
+from sengu.models.orchestrator.system import ORCHESTRATOR, propose_raft_cluster
 from tests.support.paths import ROOT
 from tests.validation.advice.trial import parse_files
 from tests.validation.fixes.completeness import find_omissions
@@ -385,6 +387,7 @@ def test_a_readiness_check_has_its_whole_backend() -> None:
         "    timeout check 2s",
         "    server web1 ADDRESS_A:PORT check inter 2s fall 3 rise 2",
         "    server web2 ADDRESS_B:PORT check inter 2s fall 3 rise 2",
+        "http-check send meth GET uri /ready ver HTTP/1.1 hdr Host HOST_NAME",
     ]
     validation = "haproxy -c -f /etc/haproxy/haproxy.cfg"
     assert lines_of(TWO_SITES, "applications.web.readiness-check={}") == [*checked, validation]
@@ -402,7 +405,7 @@ def test_a_readiness_check_has_its_whole_backend() -> None:
 @pytest.mark.parametrize("line", ["option httpchk", "http-check", "tcp-check", "timeout check"])
 def test_a_readiness_check_names_the_old_lines_to_remove(line: str) -> None:
     """If this fails, an older check would stay, and HAProxy would never request the new page."""
-    _, _, backend, _ = steps_of(TWO_SITES, "applications.web.readiness-check={}")
+    _, _, backend, _, _ = steps_of(TWO_SITES, "applications.web.readiness-check={}")
     assert re.search(f"Remove [^.]*{line}", backend.text)
 
 
@@ -472,3 +475,44 @@ def test_a_step_says_how_it_takes_effect(kind: str, words: str) -> None:
     texts = [row["text"] for name, row in read_table().items() if name.startswith(kind)]
     assert texts
     assert all(words in text for text in texts)
+
+
+def test_a_readiness_check_keeps_its_host_header_and_drops_track() -> None:
+    """If this fails, a virtual host would fail every check, or HAProxy would refuse its file."""
+    _, _, backend, host, _ = steps_of(TWO_SITES, "applications.web.readiness-check={}")
+    assert re.search("Remove [^.]*track", backend.text)
+    assert host.lines == ("http-check send meth GET uri /ready ver HTTP/1.1 hdr Host HOST_NAME",)
+
+
+def test_added_orchestrators_form_a_raft_cluster(tmp_path: Path) -> None:
+    """If this fails, three independent Orchestrators could each fail the source over."""
+    file = tmp_path / "orchestrator.conf.json"
+    file.write_text('{"BackendDB": "sqlite", "RecoverMasterClusterFilters": ["*"]}')
+    before = sengu.parse_design(sengu.draft(file))
+    (change,) = propose_raft_cluster(before.spec, ORCHESTRATOR)
+    after = Design.of(before, change.settings).spec
+    text = " ".join(step.text for step in list_steps(before.spec, after))
+
+    assert not before.spec.orchestrator["mysql"].raft_enabled
+    assert after.orchestrator["mysql"].raft_enabled
+    assert all(word in text for word in ('"RaftEnabled": true', "RaftBind", "RaftNodes"))
+
+
+@pytest.mark.parametrize(("raft", "backend"), [("yes", "its own backend"), ("no", "share one")])
+def test_orchestrators_share_a_backend_only_without_raft(raft: str, backend: str) -> None:
+    """If this fails, added nodes would elect no common leader."""
+    design = {
+        "hosts": dict.fromkeys("abc", "east"),
+        "mysql": {"db": ["a", "b"]},
+        "orchestrator": {"db": {"hosts": ["c"], "raft-enabled": raft}},
+        "applications": {"web": {"instances": ["c"], "stores": ["db"]}},
+    }
+    steps = steps_of(design, "orchestrator.db.hosts=[a, b, c]")
+    (election,) = (step for step in steps if "backend" in step.text)
+    assert backend in election.text
+
+
+def test_cloudnative_pg_is_told_to_require_its_zones() -> None:
+    """If this fails, the operator would only prefer other zones, or there is no rule to edit."""
+    lines = read_table()["postgresql: replica (site)"]["text"]
+    assert "podAntiAffinityType: required" in lines
