@@ -51,7 +51,7 @@ lazy from sengu.experiments.study.claiming import claim_directory
 lazy from sengu.experiments.study.execution import Execution
 lazy from sengu.experiments.study.plan import Study, StudyPoint
 lazy from sengu.experiments.study.spec_json import SPEC
-lazy from sengu.experiments.study.storage import is_unfinished, read_document
+lazy from sengu.experiments.study.storage import is_unfinished, lock_directory, read_document
 lazy from sengu.experiments.text.advice.brief_findings import format_brief_findings
 lazy from sengu.experiments.text.estimates.year_table import read_summary
 lazy from sengu.experiments.text.outcomes.annual_rows import ANNUAL_HEADING, list_annual_rows
@@ -221,6 +221,7 @@ def _estimate_in_order(study: Study, execution: Execution, out: Path) -> StudyRe
 
     years = finish_study(study, execution, out, force=True)
     with (
+        lock_directory(out),
         show_annual_progress(len(study.points)) as progress,
         worker_map(execution.workers) as map_over,
     ):

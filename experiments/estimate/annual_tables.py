@@ -160,15 +160,18 @@ def estimate_study(
     study = years.study
     if study is None or study.estimator == "years":
         return StudyResult.from_years(years, context)
-    directory = years.directory
+
+    def save(first: int, tabulation: Tabulation) -> None:
+        _save(years.saved_in, first, tabulation)  # Another study may have the directory by now.
+
+    directory = years.saved_in
     try:
         tasks = _plan_tables(study, directory, sources, min_levels, rough=rough)
         if study.precision is None or (directory is not None and is_model_study(directory)):
-            save = partial(_save, directory)
             totals = _estimate_points(study, tasks, start_workers, save, rough=rough)
             stopping = None if directory is None else read_stopping_outcome(directory)
         else:
-            totals, stopping = _pursue_goal(study, directory, tasks, start_workers, max_time_s)
+            totals, stopping = _pursue_goal(study, tasks, start_workers, save, max_time_s)
     except NotIntegrable as error:
         reason = str(error)
     else:
@@ -182,9 +185,9 @@ def estimate_study(
 
 def _pursue_goal(
     study: Study,
-    directory: Path | None,
     tasks: Tasks,
     start_workers: StartWorkers,
+    save: Callable[[int, Tabulation], object],
     max_time_s: float | None,
 ) -> tuple[Mapping[Point, YearlyTotal], Stopping]:
     """Enlarge the samples until the study's goal is reached, and save the last ones."""
@@ -203,11 +206,11 @@ def _pursue_goal(
     try:
         outcome = reach_goal(study.precision, estimate, max_time_s)
     except NotIntegrable as error:
-        _save(directory, 0, Tabulation(fallback=str(error)))
+        save(0, Tabulation(fallback=str(error)))
         raise
 
     for first, tabulation in latest.items():
-        _save(directory, first, tabulation)
+        save(first, tabulation)
     return outcome
 
 

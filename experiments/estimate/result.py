@@ -20,6 +20,7 @@ from sengu.experiments.study.spec_json import Document, read_swept_values, study
 from sengu.experiments.study.stopping import Stopping
 from sengu.experiments.study.storage import read_continuing_version, read_document
 from sengu.experiments.study.stored_years import StoredYears
+from sengu.experiments.study.study_directory import StudyDirectory
 from sengu.experiments.version import program_version
 
 if TYPE_CHECKING:
@@ -31,17 +32,22 @@ if TYPE_CHECKING:
 class PlannedYears:
     """The whole years of a study of the annual model; ``stored`` is None until they are needed.
 
-    ``directory`` is where the study is saved, if it is.
+    ``home`` is where the study is saved, if it is.
     """
 
     def __init__(
-        self, study: Study, run: Callable[[Study], StoredYears], directory: Path | None = None
+        self, study: Study, run: Callable[[Study], StoredYears], home: StudyDirectory | None = None
     ) -> None:
         self.study = study
-        self.directory = directory
-        self.document = study_to_document(study) if directory is None else read_document(directory)
+        self.document = study_to_document(study) if home is None else read_document(home.path)
         self.stored: StoredYears | None = None
+        self._home = home
         self._run = run
+
+    @property
+    def saved_in(self) -> Path | None:
+        """The directory in which the study is saved, as long as it is."""
+        return None if self._home is None else self._home.find()
 
     def simulate(self, *, is_fallback: bool = False) -> StoredYears:
         """Return the years; only the first call simulates them.
@@ -126,9 +132,7 @@ class StudyResult:
     @property
     def directory(self) -> Path | None:
         """The directory in which the study is saved, if it is."""
-        if isinstance(self.years, StoredYears) and self.years.scratch is not None:
-            return None
-        return self.years.directory
+        return self.years.saved_in
 
     @property
     def long_split_brain_s(self) -> float:
@@ -168,8 +172,8 @@ class StudyResult:
         if not others:
             return errors
 
-        years = None if self.estimates.totals else self.stored_years
-        continued_by = None if years is None else read_continuing_version(years.directory)
+        directory = None if self.estimates.totals else self.directory
+        continued_by = None if directory is None else read_continuing_version(directory)
         if continued_by == program_version():
             return [
                 f"sengu {self.document['version']} began this study. This version reproduced a "

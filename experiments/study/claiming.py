@@ -1,6 +1,7 @@
 """Check that a study may be written to a directory, before hours of work begin."""
 
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -9,38 +10,67 @@ from sengu.experiments.results.checksums import COMPLETE
 from sengu.experiments.results.parquet import read_column_names
 from sengu.experiments.results.paths import path_exists
 from sengu.experiments.results.schema import ResultsError
-from sengu.experiments.study.chunk_files import count_saved_runs
+from sengu.experiments.study.chunk_files import CHUNKS, count_saved_runs
 from sengu.experiments.study.plan import Study
 from sengu.experiments.study.spec_json import SPEC, describe_changes, is_utf_8
 from sengu.experiments.study.storage import (
+    ANNUAL,
     FILES,
     LOCK,
     TABLE_FILES,
     describe_os_error,
+    is_model_study,
     is_unfinished,
-    lacks_tables,
+    lock_directory,
     read_document,
     read_json_object,
     refuse_protected_study,
+    translate_disk_errors,
 )
 from sengu.models.base.local_shell import quote
+
+
+@contextmanager
+def hold_directory(directory: Path) -> Iterator[None]:
+    """Lock a directory while a study is written there. A new one is removed if it stays empty.
+
+    Raises StudyRefused if it cannot be created, or another process is using it.
+    """
+    is_new = not (path_exists(directory) and directory.is_dir())
+    if is_new:
+        claim_directory(directory)
+        with translate_disk_errors(directory):
+            directory.mkdir(parents=True, exist_ok=True)
+
+    try:
+        with lock_directory(directory):
+            yield
+    finally:
+        if is_new:
+            with suppress(OSError):
+                directory.rmdir()
 
 
 def claim_directory(directory: Path, *, force: bool = False, study: Study | None = None) -> None:
     """Check that the results of ``study`` may be written to ``directory``.
 
     Raises StudyRefused if ``directory`` is not a writable directory or, unless ``force`` is set, if
-    it contains anything other than all or part of this study.
+    it contains anything other than all or part of this study. A study that is running is refused
+    even with ``force``.
     """
     if path_exists(directory) and not directory.is_dir():
         raise StudyRefused(f"{directory} is a file, not a directory")
     if not is_utf_8(str(directory)):
         raise StudyRefused(f"{directory}: the name is not valid UTF-8; choose another directory")
     try:
-        names = {entry.name for entry in directory.iterdir()} if directory.exists() else set()
+        entries = [*directory.iterdir()] if directory.exists() else []
+        names = {entry.name for entry in entries if not _is_remnant(entry)}
     except OSError as error:
         raise StudyRefused(f"{directory} cannot be read: {describe_os_error(error)}") from None
-    names.discard(LOCK)
+    if directory / LOCK in entries:
+        with lock_directory(directory):
+            pass  # A killed process has left the file.
+
     if names and not names >= {SPEC, COMPLETE} and not is_unfinished(directory) and not force:
         missing = f", because {COMPLETE} is missing" if names >= {SPEC, *TABLE_FILES} else ""
         raise StudyRefused(
@@ -67,6 +97,13 @@ def claim_directory(directory: Path, *, force: bool = False, study: Study | None
     refuse_protected_study(directory)
 
 
+def _is_remnant(path: Path) -> bool:
+    """Return whether a study may have left this entry when it failed to write its first file."""
+    if path.name in (CHUNKS, ANNUAL):
+        return path.is_dir() and not any(path.iterdir())
+    return path.name == LOCK or path.match(f".{SPEC}.*.tmp")
+
+
 def contains_unfinished(directory: Path, study: Study) -> bool:
     """Return whether ``directory`` contains this study, unfinished."""
     with suppress(StudyRefused):
@@ -79,7 +116,7 @@ def contains_unfinished(directory: Path, study: Study) -> bool:
 def _refuse_other_study(directory: Path, study: Study) -> None:
     try:
         document = read_document(directory)
-        if lacks_tables(directory):
+        if is_model_study(directory):
             document["years"] = study.replications
         changes = describe_changes(document, study, directory, may_have_fewer_years=True)
     except StudyRefused as error:
@@ -87,6 +124,11 @@ def _refuse_other_study(directory: Path, study: Study) -> None:
     if changes:
         raise StudyRefused(
             f"{directory} contains another complete study: {changes}; {describe_choices(directory)}"
+        )
+    if is_model_study(directory) and study.estimator == "years":
+        raise StudyRefused(
+            f"{directory} contains an annual estimate, which whole years would replace; "
+            + describe_choices(directory)
         )
 
 

@@ -4,7 +4,7 @@ import math
 import sys
 import warnings
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -33,7 +33,7 @@ from sengu.experiments.estimate.frequent_faults import list_excessive_faults, re
 from sengu.experiments.estimate.result import PlannedYears, StudyResult
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.study.chunk_files import count_saved_runs
-from sengu.experiments.study.claiming import claim_directory, contains_unfinished
+from sengu.experiments.study.claiming import claim_directory, contains_unfinished, hold_directory
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.execution import (
     Execution,
@@ -44,6 +44,7 @@ from sengu.experiments.study.execution import (
 )
 from sengu.experiments.study.growth import can_grow
 from sengu.experiments.study.plan import DEFAULT_YEARS, Study
+from sengu.experiments.study.saved_years import SavedYears
 from sengu.experiments.study.spec_json import has_same_source, study_from_document
 from sengu.experiments.study.stopping import Stopping
 from sengu.experiments.study.storage import (
@@ -59,10 +60,10 @@ from sengu.experiments.study.storage import (
     read_stopping_outcome,
     reopen,
     require_complete,
-    translate_disk_errors,
 )
 from sengu.experiments.study.stored_specs import adopt_fresh_start, match_stored_study
 from sengu.experiments.study.stored_years import Scratch, StoredYears, load_if_complete
+from sengu.experiments.study.study_directory import StudyDirectory
 from sengu.experiments.text.estimates.missing_operators import describe_missing_operators
 from sengu.experiments.workers.pace import TaskProgress
 from sengu.experiments.workers.worker_map import worker_map
@@ -145,8 +146,11 @@ def simulate_study(
 
     A study that uses the annual model simulates its whole years only on demand.
     """
+    directory = None if out is None else Path(out)
+    context = context or StudyContext()
     try:
-        result = _simulate_study(study, execution, out, context or StudyContext(), force=force)
+        with nullcontext() if directory is None else hold_directory(directory):
+            result = _simulate_study(study, execution, directory, context, force=force)
     except KeyboardInterrupt as interruption:
         if study.estimator == "annual" and "place" not in vars(interruption):
             _note_kept_work(interruption, out)
@@ -171,12 +175,11 @@ def _note_kept_work(interruption: KeyboardInterrupt, out: Path | str | None) -> 
 def _simulate_study(
     study: Study,
     execution: Execution,
-    out: Path | str | None,
+    directory: Path | None,
     context: StudyContext,
     *,
     force: bool,
 ) -> StudyResult:
-    directory = None if out is None else Path(out)
     if study.estimator == "annual" and directory is None:
         context = complete_context(context, study, execution)
         return load_estimates(_plan_years(study, execution), context, execution)
@@ -188,6 +191,8 @@ def _simulate_study(
     years = _simulate_years(study, context, execution, directory, force=force)
     context = complete_context(replace(context, needs_loads=False), study, execution)
     save_context(years.directory, context)
+    if directory is not None:
+        years = _open_saved_years(directory, execution)
     if study.estimator == "years":
         # The directory may hold the same years as a study of the annual model.
         return StudyResult.from_years(years, context)
@@ -212,7 +217,7 @@ def awaits_model(directory: Path) -> bool:
 
 
 def begin_model_study(study: Study, directory: Path, context: StudyContext, *, force: bool) -> None:
-    """Write the inputs of a study, unless its claimed directory has them already.
+    """Write the inputs of a study, unless its claimed and locked directory has them already.
 
     A study that ran out of time begins again; the cache has its samples.
     """
@@ -221,11 +226,8 @@ def begin_model_study(study: Study, directory: Path, context: StudyContext, *, f
     if not force and count_failed_runs(directory) is not None:
         _report_complete(directory)
     elif force or not is_unfinished(directory):
-        with translate_disk_errors(directory):
-            directory.mkdir(parents=True, exist_ok=True)
-        with lock_directory(directory):
-            begin_study(directory, study)
-            save_context(directory, context)
+        begin_study(directory, study)
+        save_context(directory, context)
 
 
 def _report_complete(directory: Path) -> None:
@@ -237,15 +239,14 @@ def _report_complete(directory: Path) -> None:
 
 
 def finish_model_study(directory: Path, context: StudyContext, execution: Execution) -> StudyResult:
-    """Compute what a saved study of the annual model lacks, and mark it complete."""
+    """Compute what a locked study of the annual model lacks, and mark it complete."""
     study = study_from_document(read_document(directory), directory)
     context = complete_context(context, study, execution)
     save_context(directory, context)
 
     result = load_estimates(_plan_years(study, execution, directory), context, execution)
     if is_unfinished(directory):
-        with lock_directory(directory):
-            finish_without_years(directory, result.stopping)
+        finish_without_years(directory, result.stopping)
     return result
 
 
@@ -254,19 +255,29 @@ def open_years(directory: Path, execution: Execution | None = None) -> StoredYea
 
     Raises StudyRefused if there is no such study.
     """
-    failed = require_complete(directory)
+    execution = execution or build_execution(workers=0)
+    require_complete(directory)
     if not is_model_study(directory):
-        return StoredYears(directory, failed)
+        return _open_saved_years(directory, execution)
     study = study_from_document(read_document(directory), directory)
-    return _plan_years(study, execution or build_execution(workers=0), directory)
+    return _plan_years(study, execution, directory)
+
+
+def _open_saved_years(directory: Path, execution: Execution) -> SavedYears:
+    return SavedYears(directory, require_complete(directory), _defer_years(execution, home=None))
 
 
 def _plan_years(study: Study, execution: Execution, directory: Path | None = None) -> PlannedYears:
+    home = None if directory is None else StudyDirectory(directory)
+    return PlannedYears(study, _defer_years(execution, home), home)
+
+
+def _defer_years(
+    execution: Execution, home: StudyDirectory | None
+) -> Callable[[Study], StoredYears]:
     # The callbacks are left out, for `pickle`.
     options = {name: value for name, value in vars(execution).items() if not callable(value)}
-    return PlannedYears(
-        study, partial(_simulate_on_demand, directory=directory, **options), directory
-    )
+    return partial(_simulate_on_demand, home=home, **options)
 
 
 def complete_context(
@@ -327,26 +338,30 @@ def load_estimates(
 
 
 @expose_to_python
-def _simulate_on_demand(study: Study, directory: Path | None, **options: Any) -> StoredYears:
+def _simulate_on_demand(study: Study, home: StudyDirectory | None, **options: Any) -> StoredYears:
     """Return the planned years of a study; ``options`` are those of `Execution`.
 
-    A saved study keeps them if this same source made it, and its directory can be written.
+    A saved study keeps them if this same source made it, and it is still in a writable directory.
     """
     execution = Execution(**options)
+    directory = None if home is None else home.find()
     if directory is not None and is_unfinished(directory):
         refuse_frequent_faults(study)
-        return continue_study(directory, execution)  # They replace the annual model.
+        continue_study(directory, execution)  # They replace the annual model.
     if directory is not None and not lacks_tables(directory):
-        return StoredYears(directory, require_complete(directory))
+        return _open_saved_years(directory, execution)
 
     refuse_frequent_faults(study)  # Before the years are announced.
     if study.precision is None:
         print_status(f"simulating {pluralise(study.runs, 'whole year')}")
     years = _simulate_years(study, StudyContext(), execution, None, force=False)
-    if directory is not None and has_same_source(read_document(directory)):
-        with suppress(OSError, StudyRefused):
+    if home is None or directory is None:
+        return years
+
+    with suppress(OSError, StudyRefused), lock_directory(directory):
+        if home.find() and has_same_source(read_document(directory)):
             add_tables(directory, years.directory)
-            return StoredYears(directory, years.failed)
+            return _open_saved_years(directory, execution)
     return years
 
 
@@ -435,7 +450,7 @@ def finish_study(
     if out is None:
         return _finish_in_scratch(study, execution, begun)
     claim_directory(out, force=force, study=study)
-    if not force and not lacks_tables(out):
+    if not force:
         if (stored := load_if_complete(out, study)) is not None:
             _report_complete(out)
             return stored

@@ -33,6 +33,7 @@ from sengu.experiments.study.storage import (
     count_failed_runs,
     is_model_study,
     is_unfinished,
+    lock_directory,
     read_document,
     read_stopping_outcome,
 )
@@ -69,22 +70,12 @@ def resume_results(
         raise ArgumentError("max_time", problem)
     ran_out = stopping is not None and stopping.limit == "time"
     continues = ran_out and has_more_time and not as_is
-    if continues and is_model_study(directory):
-        study = study_from_document(document, directory)
-        begin_model_study(study, directory, read_context(directory), force=False)
-
-    if is_unfinished(directory) and awaits_model(directory) and not as_is:
-        result = finish_model_study(directory, read_context(directory), execution)
-        if long_split_brain_s is not None:
-            result = _load_result(directory, long_split_brain_s, execution)
-        return _wrap(result, slo)
-
     if failed is None or continues:
-        if as_is:
-            end_study(directory)
-        else:
-            continue_study(directory, execution)
-        return _wrap(_load_result(directory, long_split_brain_s, execution), slo)
+        with lock_directory(directory):
+            result = _finish(directory, execution, as_is=as_is)
+            if result is None or long_split_brain_s is not None:
+                result = _load_result(directory, long_split_brain_s, execution)
+        return _wrap(result, slo)
 
     results = _wrap(_load_result(directory, long_split_brain_s, execution), slo)
     # The stopping outcome was reported when the study finished.
@@ -95,6 +86,22 @@ def resume_results(
     return results
 
 
+def _finish(directory: Path, execution: Execution, *, as_is: bool) -> StudyResult | None:
+    """Finish a locked study that was interrupted or ran out of time; return any annual estimate."""
+    if as_is:
+        end_study(directory)
+        return None
+
+    if is_model_study(directory):
+        study = study_from_document(read_document(directory), directory)
+        begin_model_study(study, directory, read_context(directory), force=False)
+    if is_unfinished(directory) and awaits_model(directory):
+        return finish_model_study(directory, read_context(directory), execution)
+
+    continue_study(directory, execution)
+    return None
+
+
 def _load_result(
     directory: Path, long_split_brain_s: float | None, execution: Execution
 ) -> StudyResult:
@@ -103,7 +110,8 @@ def _load_result(
     context = read_context(directory)
     if context.needs_outages:
         context = complete_context(context, years.study, execution)
-        save_context(directory, context)
+        if saved_in := years.saved_in:
+            save_context(saved_in, context)
     return load_estimates(years, context.with_threshold(long_split_brain_s), execution)
 
 

@@ -22,7 +22,8 @@ def read_provenance(result: StudyResult) -> dict[str, Any]:
     largest number of whole years of any point, if the estimates come from them.
     """
     document = result.document
-    directory = result.years.directory
+    years = result.own_years
+    directory = result.directory if years is None else years.stored.directory
     spec = encode_document(document) if directory is None else (directory / SPEC).read_bytes()
 
     provenance = {key: document.get(key) for key in ("version", "source", "seed")}

@@ -26,6 +26,7 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.results.statistics.differences import difference_of_means
 from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.study.storage import is_effect_table
 
 if TYPE_CHECKING:
     from sengu.experiments.estimate.result import StudyResult
@@ -173,7 +174,7 @@ def save_effects(table: pd.DataFrame, directory: Path, name: str = SENSITIVITY) 
     Raises StudyRefused if a file of that name is not such a table.
     """
     file = directory / name
-    if file.is_file() and not file.read_bytes().startswith(b"parameter,"):
+    if file.is_file() and not is_effect_table(file):
         raise StudyRefused(f"{file} was not written by sengu; move it, and run the command again")
 
     with atomic_write(file) as path:

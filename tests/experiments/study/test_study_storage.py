@@ -7,6 +7,7 @@ import signal
 from pathlib import Path
 
 import pytest
+from filelock import FileLock
 
 from sengu.experiments.errors import RunFailed, StudyError, StudyRefused
 from sengu.experiments.results.parquet import (
@@ -219,7 +220,7 @@ def test_two_processes_never_share_a_study(tmp_path: Path) -> None:
     """If this fails, two processes would overwrite and remove each other's chunks."""
     interrupted(tmp_path, 2)
     with (
-        lock_directory(tmp_path),
+        FileLock(tmp_path / LOCK),
         pytest.raises(StudyRefused, match="is in use by another sengu process"),
     ):
         resume_study(tmp_path, Execution())
