@@ -5,6 +5,7 @@ from math import ceil
 from typing import NamedTuple
 
 import numpy as np
+from matplotlib.lines import Line2D
 lazy from matplotlib.axes import Axes
 
 from sengu.experiments.estimate.annual.harm import Floats
@@ -122,13 +123,13 @@ def plot_exceedance(
 
     with figure_style(em(ax)):
         left, right = _choose_x_limits(downtime.minutes)
+        curves = []
         for number, name in enumerate(downtime.minutes):
             label = _describe_series(downtime, name, quoted[name], unit)
-            _draw_series(ax, downtime, name, number, left, label)
+            curves.append(_draw_series(ax, downtime, name, number, left, label))
         _format_axes(ax, downtime, left, right, unit)
 
         set_heading(ax, _compose_title(downtime, quoted, unit), sample.condition)
-        curves, _ = ax.get_legend_handles_labels()
         add_legend_below(ax, curves, columns=2)
         set_footnote(ax, sample.size)
 
@@ -212,8 +213,8 @@ def _label_marker(
 
 def _draw_series(
     ax: Axes, downtime: DowntimeSample, name: str, number: int, left: float, label: str
-) -> None:
-    """Draw the curve of one design from x = ``left``, and mark its percentiles."""
+) -> Line2D:
+    """Draw and return the curve of one design from x = ``left``, and mark its percentiles."""
     colour, line_style = series_style(number)
     if len(downtime.minutes) == 1:
         colour = DOWN
@@ -223,7 +224,7 @@ def _draw_series(
     positive = minutes[minutes > 0]
     xs = np.append(left, positive).clip(left)
     years_above = positive.size - np.arange(positive.size + 1)
-    ax.step(
+    (curve,) = ax.step(
         xs,
         years_above / minutes.size,
         where="post",
@@ -246,6 +247,7 @@ def _draw_series(
                 markeredgewidth=0.1 * em(ax),
                 zorder=5,
             )
+    return curve
 
 
 def _is_resolved(p: float, runs: int) -> bool:

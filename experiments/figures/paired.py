@@ -81,11 +81,12 @@ def plot_paired(
     sample = describe_sample([xs.size], period, list(runs["profile"]), seed)
 
     with figure_style(em(ax)):
+        handles = []
         for group in groups:
             count = np.count_nonzero(group.selected)
             if not count:
                 continue
-            ax.plot(
+            handles += ax.plot(
                 xs[group.selected],
                 ys[group.selected],
                 group.marker,
@@ -106,7 +107,6 @@ def plot_paired(
         subtitle = f"{_compare_means(verdict, unit)} {sample.condition}".strip()
         set_heading(ax, title, subtitle)
 
-        handles, _ = ax.get_legend_handles_labels()
         add_legend_below(ax, handles, columns=3)
         note = f"Each point is one {period}, with the same faults for both designs."
         set_footnote(ax, f"{note} Dashed: no difference. {sample.size}")

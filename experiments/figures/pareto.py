@@ -3,6 +3,7 @@
 from collections.abc import Collection, Mapping, Sequence
 from typing import Final, NamedTuple
 
+from matplotlib.lines import Line2D
 lazy from matplotlib.axes import Axes
 lazy from matplotlib.axis import Axis
 
@@ -135,10 +136,11 @@ def plot_pareto(
         ax.set_xlim(x_axis.low, x_axis.high)
         ax.set_ylim(y_axis.low, y_axis.high)
 
+        handles = []
         for index, design in enumerate(designs):
             marker = "." if _is_numbered(designs, ax) else MARKERS[index % len(MARKERS)]
             colour, _ = series_style(index)
-            _draw_design(ax, design, x_axis, y_axis, marker=marker, colour=colour)
+            handles.append(_draw_design(ax, design, x_axis, y_axis, marker=marker, colour=colour))
 
         _label_axis(ax.xaxis, x_axis)
         _label_axis(ax.yaxis, y_axis)
@@ -146,7 +148,6 @@ def plot_pareto(
 
         set_heading(ax, title, sample.condition)
         if is_narrow(ax):
-            handles, _ = ax.get_legend_handles_labels()
             add_legend_below(ax, handles)
         set_footnote(ax, f"{_compose_footnote(designs, ax)} {sample.size}".strip())
         if not is_narrow(ax):
@@ -256,7 +257,7 @@ def _draw_design(
     *,
     marker: str,
     colour: str,
-) -> None:
+) -> Line2D:
     """Draw a design's marker, with an error bar for each metric that was observed."""
     x, y = _locate(design, x_axis, y_axis)
 
@@ -279,7 +280,7 @@ def _draw_design(
     if design.harm.estimate != 0:
         draw_error_bar("split_brain", [x, x], y_axis.locate_bounds(design.harm))
 
-    ax.plot(
+    (point,) = ax.plot(
         x,
         y,
         marker,
@@ -291,6 +292,7 @@ def _draw_design(
         gid=design.name,
         label=design.label,
     )
+    return point
 
 
 def _label_markers(
