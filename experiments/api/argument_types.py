@@ -45,7 +45,7 @@ Script = Annotated[str | Path | Callable[..., Any], Role.SCRIPT]
 """A function, or the path of a Python file."""
 
 Share = Annotated[float, Role.SHARE]
-"""A fraction such as 0.05; the command line also accepts ``5%``."""
+"""A fraction such as 0.05, which may also be written as ``"5%"``."""
 
 Price = Annotated[float | str, Role.PRICE]
 """A number such as 1200, or a string that includes the currency: ``"1200 EUR"``."""

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.api.arguments import ArgumentError, read_choice
+from sengu.experiments.api.spellings import read_config_option
 from sengu.experiments.config_files.assembly.config import Config
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.lint import RULES
@@ -104,7 +105,9 @@ def draft(
     Raises SpecError as :func:`check` does, and if there is nothing in the files to simulate. Files
     of other programs are skipped, and listed in the design.
     """
-    return draft_yaml(read_deployment(files, sites, versions, clients, places))
+    options = {"sites": sites, "versions": versions, "clients": clients, "places": places}
+    parsed = {name: read_config_option(name, value) for name, value in options.items()}
+    return draft_yaml(read_deployment(files, **parsed))
 
 
 def read_deployment(

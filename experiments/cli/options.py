@@ -97,18 +97,6 @@ def extend_options(
     return extended
 
 
-def read_share(option: str, text: str) -> float:
-    """Parse ``5%``, ``0.05`` or ``0,05`` as a fraction; raise UsageError for other text."""
-    stripped = text.strip()[:60]
-    number = stripped.removesuffix("%").replace(",", ".")
-    try:
-        share = float(number)
-    except ValueError:
-        raise UsageError(f"{option}: expected a percentage such as 5%, got '{stripped}'") from None
-    # A number above 1, such as 99.95, is a percentage even without the sign.
-    return share / 100.0 if stripped.endswith("%") or share > 1 else share
-
-
 def refuse_repeated_options(command: Any, parent: Any, argv: Sequence[str]) -> None:
     """Raise UsageError if an option that takes one value is given more than once."""
     context = command.context_class(command, info_name=command.name, parent=parent)

@@ -16,19 +16,12 @@ from sengu.experiments.api.argument_types import Output, Role
 from sengu.experiments.cli.advanced_options import add_engine_option, add_execution_options
 from sengu.experiments.cli.cache_option import add_cache_option
 from sengu.experiments.cli.completion import complete_design, complete_profile
-from sengu.experiments.cli.config_options import (
-    parse_clients,
-    parse_places,
-    parse_sites,
-    parse_versions,
-)
 from sengu.experiments.cli.errors import UsageError
 from sengu.experiments.cli.options import (
     REPEATABLE,
     AsJson,
     build_profile_option,
     is_given,
-    read_share,
     refuse_repeated_paths,
 )
 from sengu.experiments.cli.output import show, show_json
@@ -65,6 +58,7 @@ from sengu.models.base.local_shell import join, quote
 lazy from sengu.experiments.api.answer import Answer
 lazy from sengu.experiments.api.arguments import ArgumentError, as_list, report_write_errors
 lazy from sengu.experiments.api.designs import Design, draft_document
+lazy from sengu.experiments.api.spellings import read_config_option
 lazy from sengu.experiments.commands.base.design_input import DesignInput, is_design
 lazy from sengu.experiments.commands.base.outputs import guard_outputs
 lazy from sengu.experiments.results.atomic_write import atomic_write
@@ -84,13 +78,8 @@ _EXTRA_OPTIONS: Final[Mapping[str, Sequence[Callable[..., Callable[..., None]]]]
 }
 """Decorators that add command-line options which the public function does not have."""
 
-_PARSERS: Final[Mapping[str, Callable[[Any], Any]]] = {
-    "sites": parse_sites,
-    "places": parse_places,
-    "versions": parse_versions,
-    "clients": parse_clients,
-}
-"""Parsers of the options that describe configuration files, by parameter."""
+_CONFIG_OPTIONS: Final = ("sites", "places", "versions", "clients")
+"""The parameters that describe configuration files."""
 
 _DRAFT_NAME: Final = "from-files.yaml"
 """The name, in printed commands, of a design that was drafted from configuration files."""
@@ -130,7 +119,7 @@ def _build_command(question: Question) -> Callable[..., None]:
         values: dict[str, Any] = {
             option.name: None for option in options if option.type.is_optional
         }
-        values |= {option.name: _parse_value(option, raw[option.name]) for option in passed}
+        values |= {option.name: raw[option.name] for option in passed}
         paths = [*outputs.values(), *_list_own_outputs(question, values)]
         with (
             _guard_files(outputs),
@@ -140,7 +129,7 @@ def _build_command(question: Question) -> Callable[..., None]:
             collect_provenance() as provenance,
         ):
             if subject.takes_configs:
-                files = _load_design(files, {name: raw[name] or [] for name in _PARSERS})
+                files = _load_design(files, {name: raw[name] or [] for name in _CONFIG_OPTIONS})
             with stream_output(silent=as_json) as printed:
                 answer = question.ask(*(files if subject.is_variadic else [files]), **values)
                 views = (view.attribute for view in question.prints if raw[view.attribute])
@@ -161,7 +150,7 @@ def _build_command(question: Question) -> Callable[..., None]:
         *map(_build_parameter, arguments),
         *(
             _make_keyword_parameter(name, SHARED[name], None)
-            for name in _PARSERS
+            for name in _CONFIG_OPTIONS
             if subject.takes_configs
         ),
         *map(_build_file_parameter, question.writes),
@@ -179,7 +168,7 @@ def _load_design(files: list[str], config_options: Mapping[str, list[str]]) -> o
         argv += (f"{get_usage(name).partition(' ')[0]}={value}" for value in values)
     if len(argv) == 1:
         return files[0]
-    parsed = {name: _PARSERS[name](values) for name, values in config_options.items()}
+    parsed = {name: read_config_option(name, values) for name, values in config_options.items()}
     deployment = DesignInput.of(files, **parsed).deployment
     assert deployment is not None  # these options are rejected with a design
     draft = quote(str(suggest_directory(files) / _DRAFT_NAME))
@@ -258,15 +247,6 @@ def _name_file_parameter(file: FileOption) -> str:
 def _make_keyword_parameter(name: str, annotation: Any, default: Any) -> inspect.Parameter:
     kind = inspect.Parameter.KEYWORD_ONLY
     return inspect.Parameter(name, kind, default=default, annotation=annotation)
-
-
-def _parse_value(option: Argument, raw: Any) -> Any:
-    """Convert a command-line value to the value that the question takes."""
-    if option.type.role is Role.SHARE:
-        return read_share(option.flag, raw)
-    return (
-        _PARSERS[option.name](raw) if option.name in _PARSERS and not option.has_own_usage else raw
-    )
 
 
 def _check_options(

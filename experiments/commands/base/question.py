@@ -29,6 +29,7 @@ lazy from sengu.experiments.api.arguments import (
     to_builtin,
 )
 lazy from sengu.experiments.api.designs import name_designs
+lazy from sengu.experiments.api.spellings import read_option
 lazy from sengu.experiments.commands.base.outputs import guard_outputs
 lazy from sengu.experiments.spec.shipped import shipped
 lazy from sengu.models.base.overwrite_guard import protect_input
@@ -222,9 +223,13 @@ class Question(NamedTuple):
             known = list(read_signature(self.function).parameters)
             problem = str(error)
             if unknown := next((name for name in kwargs if name not in known), None):
-                hint = _suggest_argument(unknown, known)
+                hint = _suggest_argument(unknown, known, self.arguments)
                 problem = f"got an unexpected keyword argument '{unknown}'{hint}"
             raise ArgumentTypeError(f"{self.function.__name__}() {problem}") from None
+        for argument in self.arguments:
+            name = argument.name
+            if name in bound.arguments:
+                bound.arguments[name] = read_option(name, argument.type, bound.arguments[name])
         bound.apply_defaults()
         self._name_designs(bound.arguments)
         values = {name: as_list(value) for name, value in bound.arguments.items()}
@@ -254,9 +259,10 @@ class Question(NamedTuple):
                         yield Path(source)
 
 
-def _suggest_argument(name: str, known: Sequence[str]) -> str:
-    """Return a hint for an unknown argument, which may be another library's name of a known one."""
-    own = _FOREIGN_ARGUMENTS.get(name)
+def _suggest_argument(name: str, known: Sequence[str], arguments: Sequence[Argument]) -> str:
+    """Return a hint for an unknown argument, which may be a flag, or another library's name."""
+    by_flag = {argument.flag: argument.name for argument in arguments}
+    own = by_flag.get(f"--{name.replace('_', '-')}") or _FOREIGN_ARGUMENTS.get(name)
     if own is None and "vary" in known and not get_close_matches(name, known, cutoff=0.8):
         return "; to vary a setting, pass vary={path: values}"
     return f"; did you mean '{own}'?" if own in known else did_you_mean(name, known)

@@ -193,3 +193,11 @@ def test_a_run_chooses_the_profile_by_the_sites():
     results = sengu.run("sentinel-3-hosts", years=1, horizon="1d", workers=1)
     (profile,) = results.frame["profile"]
     assert profile == choose_profile_name("sentinel-3-hosts", ())
+
+
+@pytest.mark.parametrize("years", [None, 2])
+def test_a_chance_names_its_period(years):
+    """If this fails, the chance of a bad month would be taken for that of a bad year."""
+    results = sengu.run(SHOP, CRASHES, years=years, workers=1)
+    assert list(results.exceeds("1s")["per"]) == ["month"]
+    assert list(results.exceeds("1s", per="year")["per"]) == ["year"]
