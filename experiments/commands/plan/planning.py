@@ -23,7 +23,8 @@ from sengu.experiments.commands.plan.strategies import CANDIDATE_POLICIES, searc
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.programs.keepalived.reader import KEEPALIVED_FILES
 from sengu.experiments.display.progress import show_progress
-from sengu.experiments.phrases import join_first
+from sengu.experiments.outcomes.fault import strip_process
+from sengu.experiments.phrases import join_first, join_words
 from sengu.experiments.simulation.world.patch_days import build_maintenance
 from sengu.experiments.simulation.world.planned_rounds import Work
 from sengu.models.assembly.design.design import DesignSpec
@@ -67,6 +68,7 @@ def build_plan(
     if not targets:
         raise ArgumentError("", "all hosts of this design are managed by their providers")
     work = _define_work(design, upgrade, targets)
+    _refuse_other_stores(design, work, upgrade)
     work = work._replace(leader=_assume_consul_leader(design, work, leader))
     trials, seed = read_integer("trials", trials, 1, 10_000), read_integer("seed", seed)
     with show_progress(0) as progress:
@@ -94,6 +96,26 @@ def build_plan(
     )
     second_failures = dict(find_second_failures(design, target_hosts))
     return Plan(current, naive, best, second_failures, rewriter, plan_notes)
+
+
+def _refuse_other_stores(design: DesignSpec, work: Work, upgrade: str) -> None:
+    """Raise ArgumentError if the work would stop a data store that the design lacks."""
+    if design.provenance is None:
+        return
+    if upgrade:
+        system = _find_system(design, upgrade)
+        if not system.stores_data and not system.upgraded_with:
+            return
+
+    targets = set(map(strip_process, work.targets))
+    for store in design.provenance.other_stores:
+        if shared := [host for host in store.hosts if host in targets]:
+            raise ArgumentError(
+                "",
+                f"cannot simulate {store.name} beside {join_words(design.used_stores)} on "
+                f"{join_words(shared)}, so a runbook would stop it without a handover; "
+                "use --host to plan only the other hosts",
+            )
 
 
 def _place_current_masters(

@@ -4,7 +4,7 @@ A value that is not set in any file gets a plausible default, and is marked as a
 that is neither used nor known to be harmless is reported.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -36,7 +36,7 @@ from sengu.experiments.spec.errors import Mark
 from sengu.experiments.spec.gap import Gap
 from sengu.models.assembly.design.client_paths import choose_path
 from sengu.models.assembly.design.unchecked import BlockContext
-from sengu.models.base.spec.sourced import ASSUMED, Sourced
+from sengu.models.base.spec.sourced import ASSUMED, OtherStore, Sourced
 
 
 class Draft(Inventory):
@@ -301,7 +301,12 @@ class Draft(Inventory):
         """List the skipped files and the settings that are not simulated, one line per file."""
         unfilled = [f"value not understood: {option}" for option in self.unfilled]
         lines = (*self.deployment.unread, *self.unused_options(), *unfilled, *self.omitted)
-        return [*dict.fromkeys(lines)]
+        return [*dict.fromkeys(lines), *self._list_other_stores()]
+
+    def _list_other_stores(self) -> Iterator[str]:
+        for name, hosts in sorted(self.other_stores.items()):
+            if shared := sorted(hosts & self.hosts.keys()):
+                yield OtherStore(name, tuple(shared)).entry
 
     def unused_options(self) -> list[str]:
         """List the options that are neither in the design nor harmless, by file."""

@@ -7,7 +7,7 @@ declare, then the servers' own files, then member lists, and last the server lis
 
 import re
 import warnings
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import count, islice
@@ -29,7 +29,7 @@ from sengu.experiments.config_files.assembly.programs import (
 )
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.groups import Group, Member
-from sengu.experiments.config_files.base.hosts import HostAliases, is_generic_host
+from sengu.experiments.config_files.base.hosts import HostAliases, is_generic_host, own_aliases
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
 from sengu.experiments.config_files.base.servers import Server
@@ -78,6 +78,7 @@ class Inventory:
         guesses: those that do neither, such as a host's name or a pessimistic assumption.
         doubts: open questions about the files, and how to resolve them.
         omitted: parts of the deployment that are not simulated.
+        other_stores: the hosts of each data store that is not simulated, by its name.
         placeable: the programs that ``--place`` can name in this deployment.
         errors: the reasons why systems rejected their files.
     """
@@ -111,6 +112,7 @@ class Inventory:
             if pods.mark not in simulated_marks
         ]
         self.decisive: list[str] = []
+        self.other_stores = defaultdict[str, set[str]](set)
         self.doubts = self.deployment.notes
         self.omitted = [*self._describe_clusters(other_clusters)]
 
@@ -201,16 +203,26 @@ class Inventory:
         address = self._nodes.get(address, address)
         name = "host1" if is_generic_host(address) else as_name(self.machines.name(address))
 
-        if len(self.hosts) > MAX_HOSTS:
+        self.limit_hosts(len(self.hosts))
+        if self.hosts.get(name, ASSUMED) == ASSUMED:
+            self.hosts[name] = origin
+        self._addresses.setdefault(name, address)
+        return name
+
+    def limit_hosts(self, number: int) -> None:
+        """Raise SpecError if a design cannot have so many hosts."""
+        if number > MAX_HOSTS:
             message = (
                 f"the deployment needs more than {MAX_HOSTS} hosts; check the counts in the files"
             )
             raise SpecError(self.deployment.configs[0].name, 0, 0, message)
 
-        if self.hosts.get(name, ASSUMED) == ASSUMED:
-            self.hosts[name] = origin
-        self._addresses.setdefault(name, address)
-        return name
+    def leave_out_store(self, name: str, configs: Iterable[Config]) -> None:
+        """Record a data store that the design lacks, on the hosts of its files."""
+        for config in configs:
+            machines = [self.machine(aliases) for aliases in own_aliases(config)]
+            machines.append(self.find_host_for_file(config))
+            self.other_stores[name].update(map(as_name, filter(None, machines)))
 
     def members(self, addresses: Iterable[str], origin: str = ASSUMED) -> list[Member]:
         """Register a member on each of these hosts, all with the same origin."""

@@ -64,9 +64,15 @@ class Roster:
 
         servers = [(server, self._match_declared(server)) for server in from_files]
         self.is_closed = sum(is_declared for _, is_declared in servers) > 1
-        for entry, is_declared in servers:
-            if is_declared or not self.is_closed:
-                self._add_from_file(entry)
+        members = [entry for entry, is_declared in servers if is_declared or not self.is_closed]
+        self._limit_hosts(members)
+        for entry in members:
+            self._add_from_file(entry)
+
+    def _limit_hosts(self, servers: Iterable[Server]) -> None:
+        """Refuse too many hosts before their servers are matched, which takes quadratic time."""
+        machines = {self._machine_of(server) for server in servers}
+        self.inventory.limit_hosts(len(machines))
 
     def _add_from_file(self, entry: Server) -> None:
         """Add the server of a file, or merge it with a known one at the same host and port."""
@@ -124,6 +130,11 @@ class Roster:
 
     def add(self, listed: Iterable[Server]) -> None:
         """Merge a list of servers. Repeated entries refer to the same server."""
+        listed = list(listed)
+        if not self.is_closed:
+            self.inventory.limit_hosts(len(self.servers))
+            self._limit_hosts(listed)
+
         matched: list[Server] = []
         new: list[Server] = []
         for entry in listed:
@@ -226,6 +237,7 @@ class Roster:
             )
 
     def _report_shared_host(self, host: str) -> None:
+        self.inventory.other_stores["a second database server"].add(host)
         self.inventory.uncertain.append(
             f"that each server has a host of its own (the files put several on {host})"
         )

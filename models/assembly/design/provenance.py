@@ -3,7 +3,7 @@
 from typing import Any, ClassVar, Literal
 
 from sengu.models.base.spec.base import Name, StrictModel
-from sengu.models.base.spec.sourced import DECISIVE, AssumedFix, describe_reading
+from sengu.models.base.spec.sourced import DECISIVE, AssumedFix, OtherStore, describe_reading
 
 
 class ProvenanceSpec(StrictModel):
@@ -42,6 +42,11 @@ class ProvenanceSpec(StrictModel):
     def assumed_fixes(self) -> list[AssumedFix]:
         """The errors in the files that can prevent a failover, and that the design lacks."""
         return [fix for guess in self.decisive if (fix := AssumedFix.parse(guess))]
+
+    @property
+    def other_stores(self) -> list[OtherStore]:
+        """The data stores that the design lacks, although they run on its hosts."""
+        return [store for entry in self.not_simulated if (store := OtherStore.parse(entry))]
 
     def drop_assumed_fixes(self) -> ProvenanceSpec:
         """Return the record as it would be once those errors are fixed."""

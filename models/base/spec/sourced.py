@@ -62,6 +62,25 @@ class AssumedFix:
         return cls(rule=match[2], evidence=match[1]) if match else None
 
 
+@dataclass(frozen=True)
+class OtherStore:
+    """A data store that runs on some hosts of a draft, which lacks it."""
+
+    name: str
+    hosts: tuple[str, ...]
+
+    @property
+    def entry(self) -> str:
+        """Its entry in ``provenance``. Saved drafts have this form, so it must not change."""
+        return f"{self.name}, which shares these hosts: {', '.join(self.hosts)}"
+
+    @classmethod
+    def parse(cls, entry: str) -> OtherStore | None:
+        """Read an entry of ``provenance``; None if it is about something else."""
+        match = re.fullmatch(r"(.+), which shares these hosts: (.+)", entry)
+        return cls(name=match[1], hosts=tuple(match[2].split(", "))) if match else None
+
+
 def describe_reading(read: Iterable[str], guessed: Iterable[str]) -> str:
     """Format the "Read as: ... Guessed: ..." line shown above results from configuration files."""
     programs = "; ".join(read) or "no data store servers"

@@ -72,6 +72,7 @@ def first_cluster(inventory: Inventory, configs: Sequence[Config]) -> list[Confi
         if config not in selected:
             scope = _scope(config)
             inventory.origin(*config.root.everywhere())
+            inventory.leave_out_store(f"the Patroni cluster {scope}", [config])
             inventory.doubts.append(
                 f"{inventory.label(config.name)} belongs to another cluster, {scope}, which is "
                 "not in this design. Draft that cluster separately"

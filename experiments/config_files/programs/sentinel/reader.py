@@ -219,6 +219,7 @@ def _leave_out_other_groups(inventory: Inventory, configs: list[Config]) -> list
         report_left_out(inventory, file, file.root, "another replication group")
         inventory.unrelated.append(file.root)
     if others:
+        inventory.leave_out_store("another Redis group", others)
         place = inventory.place(others[0].root)
         inventory.guesses.append(f"that the Redis group at {place} is not the one to simulate")
     return [config for config in configs if config not in others]
@@ -338,8 +339,7 @@ def _add(draft: Draft) -> None:
         monitored = masters.get(group.name)
         if monitored and used_hosts.intersection(group.hosts):  # the model has one Redis per host
             draft.origin(*monitored.lines)
-            note = f"master {monitored.name}, a second Redis on the same hosts"
-            draft.left_out.setdefault(monitored.monitor.mark.source, []).append(note)
+            draft.other_stores[f"the Redis group {monitored.name}"].update(group.hosts)
             continue
 
         used_hosts.update(group.hosts)

@@ -205,3 +205,64 @@ def test_the_location_of_my_cnf_identifies_the_package_format(
     (tmp_path / "db1" / file).parent.mkdir(parents=True)
     (tmp_path / "db1" / file).touch()
     assert is_red_hat([tmp_path]) == rpms
+
+
+CART = {"h{n}/redis-cart.conf": "bind 192.0.2.{n}\nport 6379\n"}
+CART |= {"h2/redis-cart.conf": "bind 192.0.2.2\nport 6379\nreplicaof 192.0.2.1 6379\n"}
+CART |= {"h3/redis-cart.conf": "bind 192.0.2.3\nport 6379\nreplicaof 192.0.2.1 6379\n"}
+JOBS = {"h{n}/redis-jobs.conf": "bind 192.0.2.{n}\nport 6380\nreplicaof 192.0.2.2 6380\n"}
+JOBS |= {"h2/redis-jobs.conf": "bind 192.0.2.2\nport 6380\n"}
+SENTINELS = {
+    "h{n}/sentinel.conf": "bind 192.0.2.{n}\nsentinel monitor cart 192.0.2.1 6379 2\n"
+    "sentinel monitor jobs 192.0.2.2 6380 2\n"
+}
+REPORTS = PATRONI.replace("shop", "reports").replace("8008", "8009").replace("5432", "5433")
+MYSQLD = "[mysqld]\nbind-address=192.0.2.{n}\nport=PORT\nserver-id=PORT{n}\nlog-bin=binlog\n"
+
+
+@pytest.mark.parametrize(
+    ("files", "store"),
+    [
+        (CART | JOBS | SENTINELS, "the Redis group jobs"),
+        (CART | JOBS, "another Redis group"),
+        (
+            {"h{n}/etc/patroni/a.yml": PATRONI, "h{n}/etc/patroni/b.yml": REPORTS},
+            "the Patroni cluster",
+        ),
+        (
+            {f"h{{n}}/{port}.cnf": MYSQLD.replace("PORT", port) for port in ("3306", "3307")},
+            "a second database server",
+        ),
+    ],
+)
+def test_a_store_that_the_design_lacks_is_not_stopped(
+    tmp_path: Path, files: Mapping[str, str], store: str
+) -> None:
+    """If this fails, a runbook would reboot a master without a handover, at no stated cost."""
+    top = write_directory(tmp_path, files)
+    for source in (top, sengu.parse_design(sengu.draft(top))):
+        with pytest.raises(ValueError, match=f"cannot simulate {store}.* without a handover"):
+            sengu.plan(source, trials=1)
+
+
+def test_only_work_that_stops_another_store_is_refused(tmp_path: Path) -> None:
+    """If this fails, apt would restart the other store, or no host at all could be planned."""
+    top = write_directory(tmp_path, CART | JOBS | SENTINELS)
+    with pytest.raises(ValueError, match="the Redis group jobs beside cart on h1, h2 and h3"):
+        sengu.plan(top, upgrade="sentinel", trials=1)
+
+    assert [step.what for step in sengu.plan(top, hosts="app1", trials=1).steps] == ["reboot app1"]
+
+
+def test_each_store_of_a_design_is_handed_over() -> None:
+    """If this fails, the master of a second store would be rebooted without a handover."""
+    design = sengu.parse_design("""
+        hosts: [a, b, c, web]
+        redis: {cart: [a, b]}
+        sentinel: {cart: [a, b, c]}
+        postgresql: {orders: [b, a, c]}
+        patroni: [orders]
+        applications: {web: {instances: [web], stores: [cart, orders]}}
+    """)
+    steps = [step.what.split() for step in sengu.plan(design, trials=1).steps]
+    assert {words[1] for words in steps if words[0] == "hand"} == {"cart", "orders"}

@@ -1,10 +1,12 @@
 """``--place`` puts a program on the hosts that the user names."""
 
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 import sengu
+from sengu.experiments.config_files.base.servers import Roster
 
 PATRONI = "scope: shop\nname: db1\npostgresql: {connect_address: '192.0.2.11:5432'}\n"
 HAPROXY = """listen shop
@@ -63,3 +65,28 @@ def test_a_wrong_placement_is_refused(
     for command in (sengu.draft, sengu.check):
         with pytest.raises((sengu.SpecError, ValueError), match=message):
             command(patroni_files, places=places)
+
+
+@pytest.mark.parametrize(
+    ("name", "head", "line"),
+    [
+        ("sentinel.conf", "sentinel monitor shop a 6379 2", "sentinel known-replica shop {0} 6379"),
+        (
+            "haproxy.cfg",
+            "listen db\n bind :6379\n option redis-check",
+            " server {0} {0}:6379",
+        ),
+    ],
+)
+def test_too_many_servers_are_refused_before_they_are_matched(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str, head: str, line: str
+) -> None:
+    """If this fails, the refusal of 2,000 replicas would take a minute."""
+    servers = (line.format(f"10.0.{number // 250}.{number % 250 + 1}") for number in range(600))
+    (tmp_path / name).write_text("\n".join([head, *servers, ""]))
+    matches = Mock(return_value=None)
+    monkeypatch.setattr(Roster, "_find_matching_server", matches)
+
+    with pytest.raises(sengu.SpecError, match="needs more than 500 hosts"):
+        sengu.draft(tmp_path / name)
+    assert matches.call_count < 10
