@@ -184,7 +184,7 @@ def test_an_interrupted_study_of_the_model_resumes(saved, tmp_path, whole_years)
 def test_years_replace_the_model_in_its_directory(saved, tmp_path):
     """A study of the model could not be given whole years, or only more than a hundred."""
     directory = shutil.copytree(saved, tmp_path / "study")
-    sengu.run(sengu.design(SHOP, "shop"), CRASHES, years=10, workers=1, out=directory)
+    sengu.run(sengu.design(SHOP, "shop"), CRASHES, years=10, workers=1, out=directory, force=True)
     assert sengu.open_study(directory).json()["points"][0]["sample"]["runs"] == 10
 
 
