@@ -144,7 +144,7 @@ def test_a_saved_study_shows_its_estimates_again(tmp_path, monkeypatch) -> None:
 def test_more_years_replace_the_estimates_of_a_saved_study(tmp_path) -> None:
     """The figures of a long reference would keep showing the model."""
     sengu.run(SHOP, CRASHES, workers=1, out=tmp_path)
-    sengu.run(SHOP, CRASHES, years=110, workers=1, out=tmp_path)
+    sengu.run(SHOP, CRASHES, years=110, workers=1, out=tmp_path, force=True)
     assert "110 simulated years" in words(sengu.open_study(tmp_path))
 
 
