@@ -1,7 +1,7 @@
 """The members that all annual results share: the headline estimates, and a row for each design."""
 
 from abc import abstractmethod
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
@@ -163,7 +163,16 @@ class AnnualResults(Answer):
         rows = [_build_row(point.numbers, [*SWEPT, *requested], required) for point in points]
         numbers = pd.DataFrame(rows, dtype=float)
         values = [point.swept_values for point in points]
-        return pd.DataFrame(names | _list_swept_columns(values)).join(numbers)
+        marks = _mark_undersampled(points, numbers.columns)
+        return pd.DataFrame(names | _list_swept_columns(values)).join(numbers).assign(**marks)
+
+
+def _mark_undersampled(
+    points: Sequence[DesignSummary], columns: Iterable[str]
+) -> dict[str, list[bool]]:
+    """Return a column of flags for each mean that is undersampled at some point."""
+    flags = {name: [point.is_undersampled(name) for point in points] for name in columns}
+    return {f"{name}_undersampled": column for name, column in flags.items() if any(column)}
 
 
 def _build_row(

@@ -132,7 +132,7 @@ def _read_printed_mean(summary: DesignSummary, metric: str) -> Interval:
     """Return the mean that a figure shows, without bounds if the years are too few for them."""
     key = _SUMMARY_KEYS[metric]
     mean = summary.numbers[key]
-    if mean.needed is not None or summary.is_undersampled(key):
+    if mean.needed is not None or mean.lacks_rare_cause:
         mean = replace(mean, low=None, high=None)
     if metric != FAILED_REQUESTS:
         return mean

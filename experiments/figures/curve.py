@@ -234,7 +234,7 @@ def _set_y_axis(
         ax.set_ylabel(capitalise_first(name_briefly(metric)))
         return
 
-    largest_mean = max(value.estimate for value in values)
+    largest_mean = max(value.estimate_or_bound for value in values)
     highest_bound = max(value.high or 0.0 for value in values)
     highest_shown = max(largest_mean, highest_bound)
     if largest_mean:
@@ -297,7 +297,7 @@ def _draw_lines(
         _, line_style = series_style(number)
         (artist,) = ax.plot(
             xs,
-            [value.estimate for value in values],
+            [value.estimate_or_bound for value in values],
             linewidth=0.15 * em(ax),
             linestyle=line_style if is_joined else "none",
             gid="curve",
@@ -305,7 +305,7 @@ def _draw_lines(
         )
         for x, value in zip(xs, values, strict=True):
             if _is_rough(value):
-                ax.plot([x], [value.estimate], markerfacecolor="white", zorder=3, **style)
+                ax.plot([x], [value.estimate_or_bound], markerfacecolor="white", zorder=3, **style)
         curves.append(_Curve(points, artist))
     return curves
 

@@ -114,7 +114,7 @@ def _shade_cells(
     for cell, point in cells.items():
         value = point.estimates[metric]
         if not value.needed:  # Without a valid estimate, a colour would only show noise.
-            estimates[cell] = value.estimate
+            estimates[cell] = value.estimate_or_bound
 
     positive = estimates[estimates > 0]
     low = float(positive.min()) if positive.size else 0.1

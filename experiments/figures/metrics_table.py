@@ -20,6 +20,7 @@ METRICS = (
     "high",
     "events",
     "rough",
+    "undersampled",
     "runs_needed",
     "p_any_high",
     "text",
@@ -32,9 +33,10 @@ def metrics_table(summaries: Sequence[DesignSummary]) -> pd.DataFrame:
 
     Columns: design, profile, runs (finished), period ("year" or "run"), metric (a key of
     `DesignSummary.numbers`, whose name gives the unit), estimate, low and high (NaN without a
-    bound), events (NaN if not applicable), rough (the mean is based on few events), runs_needed
-    (for a valid estimate; NaN if there are enough), p_any_high (NaN unless the metric was never
-    observed), and text (all of this, formatted).
+    bound), events (NaN if not applicable), rough (the mean is based on few events), undersampled
+    (the sample may lack most of the harm), runs_needed (for a valid estimate; NaN if there are
+    enough), p_any_high (NaN unless the metric was never observed), and text (all of this,
+    formatted).
     """
     rows = []
     for summary in summaries:
@@ -51,6 +53,7 @@ def metrics_table(summaries: Sequence[DesignSummary]) -> pd.DataFrame:
                     "high": value.high,
                     "events": value.events,
                     "rough": value.thin,
+                    "undersampled": value.is_undersampled,
                     "runs_needed": required_sample_size(value),
                     "p_any_high": value.p_any_high,
                     "text": value.text(choose_formatter(metric)),

@@ -147,8 +147,8 @@ def _read_column(
     values = [point.summary.estimate(metric) for point in points]
     known = [value for value in values if value is not None]
 
-    # A value that needs more years gets no bar.
-    drawn = [value for value in known if value.needed is None]
+    # A value that needs more years, or has only a bound, gets no bar.
+    drawn = [value for value in known if value.needed is None and not value.is_dwarfed]
     unit = PanelUnit.fit(metric, (value.estimate for value in drawn))
 
     longest_bar = max((value.estimate for value in drawn), default=0.0)
@@ -176,7 +176,7 @@ def _choose_remark(
     value: Interval, unit: PanelUnit, end: float, availability: Interval | None
 ) -> str:
     """Return a bound that the bar does not show, or else the availability beside the downtime."""
-    if value.needed is not None or is_unseen(value):
+    if value.is_undersampled or is_unseen(value):
         return unit.bounds(value)
     if value.high is None:
         return "no upper bound"
@@ -317,7 +317,7 @@ def _draw_cell(
         )
 
     value = cell.value
-    if value is None or value.needed is not None:
+    if value is None or value.needed is not None or value.is_dwarfed:
         return
 
     ax.barh(

@@ -88,6 +88,8 @@ class PanelUnit(NamedTuple):
 
     def estimate(self, value: Interval) -> str:
         """Write an estimate: ``38 min``, ``about 1,100``, ``none seen``, ``too few years``."""
+        if value.is_dwarfed and value.needed is None:
+            return value.bound(self.text)
         if value.needed is not None or is_unseen(value):
             return str(self.amounts.estimate(value))
         if self.metric.total == SPLIT_BRAIN_RISK and value.estimate > 0.99:
@@ -104,7 +106,7 @@ class PanelUnit(NamedTuple):
         if is_unseen(value) and self.metric.unit_s and value.p_any_high is not None:
             one_second = 1 / self.metric.unit_s
             return value.never_seen(lambda bound: self.text(max(bound, one_second)))
-        if value.needed is not None or is_unseen(value):
+        if value.is_undersampled or is_unseen(value):
             return self.amounts.bounds(value)
         return value.ci(self.text, brief=True)
 

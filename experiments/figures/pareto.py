@@ -189,7 +189,7 @@ def build_design_points(
 def _to_coordinate(mean: Interval) -> Coordinate:
     if mean.needed:  # The sample is too small for bounds.
         return Coordinate(mean.estimate, low=None, high=None)
-    return Coordinate(mean.estimate, low=mean.low, high=mean.high)
+    return Coordinate(mean.estimate_or_bound, low=mean.low, high=mean.high)
 
 
 def _fit_axis(metric: Metric, coordinates: Sequence[Coordinate]) -> _AxisRange:

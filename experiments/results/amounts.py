@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 from sengu.experiments.results.estimate_text import is_unseen, write_estimate, write_probability
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
-from sengu.experiments.results.statistics.interval import NONE_SEEN, Interval
+from sengu.experiments.results.statistics.interval import NONE_SEEN, UNDERSAMPLED, Interval
 
 _UNITS_S: Final = {"h": 3600.0, "min": 60.0, "s": 1.0}
 
@@ -92,16 +92,20 @@ class AmountFormat(NamedTuple):
         return unit_s <= (own_s if self.has_one_unit else min(seconds, own_s))
 
     def estimate(self, value: Interval) -> Amount:
-        """Round an estimate, or say why there is none: ``none seen``, ``too few years``."""
+        """Round an estimate, or say why there is none: ``none seen``, ``at most 3 min``."""
         if value.needed is not None:
             return Amount(f"too few {value.period}s")
+        if value.is_dwarfed:
+            return Amount(value.bound(self._write))
         return Amount(NONE_SEEN) if is_unseen(value) else self.round(value.estimate)
 
     def bounds(self, value: Interval) -> str:
         """Write a confidence interval, without the unit if that is the estimate's; may be empty."""
         if value.needed is not None:
             return f"about {value.needed:,} needed"
-        if value.low is None and value.high is None:
+        if value.is_dwarfed:
+            return UNDERSAMPLED
+        if value.lacks_rare_cause or (value.low is None and value.high is None):
             return f"too few {value.period}s"
         if is_unseen(value):
             write = write_probability if self.metric.total == SPLIT_BRAIN_RISK else write_estimate

@@ -31,16 +31,12 @@ def write_amount(amount: float, number: Formatter = short_number) -> str:
     return number(amount) if amount else NONE_SEEN
 
 
-def write_estimate(
-    value: Interval, number: Formatter = short_number, *, is_undersampled: bool = False
-) -> EstimateText:
+def write_estimate(value: Interval, number: Formatter = short_number) -> EstimateText:
     """Write a mean with its 95 % confidence interval, or with an upper bound if none was seen.
 
-    A mean that ``is_undersampled`` may lack a rare cause, so its interval is left out.
+    A mean that its allowance dwarfs gives way to its bound: ``at most 12,000 (undersampled)``.
     """
-    if is_undersampled:
-        return EstimateText(write_amount(value.estimate, number), f"too few {value.period}s")
-    if not is_unseen(value):
+    if value.is_undersampled or not is_unseen(value):
         return EstimateText(*value.text_parts(number, brief=True))
 
     # A bound such as "1 incident in 200" would say nothing about a year.

@@ -56,7 +56,6 @@ NEEDED: Final = {
         "replication",
         *FAILING_CLASSES,
         "total_downtime_s",
-        "cause",
         "writes_lost",
         "duration_s",
         "failovers_true",
@@ -91,6 +90,7 @@ class Sample:
         longest_incident_s: the longest time from a fault to full recovery.
         most_incident_s: the most time that any run spent in incidents.
         faults: the number of faults of each class; none in a study that did not record them.
+        failovers: the number of incidents with a failover, by cause.
         overlapping: the harms of the incidents with several faults, by column; shape (runs,).
         episodes_s: the longest split brain of each incident that had one, by the incident's cause;
             empty in a study that did not record them.
@@ -107,6 +107,7 @@ class Sample:
         *,
         most_incident_s: float = 0.0,
         faults: Counter[FaultClass] | None = None,
+        failovers: Counter[str] | None = None,
         overlapping: Mapping[str, Floats] | None = None,
         episodes_s: Mapping[str, Sequence[float]] | None = None,
     ) -> None:
@@ -118,6 +119,7 @@ class Sample:
         self.longest_incident_s = longest_incident_s
         self.most_incident_s = most_incident_s
         self.faults = faults or Counter()
+        self.failovers = failovers or Counter()
         self.overlapping = overlapping or {}
         self.episodes_s = episodes_s or {}
 
@@ -175,8 +177,8 @@ class Sample:
     @cached_property
     def unseen_overlaps(self) -> UnseenOverlaps:
         """The allowance for pairs of faults that the runs may have missed."""
-        failovers, fault_s = self.outages.tally("failover_fault_s")
-        return UnseenOverlaps(self.faults, float(self.years.sum()), failovers, fault_s)
+        _, fault_s = self.outages.tally("failover_fault_s")
+        return UnseenOverlaps(self.faults, float(self.years.sum()), self.failovers, fault_s)
 
     def per_year(self, column: str) -> Floats:
         """Return a column scaled to a year; shape (runs,)."""
@@ -245,6 +247,7 @@ class Sample:
             longest_incident_s=max(piece.longest_incident_s for piece in pieces),
             most_incident_s=max(piece.most_incident_s for piece in pieces),
             faults=sum((piece.faults for piece in pieces), Counter()),
+            failovers=sum((piece.failovers for piece in pieces), Counter()),
         )
 
 
@@ -283,11 +286,14 @@ def read_sample(
     longest_s = 0.0
     incident_s = np.zeros(outages.runs)
     faults = Counter[FaultClass]()
+    failovers = Counter[str]()
     overlapping = {metric.column: np.zeros(outages.runs) for metric in HARM}
     episodes_s: dict[str, list[float]] = {}
     for batch in incidents:
         _add_episodes(episodes_s, batch, outages)
-        outages.add(_to_numpy(batch["replication"], np.int64), _read_seconds(batch))
+        seconds = _read_seconds(batch)
+        outages.add(_to_numpy(batch["replication"], np.int64), seconds)
+        failovers.update(batch["cause"].filter(seconds["failover_fault_s"] > 0).to_pylist())
         faults.update(count_fault_classes(batch))
         _add_by_run(incident_s, batch, outages, "duration_s")
         with_several_faults = batch.filter(compute.greater(batch["faults"], 1))
@@ -313,6 +319,7 @@ def read_sample(
         longest_incident_s=float(longest_s),
         most_incident_s=float(incident_s.max(initial=0.0)),
         faults=faults,
+        failovers=failovers,
         overlapping=overlapping,
         episodes_s=episodes_s,
     )

@@ -9,7 +9,7 @@ overlap of the two database hosts.
 """
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import cached_property
 from math import hypot, inf
@@ -26,9 +26,11 @@ from sengu.experiments.results.statistics.interval import (
     UNSEEN_OVERLAPS,
     Interval,
 )
+from sengu.experiments.results.statistics.unknown_rates import OverlapHarm
 from sengu.sim.clock import YEAR_S
 
 Floats = NDArray[np.float64]
+Bools = NDArray[np.bool_]
 
 _ENOUGH_PAIRS: Final = 10.0
 """Heuristic: a sample that should have this many effective pairs shows their harm itself."""
@@ -53,13 +55,14 @@ class FaultClass(NamedTuple):
     longest_fault_s: float
     stale_s: float
     writes_missed: float
+    cause: str = ""
 
 
 def count_fault_classes(incidents: Any) -> Counter[FaultClass]:
     """Count the faults of an Arrow table of incidents; millions of them fit into few classes."""
     lasting = incidents.filter(compute.greater(incidents["longest_fault_s"], 0))
-    target, *amounts = FaultClass._fields
-    columns = {target: lasting[target]}
+    target, *amounts, cause = FaultClass._fields
+    columns = {target: lasting[target], cause: lasting[cause]}
     for name in amounts:
         columns[name] = _round_to_steps(lasting[name].fill_null(0).to_numpy())
 
@@ -86,126 +89,181 @@ class _Overlaps(NamedTuple):
     harm: Floats
     squares: Floats
 
-    def select_rare(self) -> _Overlaps:
-        """Return the groups of which the sample should have too few to show their harm."""
-        is_rare = self.harm**2 < _ENOUGH_PAIRS * self.squares
-        return _Overlaps(harm=self.harm[is_rare], squares=self.squares[is_rare])
+    @property
+    def is_rare(self) -> Bools:
+        """Whether the sample should have too few overlaps of each group to show their harm."""
+        return self.harm**2 < _ENOUGH_PAIRS * self.squares
 
     @property
     def typical(self) -> float:
         """The mean harm of one overlap, weighted by that harm."""
         return float(self.squares.sum() / (self.harm.sum() or 1.0))
 
+    def bound_rare(self) -> float:
+        """Return the harm of the rare groups that the whole sample may lack."""
+        rare = _Overlaps(harm=self.harm[self.is_rare], squares=self.squares[self.is_rare])
+        return _bound(float(rare.harm.sum()), rare.typical)
+
+
+class _Allowance(NamedTuple):
+    """The harm that the whole sample may lack; ``weights`` has an axis of causes for each fault."""
+
+    harm: float
+    weights: Floats
+
 
 class UnseenOverlaps:
     """The overlaps that the faults of a sample could form with failovers, and with each other.
 
-    ``faults`` counts the faults of those ``years``. ``failovers`` is the number of incidents with a
-    failover, and ``failover_fault_s`` the total duration of their faults.
+    ``faults`` counts the faults of those ``years``. ``failovers`` counts the incidents with a
+    failover by cause, and ``failover_fault_s`` is the total duration of their faults.
     """
 
     def __init__(
         self,
         faults: Mapping[FaultClass, int],
         years: float,
-        failovers: int,
+        failovers: Mapping[str, int],
         failover_fault_s: float,
     ) -> None:
         self._years = years
         self._total_s = years * YEAR_S
-        self._failovers_per_s = failovers / self._total_s
 
         classes = sorted(faults)
+        self._names = sorted({*failovers, *(fault.cause for fault in classes)})
         self._counts = np.array([faults[fault] for fault in classes], np.float64)
+        self._causes = np.array([self._names.index(fault.cause) for fault in classes], np.int64)
         _, self._targets = np.unique([fault.target for fault in classes], return_inverse=True)
         self._lasts_s = np.array([fault.longest_fault_s for fault in classes])
         self._stale_s = np.array([fault.stale_s for fault in classes])
         self._backlogs = np.array([fault.writes_missed for fault in classes])
+        self._active_s = self._tabulate(self._lasts_s)
 
-        master_fault_s = failover_fault_s / max(1, failovers)
+        self._failovers = np.array([failovers.get(name, 0) for name in self._names], np.float64)
+        master_fault_s = failover_fault_s / max(1.0, self._failovers.sum())
         self._with_master_s = np.minimum(self._lasts_s, master_fault_s)
 
     @cached_property
-    def downtime_minutes(self) -> float:
+    def downtime_minutes(self) -> OverlapHarm:
         """The possible annual outage while a fault and a master's, or any two or three, last."""
         with_masters = self._meet_failovers(self._lasts_s, harms=self._with_master_s)
-        pairs = self._pair_targets()
-        unseen_s = max(_bound_rare(with_masters), _bound_rare(pairs), self._bound_triples(pairs))
-        return unseen_s / 60 / self._years
+        pairs = self._allow_for_pairs(self._pairs)
+        triples = self._allow_for_triples(_bound(self._triples_s, self._pairs.typical))
+        return self._choose_largest(with_masters, pairs, triples, unit=60)
 
     @cached_property
-    def split_brain_s(self) -> float:
+    def split_brain_s(self) -> OverlapHarm:
         """The possible annual split brain from a stale replica's promotion to its fault's end."""
-        promotions = self._meet_failovers(self._stale_s, harms=self._stale_s / 2)
-        return _bound_rare(promotions) / self._years
+        return self._choose_largest(self._meet_failovers(self._stale_s, harms=self._stale_s / 2))
 
     @cached_property
-    def writes_lost(self) -> float:
+    def writes_lost(self) -> OverlapHarm:
         """The possible annual loss from promoting a stale replica, or one that just returned."""
         stale = self._meet_failovers(self._stale_s, harms=self._backlogs / 2)
         returning = self._meet_failovers(self._with_master_s, harms=self._backlogs)
-        return max(_bound_rare(stale), _bound_rare(returning)) / self._years
+        return self._choose_largest(stale, returning)
+
+    def count_outages(self, longer_than_s: float) -> OverlapHarm:
+        """Return how many overlaps a year could be outages of more than this length."""
+        is_long = (self._with_master_s > longer_than_s).astype(np.float64)
+        with_masters = self._meet_failovers(self._lasts_s, harms=is_long)
+
+        # The range of the delays between two faults at which their overlap is that long.
+        counts = self._sum_over_pairs(
+            lambda shorter_s, longer_s: (
+                (shorter_s > longer_than_s) * (shorter_s + longer_s - 2 * longer_than_s)
+            )
+        )
+        pairs = self._allow_for_pairs(_Overlaps(harm=counts, squares=counts))
+
+        # Three equal faults overlap for a third of their length, and a typical pair for two thirds.
+        long_triples = self._triples_s / max(longer_than_s, self._pairs.typical / 2, 1.0)
+        triples = self._allow_for_triples(_bound(long_triples, typical=1.0))
+        return self._choose_largest(with_masters, pairs, triples)
 
     def widen_downtime(self, minutes: Interval) -> Interval:
         """Allow for `downtime_minutes` in an annual mean."""
-        return _widen(minutes, self.downtime_minutes, largest=YEAR_S / 60)
+        return _widen(minutes, self.downtime_minutes.unseen, largest=YEAR_S / 60)
 
     def widen_split_brain(self, seconds: Interval) -> Interval:
         """Allow for `split_brain_s` in an annual mean."""
-        return _widen(seconds, self.split_brain_s, largest=YEAR_S)
+        return _widen(seconds, self.split_brain_s.unseen, largest=YEAR_S)
 
     def widen_lost_writes(self, writes: Interval) -> Interval:
         """Allow for `writes_lost` in an annual mean."""
-        return _widen(writes, self.writes_lost)
+        return _widen(writes, self.writes_lost.unseen)
 
-    def _sum_by_target(self, values: Floats) -> Floats:
-        """Add up a value of each class over the faults of each target."""
-        return np.bincount(self._targets, weights=self._counts * values).astype(np.float64)
+    def _choose_largest(self, *allowances: _Allowance, unit: float = 1.0) -> OverlapHarm:
+        """Return the largest allowance, for one year and in multiples of ``unit``."""
+        harm, weights = max(allowances, key=lambda allowance: allowance.harm)
+        shares = {}
+        for indices in zip(*np.nonzero(weights), strict=True):
+            causes = tuple(self._names[index] for index in indices)
+            shares[causes] = float(weights[indices] / weights.sum())
+        return OverlapHarm(unseen=harm / unit / self._years, causes=shares)
 
-    def _meet_failovers(self, windows_s: Floats, harms: Floats) -> _Overlaps:
-        """Return, by target, the failovers within a window of each fault, and their harm."""
-        overlaps = self._failovers_per_s * windows_s
-        return _Overlaps(
-            harm=self._sum_by_target(overlaps * harms),
-            squares=self._sum_by_target(overlaps * harms**2),
-        )
+    def _tabulate(self, values: Floats) -> Floats:
+        """Add up a value of each class over its faults; shape (targets, causes)."""
+        sums = np.zeros((self._targets.max(initial=-1) + 1, len(self._names)))
+        np.add.at(sums, (self._targets, self._causes), self._counts * values)
+        return sums
 
-    def _pair_targets(self) -> _Overlaps:
-        """Return, for each pair of targets, the seconds in which both have a fault."""
-        durations_s, columns = np.unique(self._lasts_s, return_inverse=True)
-        active_s = self._sum_by_target(self._lasts_s)
-        counts = np.zeros((active_s.size, durations_s.size))
-        np.add.at(counts, (self._targets, columns), self._counts)
+    def _meet_failovers(self, windows_s: Floats, harms: Floats) -> _Allowance:
+        """Allow for the failovers within a window of each fault; each target is one group."""
+        overlaps = self._failovers.sum() / self._total_s * windows_s
+        harm = self._tabulate(overlaps * harms)
+        squares = self._tabulate(overlaps * harms**2)
+        groups = _Overlaps(harm=harm.sum(axis=1), squares=squares.sum(axis=1))
+        weights = np.outer(harm[groups.is_rare].sum(axis=0), self._failovers)
+        return _Allowance(groups.bound_rare(), weights)
 
+    @cached_property
+    def _pairs(self) -> _Overlaps:
+        """For each pair of targets, the seconds in which both have a fault."""
         # As one fault slides past another, their overlap grows to the shorter duration, stays,
         # and shrinks again. These are the integrals of that overlap, and of its square.
+        return _Overlaps(
+            harm=self._sum_over_pairs(np.multiply),
+            squares=self._sum_over_pairs(
+                lambda shorter_s, longer_s: shorter_s**2 * (longer_s - shorter_s / 3)
+            ),
+        )
+
+    def _sum_over_pairs(self, integral: Callable[[Floats, Floats], Floats]) -> Floats:
+        """Return the expected sum of a value of each overlap; shape (targets, targets), triangular.
+
+        ``integral`` integrates that value over the delay between a shorter and a longer fault.
+        """
+        durations_s, columns = np.unique(self._lasts_s, return_inverse=True)
+        counts = np.zeros((len(self._active_s), durations_s.size))
+        np.add.at(counts, (self._targets, columns), self._counts)
+
         shorter_s = np.minimum.outer(durations_s, durations_s)
         longer_s = np.maximum.outer(durations_s, durations_s)
-        harm = np.outer(active_s, active_s)
-        squares = counts @ (shorter_s**2 * (longer_s - shorter_s / 3)) @ counts.T
+        return np.triu(counts @ integral(shorter_s, longer_s) @ counts.T, k=1) / self._total_s
 
-        distinct = np.triu_indices(active_s.size, k=1)
-        return _Overlaps(harm[distinct] / self._total_s, squares[distinct] / self._total_s)
+    def _allow_for_pairs(self, pairs: _Overlaps) -> _Allowance:
+        weights = self._active_s.T @ pairs.is_rare @ self._active_s
+        return _Allowance(pairs.bound_rare(), weights)
 
-    def _bound_triples(self, pairs: _Overlaps) -> float:
-        """Return the seconds with three faults that the sample may lack; none outlasts a pair."""
-        p_active = np.minimum(1.0, self._sum_by_target(self._lasts_s) / self._total_s)
-        return _bound(self._total_s * p_three_or_more(p_active), pairs.typical)
+    @cached_property
+    def _triples_s(self) -> float:
+        """The expected seconds with three faults; none of them outlasts a pair."""
+        p_active = np.minimum(1.0, self._active_s.sum(axis=1) / self._total_s)
+        return self._total_s * p_three_or_more(p_active)
+
+    def _allow_for_triples(self, harm: float) -> _Allowance:
+        active_s = self._active_s.sum(axis=0)
+        return _Allowance(harm, np.einsum("i,j,k", active_s, active_s, active_s))
 
 
 def _widen(mean: Interval, unseen: float, largest: float = inf) -> Interval:
+    mean = mean.mark_if_dwarfed(unseen)
     if mean.high is None or unseen <= _MATERIAL * mean.high:
         return mean
 
     high = min(largest, mean.estimate + hypot(mean.high - mean.estimate, unseen))
-    method = f"{mean.method}; {UNDERSAMPLED_CAUSES}, and {UNSEEN_OVERLAPS}"
-    return replace(mean, high=high, thin=True, method=method)
-
-
-def _bound_rare(overlaps: _Overlaps) -> float:
-    """Return the harm of the rare groups that the whole sample may lack."""
-    rare = overlaps.select_rare()
-    return _bound(float(rare.harm.sum()), rare.typical)
+    return replace(mean, high=high, thin=True).mark(f"{UNDERSAMPLED_CAUSES}, and {UNSEEN_OVERLAPS}")
 
 
 def _bound(possible: float, typical: float) -> float:

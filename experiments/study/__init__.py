@@ -4,6 +4,7 @@ plan.py            `Study` and `StudyPoint`, and their division into chunks
 precision.py       precision targets; decision.py: the goal of ranking designs
 stopping.py        interim checks against a goal
 rare_causes.py     detects samples that are too small for a rare fault
+lasting_choices.py allows for random choices that last a service life
 execution.py       `run_study` and `resume_study`; chunk_work.py: the task of a worker
 growth.py          adds years to a complete study
 storage.py         the life cycle of a study's directory

@@ -8,6 +8,7 @@ from typing import Any, Final
 import numpy as np
 from numpy.typing import NDArray
 
+from sengu.experiments.results.estimates import measure_overlap_harms
 from sengu.experiments.results.metrics import HARM, Metric
 from sengu.experiments.results.sample import Sample
 from sengu.experiments.results.statistics.decision import decision_distance
@@ -99,15 +100,24 @@ class Decision:
                 design: PRECISION_ESTIMATORS[self.metric](sample)
                 for design, sample in by_design.items()
             }
+            unseen = {design: self._bound_overlaps(sample) for design, sample in by_design.items()}
             best = min(values, key=lambda name: (values[name].sum(), name))
             for design, own_values in values.items():
                 if design != best:
                     mean_pair = means[design], means[best]
                     share = decision_distance(
-                        own_values, values[best], self.margin_share, mean_pair
+                        own_values,
+                        values[best],
+                        self.margin_share,
+                        mean_pair,
+                        overlaps=(unseen[design], unseen[best]),
                     )
                     differing_years = int(np.count_nonzero(own_values - values[best]))
                     yield GoalDistance(design, profile, self.metric, share, differing_years)
+
+    def _bound_overlaps(self, sample: Sample) -> float:
+        """Return what the overlaps that a sample lacks could add to the metric."""
+        return measure_overlap_harms(sample)[DECIDABLE[self.metric].number].unseen
 
     def _annual_values(self, sample: Sample) -> dict[int, float]:
         """Return the annual value of each successful replication, in the metric's unit."""

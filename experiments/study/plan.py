@@ -12,10 +12,12 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Final, Literal
 
+from sengu.experiments.results.statistics.interval import MIN_RELIABLE_EVENTS
 from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.spec.completion import Completed
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.decision import Goal
+from sengu.experiments.study.lasting_choices import has_lasting_choice
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_NS
 from sengu.sim.engine import Engine
@@ -80,7 +82,13 @@ class Study:
         """Yield the replication counts at which the study may stop, ending with the maximum."""
         if self.precision is None:
             return iter((self.replications,))
-        return self.precision.check_sizes(self.replications)
+
+        sizes = self.precision.check_sizes(self.replications)
+        if not any(has_lasting_choice(point.design) for point in self.points):
+            return sizes
+        # A few service lives can agree by chance, and would end the study too early.
+        least = min(self.replications, MIN_RELIABLE_EVENTS * self.life_runs)
+        return (size for size in sizes if size >= least)
 
     def order(self, point: int, replication: int) -> RunConfig:
         """Return the parameters of one run of the point with this index."""

@@ -18,9 +18,15 @@ from sengu.experiments.results.metrics import (
     DOWNTIME,
     REQUEST_SUCCESS,
     SPLIT_BRAIN,
+    SPLIT_BRAIN_DOWNTIME,
     WRITES_LOST,
 )
-from sengu.experiments.results.statistics.interval import INCIDENT, UNDERSAMPLED_CAUSES, Interval
+from sengu.experiments.results.statistics.interval import (
+    INCIDENT,
+    LACKS_RARE_CAUSE,
+    UNDERSAMPLED_CAUSES,
+    Interval,
+)
 from sengu.experiments.results.statistics.unknown_rates import (
     NO_OVERLAPS,
     OverlapHarm,
@@ -33,6 +39,7 @@ from sengu.experiments.results.statistics.unknown_rates import (
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
+from sengu.experiments.study.lasting_choices import account_for_lasting_choices
 from sengu.experiments.study.serialization import from_json
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_S
@@ -78,12 +85,10 @@ def _widen_for_undersampled(summary: DesignSummary, unknown: RateUncertainty) ->
     """Return the downtime estimates, with upper bounds that allow for undersampled causes."""
     numbers = {}
     for name in (CLASS_DOWN.number, DOWNTIME.number):
-        mean, high = (
-            summary.numbers[name],
-            _downtime_range(summary, name, replace(unknown, rates={})).high,
-        )
-        method = f"{mean.method}; {UNDERSAMPLED_CAUSES}"
-        numbers[name] = replace(mean, high=high, thin=True, method=method)
+        mean = summary.numbers[name]
+        high = _downtime_range(summary, name, replace(unknown, rates={})).high
+        widened = replace(mean, high=high, thin=True).mark(UNDERSAMPLED_CAUSES)
+        numbers[name] = widened.mark_if_dwarfed((high or 0.0) - (mean.high or 0.0))
     return numbers | availability_numbers(numbers[DOWNTIME.number])
 
 
@@ -144,6 +149,9 @@ DOWNTIME_METRICS: Final = (
 )
 """The summary metrics that a rare cause may affect."""
 
+_STORE_MEANS: Final = (SPLIT_BRAIN.number, SPLIT_BRAIN_DOWNTIME.number, WRITES_LOST.number)
+"""The means that a rare cause may dominate. It changes a probability by at most its own rate."""
+
 
 class RareCause(NamedTuple):
     """A rare cause with its first target and its MTBF (``every_s``).
@@ -173,27 +181,36 @@ def account_for_rare_causes(
         name: from_json(serialised, ProfileSpec)
         for name, serialised in document["profiles"].items()
     }
+
     annotated = []
     for summary in summaries:
         point = points[summary.design, summary.profile]
         profile = profiles[point["profile-spec"]]
-        if not (summary.numbers and any(_find_undersampled_causes(profile, summary.years))):
+        try:
+            design = from_json(document["designs"][point["design-spec"]], DesignSpec)
+        except ValueError:  # A study opens even if this version cannot read its designs.
             annotated.append(_add_rate_ranges(summary, profile, ()))
-            continue
-
-        design = from_json(document["designs"][point["design-spec"]], DesignSpec)
-        minutes = summary.numbers[DOWNTIME.number].estimate
-        rare = rare_causes(design, profile, summary.years, minutes)
-        marked = _add_rate_ranges(summary, profile, rare)
-        if rare:
-            marked = _mark_undersampled(marked, rare, has_stores=bool(design.stores))
-        if design.stores:
-            # A cause that adds little to a long downtime may still dominate a short split brain.
-            split_minutes = summary.numbers[SPLIT_BRAIN.number].estimate / 60
-            rare = rare or rare_causes(design, profile, summary.years, split_minutes)
-            marked = _mark_stores(marked, rare)
-        annotated.append(marked)
+        else:
+            widened = account_for_lasting_choices(summary, design)
+            annotated.append(_annotate(widened, design, profile))
     return annotated
+
+
+def _annotate(summary: DesignSummary, design: DesignSpec, profile: ProfileSpec) -> DesignSummary:
+    if not summary.numbers:
+        return summary
+
+    minutes = summary.numbers[DOWNTIME.number].estimate
+    rare = rare_causes(design, profile, summary.years, minutes)
+    marked = _add_rate_ranges(summary, profile, rare)
+    if rare:
+        marked = _mark_undersampled(marked, rare, has_stores=bool(design.stores))
+    if design.stores:
+        # A cause that adds little to a long downtime may still dominate a short split brain.
+        split_minutes = summary.numbers[SPLIT_BRAIN.number].estimate / 60
+        rare = rare or rare_causes(design, profile, summary.years, split_minutes)
+        marked = _mark_stores(marked, rare)
+    return marked
 
 
 def _add_rate_ranges(
@@ -261,10 +278,33 @@ def _mark_stores(summary: DesignSummary, rare: list[RareCause]) -> DesignSummary
     if not rare:
         return summary
 
-    explanation = _explain_too_few(summary, rare[0], "split brain and lost writes")
-    marked = replace(summary, too_few_for_stores=explanation)
-    is_needed = any(marked.is_undersampled(metric) for metric in (SPLIT_BRAIN, WRITES_LOST))
-    return marked if is_needed else summary
+    numbers = _mark_store_means(summary.numbers)
+    if not any(numbers[metric.number].lacks_rare_cause for metric in (SPLIT_BRAIN, WRITES_LOST)):
+        return summary
+
+    stores = {
+        name: replace(harm, numbers=_mark_store_means(harm.numbers))
+        for name, harm in summary.stores.items()
+    }
+    classes = dict(summary.seconds_by_class)
+    if numbers[SPLIT_BRAIN.number].lacks_rare_cause:
+        classes["split-brain"] = classes["split-brain"].mark(LACKS_RARE_CAUSE)
+    return replace(
+        summary,
+        numbers=numbers,
+        stores=stores,
+        seconds_by_class=classes,
+        too_few_for_stores=_explain_too_few(summary, rare[0], "split brain and lost writes"),
+    )
+
+
+def _mark_store_means(numbers: Mapping[str, Interval]) -> Numbers:
+    marked = dict(numbers)
+    for name, mean in numbers.items():
+        # Incident mode samples every cause.
+        if name.removesuffix("_with_unknown_rates") in _STORE_MEANS and mean.period != INCIDENT:
+            marked[name] = mean.mark(LACKS_RARE_CAUSE)
+    return marked
 
 
 def _count_needed_runs(summary: DesignSummary, cause: RareCause) -> int:

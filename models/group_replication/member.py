@@ -19,8 +19,6 @@ if TYPE_CHECKING:
 MemberState = Literal["OFFLINE", "RECOVERING", "ONLINE", "ERROR"]
 """A member's own ``MEMBER_STATE`` in ``performance_schema.replication_group_members``."""
 
-_DEFAULT_WEIGHT: Final = 50
-
 
 class View(NamedTuple):
     """A membership view that a majority has agreed on.
@@ -61,7 +59,7 @@ class GroupMember(ConsensusData):
     ) -> None:
         super().__init__(process, branches, network)
         self.spec = spec
-        self.weight = spec.member_weights.get(process.host.name, _DEFAULT_WEIGHT)
+        self.weight = spec.weight_of(process.host.name)
         self.draw_uuid()
         process.program = self
 

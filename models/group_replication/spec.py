@@ -8,7 +8,7 @@ larger database.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, Annotated, ClassVar, Literal
+from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal
 
 from pydantic import Field
 
@@ -36,6 +36,8 @@ Consistency = Literal[
     "EVENTUAL", "BEFORE_ON_PRIMARY_FAILOVER", "BEFORE", "AFTER", "BEFORE_AND_AFTER"
 ]
 Weight = Annotated[int, Field(ge=0, le=100)]
+
+_DEFAULT_WEIGHT: Final = 50
 
 
 class GroupReplicationSpec(StrictModel):
@@ -128,6 +130,12 @@ class GroupReplicationSpec(StrictModel):
         return tuple(sorted(self.members))
 
     @property
+    def has_equal_candidates(self) -> bool:
+        """Whether two members can stand for election with equal weights, so that UUIDs decide."""
+        weights = [self.weight_of(host) for host in self.members]
+        return len(weights) > 2 and len(set(weights)) < len(weights)
+
+    @property
     def exit_state_action(self) -> ExitAction:
         """The effective ``group_replication_exit_state_action``."""
         configured = self.group_replication_exit_state_action
@@ -137,6 +145,10 @@ class GroupReplicationSpec(StrictModel):
     def waits_for_all_members(self) -> bool:
         """Whether each write waits for every member."""
         return self.group_replication_consistency in ("AFTER", "BEFORE_AND_AFTER")
+
+    def weight_of(self, host: str) -> int:
+        """Return the effective ``group_replication_member_weight`` of a member."""
+        return self.member_weights.get(host, _DEFAULT_WEIGHT)
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
         """Yield its servers, each with its host."""

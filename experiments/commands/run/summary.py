@@ -34,8 +34,9 @@ class Summary(Renderable):
 
         Columns: design, profile, runs (the successful ones, or the simulated incidents), period
         (year or run), metric (such as ``downtime_min_per_year``), estimate, low, high, events,
-        rough (too few events for a reliable mean), runs_needed, p_any_high (if no event was seen,
-        the upper bound on the share of periods with one), text, and any swept parameters.
+        rough (too few events for a reliable mean), undersampled (the sample may lack most of the
+        harm), runs_needed, p_any_high (if no event was seen, the upper bound on the share of
+        periods with one), text, and any swept parameters.
         """
         values = {summary.design: summary.swept_values for summary in self.designs}
         return add_swept_columns(metrics_table(self.designs), values)

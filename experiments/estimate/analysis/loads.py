@@ -15,8 +15,11 @@ from numpy.typing import NDArray
 
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.parquet import read_row_ranges, read_rows
-from sengu.experiments.results.statistics.clustering import widen_for_clustering
-from sengu.experiments.results.statistics.interval import MIN_RELIABLE_EVENTS, Interval
+from sengu.experiments.results.statistics.clustering import (
+    bound_unseen_choice,
+    widen_for_clustering,
+)
+from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.simulation.world.building import build_world
 from sengu.sim.engine import Kernel
@@ -169,12 +172,9 @@ def _allow_for_shuffles(
         balance.busiest_percent, busiest_by_run, runs_per_shuffle, (even_percent, 100.0)
     )
     shuffles = math.ceil(busiest_by_run.size / runs_per_shuffle)
-    if shuffles >= MIN_RELIABLE_EVENTS or len(balance.shares) == 1:
+    p_unseen = bound_unseen_choice(shuffles, busiest.confidence)
+    if not p_unseen or len(balance.shares) == 1:
         return replace(balance, busiest_percent=busiest)
-
-    # The Clopper-Pearson upper bound for an event that no shuffle had.
-    p_tail = (1 - busiest.confidence) / 2
-    p_unseen = 1 - p_tail ** (1 / shuffles)
 
     # An unseen order could give either extreme.
     estimate = busiest.estimate

@@ -18,6 +18,7 @@ from sengu.experiments.estimate.analysis.first_year import (
     describe_first_year,
 )
 from sengu.experiments.estimate.analysis.model_limits import (
+    describe_lasting_outages,
     describe_wide_risk,
 )
 from sengu.experiments.estimate.analysis.paired_comparison import Ranking, Standing
@@ -217,6 +218,7 @@ class ModelEstimates(AnnualEstimates):
 
     def describe_method(self) -> Iterator[str]:
         yield from self._describe_data_losses()
+        yield from self._describe_worst(describe_lasting_outages, lambda year: year.in_trouble_s)
         yield from self._describe_worst(
             partial(describe_wide_risk, longer_than_s=self._long_split_brain_s),
             measure=lambda year: year.risk(self._long_split_brain_s).high or 0.0,

@@ -1,10 +1,23 @@
-"""The note on a split-brain risk whose upper bound is too wide to use."""
+"""Notes on lasting outages, and on a split-brain risk whose upper bound is too wide to use."""
 
 from sengu.experiments.estimate.annual.bounds import NEVER_SEEN, WIDE_RISK_BOUND
 from sengu.experiments.estimate.annual.distribution import DrawnYears
-from sengu.experiments.results.formatting import format_percent
+from sengu.experiments.results.formatting import format_percent, short_number
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
+
+
+def describe_lasting_outages(year: YearlyTotal) -> str:
+    """Say how often overlapping faults leave an outage that nothing repairs; else return ""."""
+    years = year.distribution
+    if not isinstance(years, DrawnYears) or years.model.lasting_per_year <= 0:
+        return ""
+
+    every = short_number(1 / years.model.lasting_per_year)
+    return (
+        f"Once in {every} years, overlapping faults leave an outage or a split brain that nobody "
+        "repairs. It counts until a later fault or the service life ends it."
+    )
 
 
 def describe_wide_risk(year: YearlyTotal, longer_than_s: float = LONG_SPLIT_BRAIN_S) -> str:

@@ -25,6 +25,7 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
 from sengu.experiments.results.statistics.differences import (
+    allow_for_unseen,
     change_confidence,
     difference_of_designs,
     subtract_paired,
@@ -169,20 +170,23 @@ def subtract_years(
     if summary_difference:
         difference = change_confidence(summary_difference, confidence)
 
+    overlaps = first.overlap_harm(metric), second.overlap_harm(metric)
+    difference = allow_for_unseen(difference, mean_pair, (overlaps[0].unseen, overlaps[1].unseen))
+
     never_differed = difference.p_any_high is not None
     if never_differed:
         return difference
 
     # Widen the interval by the uncertainty of the failure rates (``unknown``), if it is stated.
     means_by_cause = first.by_cause(metric), second.by_cause(metric)
-    if first.unknown is None or second.unknown is None or not any(means_by_cause):
+    if first.unknown is None or second.unknown is None:
         return difference
 
     uncertainties = first.unknown, second.unknown
     if metric not in (DOWNTIME, CLASS_DOWN):
         # Only the downtime interval allows for undersampled causes (``unmet``).
         uncertainties = replace(first.unknown, unmet=()), replace(second.unknown, unmet=())
-    return add_rate_uncertainty_to_difference(difference, means_by_cause, uncertainties)
+    return add_rate_uncertainty_to_difference(difference, means_by_cause, uncertainties, overlaps)
 
 
 def rank_years(

@@ -231,6 +231,8 @@ class Promise(NamedTuple):
         """Say what it takes to settle an undecided verdict."""
         if self.too_few:
             return self.too_few
+        if self.to_count and not self.missed.seen:
+            return f"it depends on the rate of {self.to_count}; measure yours, or use more years"
         if self.to_count:
             return f"more years would not settle it; measure your own rate of {self.to_count}"
         if self.years_needed is None:

@@ -43,6 +43,8 @@ from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.rates import proportion
 from sengu.experiments.results.statistics.shares import estimate_runs_needed, share_of_periods
 from sengu.experiments.results.statistics.unknown_rates import (
+    NO_OVERLAPS,
+    OverlapHarm,
     RateUncertainty,
     add_rate_uncertainty,
     most_uncertain_cause,
@@ -55,7 +57,16 @@ lazy from sengu.experiments.study.stored_years import StoredYears
 VERDICT_CONFIDENCE: Final = 0.99
 """The confidence level of a verdict. The printed intervals are at 95 %."""
 
-_INCIDENT_COLUMNS: Final = ("design", "profile", "replication", "cause", "start_s", "end_s", *HARMS)
+_INCIDENT_COLUMNS: Final = (
+    "design",
+    "profile",
+    "replication",
+    "cause",
+    "faults",
+    "start_s",
+    "end_s",
+    *HARMS,
+)
 """The columns that the analysis reads from ``incidents``."""
 
 
@@ -116,7 +127,7 @@ def evaluate_slo(
     is_missed = tables[per][DOWNTIME.column] > error_budget_s(per, share)
     main_causes = _find_main_causes(runs, incidents, tables[per][is_missed], per)
 
-    uncertainties = {summary.point: summary.unknown for summary in summaries}
+    by_point = {summary.point: summary for summary in summaries}
     # The uncertainty of the rates also covers the causes that a small sample lacks.
     too_few = {summary.point: summary.too_few for summary in summaries if summary.unknown is None}
 
@@ -140,9 +151,10 @@ def evaluate_slo(
             per=per,
         )
 
-        uncertainty = uncertainties.get(point)
-        if uncertainty is not None:
-            verdict = _apply_rate_uncertainty(verdict, bad, uncertainty)
+        summary = by_point.get(point)
+        if summary is not None and summary.unknown is not None:
+            overlaps = _measure_overlaps(summary, incidents, error_budget_s(per, share), per)
+            verdict = _apply_rate_uncertainty(verdict, bad, summary.unknown, overlaps)
         verdicts.append(verdict)
     return verdicts
 
@@ -172,12 +184,30 @@ def _decide(
     return "not sure yet", math.ceil(years / power_of_ten) * power_of_ten
 
 
+def _measure_overlaps(
+    summary: DesignSummary, incidents: pd.DataFrame, budget_s: float, per: str
+) -> OverlapHarm:
+    """Return the part of the share of missed periods that needs two faults at once."""
+    if summary.unseen_overlaps is None:
+        return NO_OVERLAPS
+
+    is_own = (incidents["design"] == summary.design) & (incidents["profile"] == summary.profile)
+    faults = incidents["faults"][is_own & (incidents[DOWNTIME.column] > budget_s)]
+    outages = summary.unseen_overlaps.count_outages(longer_than_s=budget_s)
+    return outages._replace(
+        share=float((faults > 1).sum() / max(1, faults.size)),
+        unseen=outages.unseen / PERIODS_A_YEAR[per],
+    )
+
+
 def _apply_rate_uncertainty(
-    verdict: Promise, bad: BadPeriodCounts, uncertainty: RateUncertainty
+    verdict: Promise, bad: BadPeriodCounts, uncertainty: RateUncertainty, overlaps: OverlapHarm
 ) -> Promise:
     """Widen a verdict's interval for uncertain failure rates; its answer may become undecided."""
     periods = verdict.missed.periods
     by_cause = {cause: proportion(times, periods) for cause, times in verdict.causes.items()}
+    # Without a miss, any cause could be behind the ones that the upper bound allows for.
+    by_cause = by_cause or dict.fromkeys(uncertainty.rates, proportion(0, periods))
 
     # In the worst case, every fault of an undersampled cause costs a period.
     rare_causes = [
@@ -187,12 +217,12 @@ def _apply_rate_uncertainty(
 
     def estimate_missed(confidence: float) -> Interval:
         missed = share_of_periods(bad.counts, bad.periods_per_run, confidence)
-        return add_rate_uncertainty(missed, by_cause, uncertainty)
+        return add_rate_uncertainty(missed, by_cause, uncertainty, overlaps)
 
     printed = estimate_missed(0.95)
     answer = judge_slo(estimate_missed(VERDICT_CONFIDENCE), verdict.at_most)
     if answer == "not sure yet" and verdict.answer != "not sure yet":
-        cause = most_uncertain_cause(by_cause, uncertainty)
+        cause = most_uncertain_cause(by_cause, uncertainty, overlaps)
         verdict = verdict._replace(answer="not sure yet", to_count=cause)
     return verdict.with_missed(verdict.missed.with_bounds(printed))
 

@@ -95,9 +95,9 @@ class SimulatedYears(HarmDistribution):
         self.means = _read_totals(summary.estimate) | _read_stores(summary)
         store_ranges = _read_stores(summary, "_with_unknown_rates")
         self.rate_ranges = _read_totals(summary.rate_range) | store_ranges
-        self.undersampled = frozenset(
-            metric.harm for metric in ESTIMATED if summary.is_undersampled(metric)
-        )
+        self.unseen_overlaps = {
+            metric.harm: metric.scale * summary.overlap_harm(metric).unseen for metric in HARM
+        }
 
     @property
     def lives(self) -> Lives:

@@ -39,6 +39,7 @@ cells.py         the incidents of one fault in one state
 overlaps.py      the correction for two faults at once; pairs.py simulates one pair
 second_faults.py the harm that pairs could do, which guides their sample
 triples.py       the downtime from three faults at once
+lasting.py       the outages that overlapping faults leave behind
 sampling.py      quasi-random points, and the durations that they select
 batches.py       spreads incidents over workers, and remembers their outcomes
 incidents.py     simulates one incident; injector.py starts its fault; setup.py: its inputs

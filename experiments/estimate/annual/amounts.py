@@ -10,16 +10,15 @@ from sengu.experiments.results.wording import formatter_for
 
 
 def format_mean(year: YearlyTotal, metric: Metric) -> str:
-    """Format the mean of a harm: ``2.6 min``."""
-    return formatter_for(metric)(year.mean_of(metric))
+    """Format the mean of a harm: ``2.6 min``; only its bound if its allowance dwarfs it."""
+    mean = year.interval_of(metric)
+    number = formatter_for(metric)
+    return mean.bound(number) if mean.is_dwarfed else number(year.mean_of(metric))
 
 
 def write_mean(year: YearlyTotal, metric: Metric) -> EstimateText:
     """Write the mean of a harm, and its confidence interval."""
-    is_undersampled = year.is_undersampled(metric)
-    return write_estimate(
-        year.interval_of(metric), formatter_for(metric), is_undersampled=is_undersampled
-    )
+    return write_estimate(year.interval_of(metric), formatter_for(metric))
 
 
 _UNITS: Final = (
@@ -34,7 +33,7 @@ _UNITS: Final = (
 def write_downtime(year: YearlyTotal) -> EstimateText:
     """Write the mean downtime; its interval has the same unit, and does not repeat it."""
     mean = year.interval_of(DOWNTIME)
-    if not mean.estimate or mean.needed or year.is_undersampled(DOWNTIME):
+    if not mean.estimate or mean.is_undersampled:
         return write_mean(year, DOWNTIME)
 
     unit, size_s = choose_unit(mean.estimate)

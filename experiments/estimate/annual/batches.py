@@ -5,7 +5,7 @@ can therefore change a result: they only save time. A changed design reuses the 
 part that the change leaves as it was.
 """
 
-from collections.abc import Callable, Generator, Iterable
+from collections.abc import Callable, Generator, Iterable, Sequence
 from itertools import count, groupby, islice
 from math import isqrt
 from typing import Final, NamedTuple
@@ -20,8 +20,10 @@ from sengu.experiments.estimate.annual.incidents import (
     release_worlds,
     simulate,
 )
+from sengu.experiments.estimate.annual.lasting import draw_sequels
 from sengu.experiments.estimate.annual.routes import Subjects
 from sengu.experiments.estimate.annual.setup import Setup
+from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.simulation.maps import MapInOrder, count_local_workers
 
 Steps = Generator[list[Incident], list[Outcome]]
@@ -87,6 +89,7 @@ class BatchRunner:
     Attributes:
         cost: the work so far, in kernel events. A remembered outcome counts as if it were new.
         on_progress: called whenever the cost has grown.
+        sources: the faults that may end a lasting outage, at their present rates.
         unweighted: the names of the sources whose incidents are simulated with all hosts.
     """
 
@@ -98,6 +101,7 @@ class BatchRunner:
         self._worlds: dict[tuple[Setup, History], int] = {}
         self._turns = count(1)
         self.on_progress: Callable[[], object] = lambda: None
+        self.sources: Sequence[IncidentSource] = ()
         self.unweighted: frozenset[str] = frozenset()
 
     def run(self, all_steps: Iterable[Steps]) -> None:
@@ -105,7 +109,23 @@ class BatchRunner:
         steps = in_parallel(all_steps)
         batch = next(steps, None)
         while batch is not None:
-            batch = _resume(steps, self._simulate([*map(self._choose_hosts, batch)]))
+            batch = _resume(steps, self._simulate_to_end([*map(self._choose_hosts, batch)]))
+
+    def _simulate_to_end(self, batch: list[Incident]) -> list[Outcome]:
+        """Simulate a batch, and then its lasting outages again with the faults that follow them."""
+        outcomes = self._simulate(batch)
+        places = [place for place, outcome in enumerate(outcomes) if outcome.is_lasting]
+        if not places:
+            return outcomes
+
+        followed = [self._add_sequels(batch[place]) for place in places]
+        for place, outcome in zip(places, self._simulate(followed), strict=True):
+            outcomes[place] = outcome._replace(cost=outcome.cost + outcomes[place].cost)
+        return outcomes
+
+    def _add_sequels(self, incident: Incident) -> Incident:
+        sequels = draw_sequels(self.sources, incident.first.nonce)
+        return incident._replace(sequels=sequels, needs_all_hosts=True)
 
     def _choose_hosts(self, incident: Incident) -> Incident:
         if any(injection.source in self.unweighted for injection in incident.injections):

@@ -52,7 +52,7 @@ class Estimate(NamedTuple):
             np.array(self.value), np.array(variance), np.array(self.hidden), 0.95
         )
         value = float(min(self.value, largest))
-        return Interval(
+        interval = Interval(
             estimate=value,
             low=min(float(low), value),
             high=min(float(high), largest),
@@ -62,6 +62,7 @@ class Estimate(NamedTuple):
             thin=bool(variance > (_ROUGH_SHARE * self.value) ** 2),
             period=period,
         )
+        return interval.mark_if_dwarfed(self.hidden)
 
     def _zero_interval(self, n: int, period: str, largest: float) -> Interval:
         """Return the Poisson upper bound of a harm that no observation had."""
@@ -80,12 +81,13 @@ class Estimate(NamedTuple):
     def minus(self, other: Estimate, n: int, period: str = INCIDENT) -> Interval:
         """Return the difference of the two values, with its 95 % confidence interval.
 
-        Errors that both share cancel, and so do outcomes that both may have missed. Neither bound
-        is further away than it would be for independent estimates (G. Zou and A. Donner,
-        "Construction of confidence limits about effect measures", Stat. Med. 27, 2008).
+        Errors that both share cancel, and so do outcomes that both may have missed, unless those
+        dwarf an estimate. Neither bound is further away than it would be for independent estimates
+        (G. Zou and A. Donner, "Construction of confidence limits about effect measures", Stat.
+        Med. 27, 2008).
         """
         difference = self.value - other.value
-        return Interval(
+        interval = Interval(
             estimate=difference,
             low=difference - other._margin_over(self, n),
             high=difference + self._margin_over(other, n),
@@ -94,12 +96,21 @@ class Estimate(NamedTuple):
             events=None,
             period=period,
         )
+        allowance = max(self._hidden_beyond(other, n), other._hidden_beyond(self, n))
+        is_either_dwarfed = self.interval(n).is_dwarfed or other.interval(n).is_dwarfed
+        return interval.mark_if_dwarfed(allowance) if is_either_dwarfed else interval
+
+    def _hidden_beyond(self, other: Estimate, n: int) -> float:
+        """Return the part of `hidden` that does not cancel in ``self - other``."""
+        never_differed = np.isclose(self.value, other.value, rtol=1e-9, atol=0.0)
+        if self.interval(n).is_dwarfed and not never_differed:
+            return self.hidden
+        return max(0.0, self.hidden - other.hidden)
 
     def _margin_over(self, other: Estimate, n: int) -> float:
         """Return how far the upper bound of ``self - other`` is above its estimate."""
         standard_error = float(np.sqrt(np.mean((self.errors - other.errors) ** 2)))
-        hidden = max(0.0, self.hidden - other.hidden)
-        paired = hypot(_NORMAL_975 * standard_error, NEVER_SEEN * hidden)
+        paired = hypot(_NORMAL_975 * standard_error, NEVER_SEEN * self._hidden_beyond(other, n))
 
         above = (self.interval(n).high or 0.0) - self.value
         below = other.value - (other.interval(n).low or 0.0)

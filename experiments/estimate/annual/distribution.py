@@ -16,16 +16,17 @@ from sengu.experiments.estimate.annual.harm import (
     DOWN,
     EPISODE,
     Floats,
-    Ints,
     count_long_split_brains,
     index_of,
 )
+from sengu.experiments.estimate.annual.lasting import count_periods
 from sengu.experiments.estimate.annual.lives import Lives, draw_lives
 from sengu.experiments.estimate.annual.model import AnnualModel, random_signs
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.statistics.risk_shares import count_events
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
+from sengu.sim.clock import YEAR_S
 
 _MAX_TALLIES: Final = 8
 """Comparisons ask for the same risk many times. A cached tally of months takes 8 MB."""
@@ -71,8 +72,8 @@ class HarmDistribution(ABC):
     rate_ranges: Mapping[str, Interval] = frozendict()
     """The intervals that a study of whole years reports, by harm; they replace the bootstrap's."""
 
-    undersampled: frozenset[str] = frozenset()
-    """The harms whose interval in ``means`` may lack a rare cause."""
+    unseen_overlaps: Mapping[str, float] = frozendict()
+    """What the overlaps that whole years were too few to meet could add to each of ``means``."""
 
     @abstractmethod
     def exceedance(
@@ -86,7 +87,7 @@ class HarmDistribution(ABC):
 
     def quantile_s(self, p: float) -> float:
         """Return the estimate of `quantile`, without the cost of its interval."""
-        return max(0.0, float(np.quantile(self.totals(), p, method="inverted_cdf")))
+        return float(np.quantile(self.totals(), p, method="inverted_cdf").clip(0.0, YEAR_S))
 
     def risk(self, longer_than_s: float = LONG_SPLIT_BRAIN_S) -> Interval:
         """Return the probability that a year has a long split brain."""
@@ -109,7 +110,11 @@ class HarmDistribution(ABC):
 
     def totals(self, per_year: int = 1, measure: Measure = downtime_of) -> Floats:
         """Return the harm in each period; by default the seconds of downtime in each year."""
-        return self._sum_by_period(measure(self.harms), per_year)
+        return self._sum_by_period(measure(self.divide_harms(per_year)), per_year)
+
+    def divide_harms(self, per_year: int) -> Floats:
+        """Return the harm of each row in one period; that of a lasting outage fills many."""
+        return self.harms / count_periods(self.harms, per_year)[:, None]
 
     def main_causes(self, downtime_s: float, per_year: int) -> dict[str, int]:
         """Count the periods with more downtime by their main cause, the most frequent first."""
@@ -117,8 +122,9 @@ class HarmDistribution(ABC):
         is_bad = self.totals(per_year) > downtime_s
         if not is_bad.any():
             return {}
+        downtimes_s = downtime_of(self.divide_harms(per_year))
         downtime_by_cause = [
-            self._sum_by_period(downtime_of(self.harms) * (codes == code), per_year)[is_bad]
+            self._sum_by_period(downtimes_s * (codes == code), per_year)[is_bad]
             for code in range(names.size)
         ]
         main_causes = names[np.argmax(downtime_by_cause, axis=0)]
@@ -126,8 +132,8 @@ class HarmDistribution(ABC):
 
     def _sum_by_period(self, values: Floats, per_year: int) -> Floats:
         lives = self.lives
-        periods: Ints = (lives.times * per_year).astype(np.int64)
-        sums = np.bincount(periods, weights=values[lives.rows], minlength=lives.years * per_year)
+        periods, rows = lives.list_periods(per_year, count_periods(self.harms, per_year))
+        sums = np.bincount(periods, weights=values[rows], minlength=lives.years * per_year)
         return sums.astype(np.float64)
 
 
@@ -143,18 +149,19 @@ class _Periods:
     """The sums of a value of each row in the drawn periods, to be compared with any amount."""
 
     def __init__(self, years: DrawnYears, values: Floats, per_year: int) -> None:
-        self._frequencies = years.model.frequencies
+        spans = count_periods(years.harms, per_year)
+        self._frequencies = years.model.frequencies * spans
         self._values = values
         self._per_year = per_year
         self.totals = np.zeros(1)
         if not values.any():
             return  # No years need to be drawn.
 
-        lives = years.lives
-        is_harmful = values[lives.rows] != 0
-        self._drawn = values[lives.rows[is_harmful]]
+        periods, rows = years.lives.list_periods(per_year, spans)
+        is_harmful = values[rows] != 0
+        self._drawn = values[rows[is_harmful]]
         self._sizes = np.abs(self._drawn)
-        self._periods = (lives.times[is_harmful] * per_year).astype(np.int64)
+        self._periods = periods[is_harmful]
         self.totals = years._sum_by_period(values, per_year)
         self._ordered = np.sort(self.totals)
 
@@ -279,7 +286,7 @@ class DrawnYears(HarmDistribution):
 
     def probability(self, amount: float, per_year: int, measure: Measure) -> Estimate:
         """Return `exceedance` as an estimate."""
-        tally = self._cached_tally(measure(self.harms), amount, per_year)
+        tally = self._cached_tally(measure(self.divide_harms(per_year)), amount, per_year)
         return self._add_errors(tally, amount, per_year, measure)
 
     def _add_errors(
@@ -298,7 +305,8 @@ class DrawnYears(HarmDistribution):
             shares: Floats = (within - still_within) / tally.ordered.size / per_year
             return shares
 
-        sampling_errors = model.deviations @ influence(model.harms)
+        spans = count_periods(self.harms, per_year)
+        sampling_errors = model.deviations @ (spans * influence(self.divide_harms(per_year)))
         drawing_errors = random_signs(1, "drawn", f"{tally.p:.6g}")[:, 0] * tally.error
         hidden = model.hidden_frequencies * influence(stretch * model.hidden_harms)
         return Estimate(
@@ -325,7 +333,7 @@ class DrawnYears(HarmDistribution):
         return self._quantiles[p]
 
     def _estimate_quantile(self, p: float) -> Interval:
-        years = _Periods(self, downtime_of(self.harms), per_year=1)
+        years = _Periods(self, downtime_of(self.divide_harms(1)), per_year=1)
         stretch = _TAIL_STRETCH if p > _FAR_TAIL else 1.0
 
         def bound_exceedance(amount: float) -> Interval:
@@ -353,7 +361,7 @@ class DrawnYears(HarmDistribution):
         """
         drawn_s = np.maximum(totals_s, 0.0)
         missed_s = stretch * downtime_of(self.model.hidden_harms).max(initial=0.0)
-        return np.union1d(drawn_s, (drawn_s.max() + missed_s) * _BOUND_GRID)
+        return np.union1d(drawn_s, (drawn_s.max() + missed_s) * _BOUND_GRID).clip(max=YEAR_S)
 
     @property
     def _size(self) -> int:

@@ -18,6 +18,7 @@ from sengu.experiments.estimate.annual.harm import (
     coefficients_of,
     index_of,
     name_of,
+    to_vector,
 )
 from sengu.experiments.estimate.annual.model import REPLICATES
 from sengu.experiments.estimate.annual.sources import IncidentSource
@@ -34,7 +35,7 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
-from sengu.experiments.results.statistics.differences import difference_of_means
+from sengu.experiments.results.statistics.differences import allow_for_unseen, difference_of_means
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.statistics.risk_shares import apportion_risk
 from sengu.experiments.results.statistics.unknown_rates import (
@@ -190,8 +191,8 @@ class YearlyTotal:
         return {cause: part.scaled(1 / metric.scale) for cause, part in parts.items()}
 
     def is_undersampled(self, harm: Metric | str) -> bool:
-        """Return whether whole years were too few for a harm; see `DesignSummary`."""
-        return self.distribution is not None and name_of(harm) in self.distribution.undersampled
+        """Return `Interval.is_undersampled` of a mean."""
+        return self.interval_of(harm).is_undersampled
 
     def _sampling_interval(self, harm: str) -> Interval:
         if self.distribution is not None and harm in self.distribution.means:
@@ -321,7 +322,24 @@ class YearlyTotal:
     def reduction(self, harm: Metric | str, baseline: YearlyTotal) -> Interval:
         """Return how much less of a harm there is than in ``baseline``, with its 95 % interval."""
         size = min(self.sample_size, baseline.sample_size)
-        return baseline.estimate_of(harm).minus(self.estimate_of(harm), size, self._period)
+        gain = baseline.estimate_of(harm).minus(self.estimate_of(harm), size, self._period)
+        if not (self.fallback or baseline.fallback):
+            return gain
+
+        means = baseline.interval_of(harm), self.interval_of(harm)
+        overlaps = baseline._bound_overlaps(harm), self._bound_overlaps(harm)
+        return allow_for_unseen(gain, means, overlaps)
+
+    def _bound_overlaps(self, harm: Metric | str) -> float:
+        """Return what the overlaps that whole years lack could add; a store gets all of that."""
+        if self.distribution is None:
+            return 0.0
+
+        name = name_of(harm)
+        kind, _, store = name.partition(":")
+        total = kind if store in self.stores else name
+        unseen = to_vector(dict(self.distribution.unseen_overlaps), self.stores)
+        return float(unseen @ coefficients_of(total, self.stores))
 
     def risk_reduction(
         self, baseline: YearlyTotal, longer_than_s: float = LONG_SPLIT_BRAIN_S

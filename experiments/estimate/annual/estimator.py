@@ -39,18 +39,13 @@ FULL: Final = Effort(
 ROUGH: Final = Effort(error_share=0.15, max_events=12_000, min_occupancy=0.05)
 """Heuristic: the effort with which candidate designs are screened."""
 
-_MANY_FAULTS: Final = 1000
-"""Heuristic: with more faults a year, the fallback simulates proportionally fewer years."""
-
 OnProgress = Callable[[float], object]
 """Called with the share of the planned work that is done; it falls if the plan grows."""
 
 
 def count_fallback_years(sources: Sequence[IncidentSource], *, rough: bool) -> int:
     """Return the whole years that replace one estimate of the model."""
-    years = (FULL if sources and not rough else ROUGH).years
-    excess = max(1.0, count_faults(sources) / _MANY_FAULTS)
-    return max(2, round(years / excess))
+    return (FULL if sources and not rough else ROUGH).count_years(sources)
 
 
 def _make_key(

@@ -48,13 +48,15 @@ MEASURED: Final = (
     ESCALATED.harm,
     *COUNTS,
     *(f"stage:{stage}" for stage in STAGES),
+    "lasting_s",
     "episode_s",
     "subtracted_episode_s",
 )
 """The first entries of a harm vector; `harm_names` adds those of the data stores.
 
 The stages divide `CLASS_DOWN`, the downtime outside a split brain. The entry of `SPLIT_BRAIN_RISK`
-is the result of `count_long_split_brains`.
+is the result of `count_long_split_brains`. ``lasting_s`` is the time for which overlapping faults
+leave an outage behind; see ``lasting.py``.
 
 The last two do not add up. ``episode_s`` is the longest split-brain episode of one data store. In
 a result of `subtract_harms`, ``subtracted_episode_s`` is that of the subtracted incidents.
@@ -86,6 +88,7 @@ DOWN, SPLIT, LOST, LONG = range(4)
 """The indices of the headline harms."""
 
 FAILOVERS: Final = [MEASURED.index(FAILOVERS_TRUE.harm), MEASURED.index(FAILOVERS_FALSE.harm)]
+LASTING: Final = MEASURED.index("lasting_s")
 EPISODE: Final = MEASURED.index("episode_s")
 
 WEIGHTS_S: Final = {DOWNTIME: 1.0, SPLIT_BRAIN: 1.0, WRITES_LOST: 60 / 1000}
@@ -193,10 +196,27 @@ def subtract_excess(larger: Floats, smaller: Floats) -> Floats:
 def keep_downtime(harm: Floats) -> Floats:
     """Return a harm vector with only its downtime, and the parts of that."""
     parts = (SPLIT_BRAIN_DOWNTIME.harm, ESCALATED.harm, *(f"stage:{stage}" for stage in STAGES))
-    columns = [DOWN, *map(MEASURED.index, parts)]
+    columns = [DOWN, LASTING, *map(MEASURED.index, parts)]
     kept = np.zeros_like(harm)
     kept[columns] = harm[columns]
     return kept
+
+
+def list_times(harms: Floats) -> list[int]:
+    """Return the places of the harms that grow for as long as an outage lasts."""
+    names = (*(time.harm for time in _TIMES), *(f"stage:{stage}" for stage in STAGES))
+    _, *split_by_store = _find_columns(harms, "split_brain_s")
+    return [LASTING, *map(MEASURED.index, names), *split_by_store]
+
+
+def extend_outage(harm: Floats, per_second: Floats, lasting_s: float) -> None:
+    """Add the harm of an outage that continues for ``lasting_s``, at these rates."""
+    times = list_times(harm)
+    harm[times] += lasting_s * per_second[times]
+    harm[LASTING] = lasting_s
+
+    split_s = lasting_s * _by_store(per_second, "split_brain_s")
+    mark_episodes(harm, list(_by_store(harm, "episode_s") + split_s))
 
 
 def mark_episodes(harm: Floats, episodes_s: Sequence[float]) -> None:

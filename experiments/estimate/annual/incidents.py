@@ -1,6 +1,6 @@
 """Simulate single incidents, each from a checkpoint of a world at rest."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from operator import itemgetter
 from typing import Final, NamedTuple
@@ -11,9 +11,11 @@ from sengu.experiments.cache.memoize import cached
 from sengu.experiments.estimate.annual.cache_keys import make_incident_key
 from sengu.experiments.estimate.annual.harm import (
     Floats,
+    extend_outage,
     index_of,
 )
 from sengu.experiments.estimate.annual.injector import Armed, count_boot_faults, inject
+from sengu.experiments.estimate.annual.lasting import LIFE_S, Sequel, find_mean_within_life_s
 from sengu.experiments.estimate.annual.meter import IncidentMeter
 from sengu.experiments.estimate.annual.routes import Goal, Subjects, pursue
 from sengu.experiments.estimate.annual.sampling import Injection
@@ -57,6 +59,9 @@ _MAX_FAULT_NS: Final = 100 * YEAR_NS
 _GAP_NS: Final = (DAY_NS, 13 * DAY_NS)
 """Heuristic: the range of the time between two incidents. It randomises the timers' phases."""
 
+_SEQUEL_NS: Final = DAY_NS // 24
+"""Heuristic: the time for which a lasting outage is watched, at first and after each sequel."""
+
 GRID_NS: Final = 30 * DAY_NS
 """A gap starts at the next multiple of this, so that similar designs meet the same timer phases."""
 
@@ -98,6 +103,7 @@ class Incident(NamedTuple):
         needs_all_hosts: weighted hosts have failed their check for one of its faults.
         omits_first: only the later faults occur, at the same times as with the first.
         third: one more fault, after a delay in ns that is no shorter than that of the second.
+        sequels: the later faults that may end a lasting outage; None unless it is followed.
     """
 
     setup: Setup
@@ -108,6 +114,7 @@ class Incident(NamedTuple):
     needs_all_hosts: bool = False
     omits_first: bool = False
     third: tuple[int, Injection] | None = None
+    sequels: tuple[Sequel, ...] | None = None
 
     @property
     def later_faults(self) -> list[tuple[int, Injection]]:
@@ -139,6 +146,7 @@ class Outcome(NamedTuple):
         missed: the result of `pursue`. If the world missed its goals, nothing was simulated.
         undecided: the downtime and the lost writes of which weighted hosts cannot be sure.
         redundancy: the condition of the data stores just before a fault first ended.
+        is_lasting: overlapping faults have left an outage. Its harm needs `Incident.sequels`.
     """
 
     harm: Floats
@@ -151,6 +159,7 @@ class Outcome(NamedTuple):
     missed: frozenset[Subjects] = frozenset()
     undecided: Undecided = Undecided()
     redundancy: tuple[Redundancy, ...] = ()
+    is_lasting: bool = False
 
 
 _NOT_SIMULATED: Final = Outcome(
@@ -196,8 +205,7 @@ def read_outline(setup: Setup, subjects: Subjects) -> Outline:
 def simulate(incident: Incident) -> Outcome:
     """Simulate an incident; the outcome depends on nothing else.
 
-    Raises NotIntegrable if the design does not recover from a single fault. The harm of a pair
-    counts for at most `_SETTLING_NS` after its faults: whole years would be too few to meet it.
+    Raises NotIntegrable if the design does not recover from a single fault.
     """
     return _run_incident(incident)
 
@@ -248,6 +256,9 @@ def _run_incident(
     harm = meter.read_harm()
     if not incident.second:
         _require_recent_losses(at_rest, harm)
+    is_lasting = _is_in_outage(run)
+    if is_lasting and incident.sequels is not None:
+        _follow_outage(run, meter, harm, stage.sources, incident.sequels)
 
     return Outcome(
         harm=harm,
@@ -259,7 +270,32 @@ def _run_incident(
         boot_faults=count_boot_faults(armed),
         undecided=_read_undecided(weights),
         redundancy=meter.redundancy or read_redundancy(run.world),
+        is_lasting=is_lasting,
     )
+
+
+def _follow_outage(
+    run: DrivenWorld,
+    meter: IncidentMeter,
+    harm: Floats,
+    sources: Mapping[str, IncidentSource],
+    sequels: Sequence[Sequel],
+) -> None:
+    """Add a lasting outage to ``harm``. The years between its sequels are not simulated."""
+    before = meter.read_harm()
+    run.kernel.run_until(run.kernel.now + _SEQUEL_NS)
+    per_second = (meter.read_harm() - before) / to_seconds(_SEQUEL_NS)
+
+    lasts_s = LIFE_S
+    for delay_s, injection in sequels:
+        start_ns = run.kernel.now
+        inject(run, sources[injection.source], injection)
+        _run_until_faults_end(run, start_ns)
+        run.kernel.run_until(run.kernel.now + _SEQUEL_NS)
+        if not _is_in_outage(run):
+            lasts_s = delay_s
+            break
+    extend_outage(harm, per_second, find_mean_within_life_s(lasts_s))
 
 
 def _require_recent_losses(at_rest: Sequence[Redundancy], harm: Floats) -> None:
@@ -395,10 +431,20 @@ def _settle_pair(run: DrivenWorld, start_ns: int) -> None:
     if run.world.board.active:
         _run_until_faults_end(run, start_ns)
         run.kernel.run_until(run.kernel.now + _SETTLING_NS)
+    if _is_in_outage(run):
+        _run_while_busy(run, patience_ns=0)  # An operator may be even later.
 
 
 def _run_to_rest(run: DrivenWorld) -> None:
     """Run until no event is scheduled; raise NotIntegrable unless the service has recovered."""
+    if not _run_while_busy(run, patience_ns=_SETTLING_NS):
+        raise NotIntegrable("the design does not come to rest after some faults")
+    if _is_in_outage(run):
+        raise NotIntegrable("the design does not recover from some faults")
+
+
+def _run_while_busy(run: DrivenWorld, patience_ns: int) -> bool:
+    """Return whether the world comes to rest, within `_SETTLING_EVENTS` after ``patience_ns``."""
     kernel = run.kernel
     board = run.world.board
     last_fault_ns = kernel.now
@@ -408,10 +454,13 @@ def _run_to_rest(run: DrivenWorld) -> None:
             last_fault_ns = due_ns
         elif due_ns > kernel.now + _NEVER_NS:
             break
-        elif due_ns > last_fault_ns + _SETTLING_NS:
+        elif due_ns > last_fault_ns + patience_ns:
             late_events += 1
             if late_events > _SETTLING_EVENTS:
-                raise NotIntegrable("the design does not come to rest after some faults")
+                return False
         kernel.step()
-    if run.world.service.availability_class in ("down", "split-brain"):
-        raise NotIntegrable("the design does not recover from some faults")
+    return True
+
+
+def _is_in_outage(run: DrivenWorld) -> bool:
+    return run.world.service.availability_class in ("down", "split-brain")

@@ -6,7 +6,7 @@ allocation). Work is counted in kernel events, so the result does not depend on 
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Set
+from collections.abc import Callable, Iterator, Sequence, Set
 from dataclasses import replace
 from functools import partial
 from itertools import pairwise
@@ -29,6 +29,7 @@ from sengu.experiments.estimate.annual.harm import (
     EPISODE,
     LONG,
     LOST,
+    MEAN_AGE_S,
     MEASURED,
     SPLIT,
     Floats,
@@ -48,7 +49,7 @@ from sengu.experiments.estimate.annual.table import (
     OverlapSample,
     error_factor,
 )
-from sengu.experiments.estimate.annual.triples import Triples
+from sengu.experiments.estimate.annual.triples import FIRST_TRIPLES, Triples
 from sengu.experiments.results.margins import NEGLIGIBLE
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -100,6 +101,12 @@ _MOSTLY_PAIRS: Final = 0.25
 _MATERIAL_TRIPLES: Final = 0.05
 """Heuristic: three faults at once are sampled if they last this share of the downtime."""
 
+_MANY_FAULTS: Final = 1000
+"""Heuristic: with more faults a year, the fallback simulates proportionally fewer years."""
+
+_ENOUGH_LASTING: Final = 5.0
+"""Heuristic: whole years that should meet so many lasting outages miss all once in 150 times."""
+
 
 class Effort(NamedTuple):
     """When to stop sampling.
@@ -138,6 +145,11 @@ class Effort(NamedTuple):
             bound_events=round(self.bound_events * min(factor, 1.0)),
             triples=round(self.triples * max(factor, 1.0)),
         )
+
+    def count_years(self, sources: Sequence[IncidentSource]) -> int:
+        """Return the whole years that replace one estimate of the model."""
+        excess = max(1.0, sum(source.per_year for source in sources) / _MANY_FAULTS)
+        return max(2, round(self.years / excess))
 
     @property
     def max_stand_in(self) -> float:
@@ -179,6 +191,8 @@ class Integration:
     ) -> None:
         self.sources = sources
         self._runner = BatchRunner(map_over)
+        self._runner.sources = sources
+        self._is_unattended = profile.people is None
         self._representatives = _choose_representatives(design, sources)
         self._setup = Setup(design, profile, seed)
         self.unweighted: frozenset[str] = frozenset()
@@ -248,6 +262,7 @@ class Integration:
             }
         self._overlaps = None
         self.sources = sources
+        self._runner.sources = sources
 
     def sample_pairs(self, effort: Effort) -> None:
         """Like `run`, but leave the single incidents as they are."""
@@ -256,14 +271,24 @@ class Integration:
             model = self._solve()
 
     def finish(self, effort: Effort) -> IncidentTable:
-        """Return `table`, with a sample of three faults at once if they could matter."""
+        """Return `table`, with a sample of three faults at once if they could matter.
+
+        Raises NotIntegrable if whole years would meet enough lasting outages to show them.
+        """
         model = self._solve()
+        if model.lasting_per_year * effort.count_years(self.sources) >= _ENOUGH_LASTING:
+            raise NotIntegrable("the design does not recover from some pairs of faults")
+
         triples = Triples(self.sources, self._weigh_whole_states(model))
         material_s = max(NEGLIGIBLE[DOWNTIME], _MATERIAL_TRIPLES * _levels(model, effort)[DOWN])
-        if triples.total_s < material_s:
+        if triples.total_s >= material_s:
+            size = effort.triples
+        elif self._is_unattended and triples.per_year * MEAN_AGE_S >= material_s:
+            size = min(effort.triples, FIRST_TRIPLES)  # Each could leave a lasting outage.
+        else:
             return model.table
 
-        while triples.size < effort.triples and 2 * triples.cost < effort.max_events:
+        while triples.size < size and 2 * triples.cost < effort.max_events:
             self._runner.run([triples.refine()])
         return replace(model.table, triples=triples.to_sample())
 
@@ -336,12 +361,12 @@ class Integration:
         shares = dict(zip(self._strata(), model.occupancy.tolist(), strict=True))
         whole = self._weigh_whole_states(model)
         if self._overlaps and self._overlaps.covers(whole):
-            steps = self._overlaps.explore(levels)
+            steps = self._overlaps.explore(levels, is_unattended=self._is_unattended)
             if not steps:
                 return model
         else:
             self._overlaps = self._plan_overlaps(shares, whole, levels)
-            steps = self._overlaps.explore(levels)
+            steps = self._overlaps.explore(levels, is_unattended=self._is_unattended)
         self._runner.run(steps)
         return self._solve()
 

@@ -29,6 +29,20 @@ class Lives(NamedTuple):
     rows: Ints
     shares: Floats
 
+    def list_periods(self, per_year: int, spans: Ints) -> tuple[Ints, Ints]:
+        """Return the period and the row of each incident, once for each period that it spans.
+
+        ``spans`` has an entry for each row. The last period is followed by the first.
+        """
+        periods = (self.times * per_year).astype(np.int64)
+        if (spans == 1).all():
+            return periods, self.rows
+
+        counts = spans[self.rows]
+        offsets = np.arange(counts.sum()) - np.repeat(counts.cumsum() - counts, counts)
+        periods = (np.repeat(periods, counts) + offsets) % (self.years * per_year)
+        return periods, np.repeat(self.rows, counts)
+
 
 def draw_lives(model: AnnualModel, seed: int, *, rough: bool = False) -> Lives:
     """Draw service lives. Designs with the same sources meet the same faults."""

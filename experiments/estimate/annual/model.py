@@ -21,12 +21,14 @@ import numpy as np
 
 from sengu.experiments.estimate.annual.harm import (
     EPISODE,
+    LASTING,
     Floats,
     Ints,
     count_long_split_brains,
     limit_data_loss,
     to_vector,
 )
+from sengu.experiments.estimate.annual.lasting import limit_lasting_outages
 from sengu.experiments.estimate.annual.sources import IncidentSource, compute_three_faults_s
 from sengu.experiments.estimate.annual.table import (
     CellSample,
@@ -149,6 +151,7 @@ class AnnualModel:
             [*cell_frequencies, self._pair_frequencies, triples.frequencies]
         )
         limit_data_loss(self.harms, self.frequencies, years)
+        limit_lasting_outages(self.harms, self.frequencies)
 
         hidden_harms = [cell.hidden_harms for cell in cells]
         hidden_origins = [np.full(cell.hidden_counts.size, cell.source) for cell in cells]
@@ -166,6 +169,11 @@ class AnnualModel:
         self.hidden_harms: Floats = np.concatenate(hidden_harms)
         self.hidden_origins: Ints = np.concatenate(hidden_origins)
         self.hidden_frequencies: Floats = np.concatenate(hidden_frequencies)
+
+    @property
+    def lasting_per_year(self) -> float:
+        """The lasting outages that begin in a year."""
+        return float(self.frequencies @ np.sign(self.harms[:, LASTING]))
 
     def scale_to_rates(self, pairs: OverlapSample) -> Floats:
         """Return the weights of some pairs at the rates of their sources."""

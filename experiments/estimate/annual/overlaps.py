@@ -16,7 +16,9 @@ import numpy as np
 from sengu.experiments.estimate.annual.batches import Steps, in_parallel
 from sengu.experiments.estimate.annual.cells import IMPLAUSIBLE, PLAUSIBLE, Cell
 from sengu.experiments.estimate.annual.harm import (
+    DOWN,
     LONG,
+    MEAN_AGE_S,
     Floats,
     assume_single_episodes,
     harm_names,
@@ -37,6 +39,9 @@ from sengu.experiments.results.metrics import DOWNTIME
 
 _FIRST_SIZES: Final = ((0.005, 4), (0.3, 8), (3.0, 16))
 """Heuristic: the first size of a sample whose pairs could add more than a share of some harm."""
+
+_UNATTENDED_SIZE: Final = 8
+"""Heuristic: the least first size of a sample whose pairs could leave a lasting outage."""
 
 _MAJOR_OF_HARM: Final = 0.3
 _MAJOR_OF_PAIRS: Final = 0.1
@@ -62,6 +67,7 @@ class PairCell:
     Attributes:
         key: the name of its random numbers.
         worst_harms: the annual `Potential.worst_harms`.
+        per_year: the number of its pairs that occur in a year.
         main_sources: the first and the second source that could cause the most downtime.
         pairs: the sample, each with the coordinate that chose its first fault; in that order.
     """
@@ -84,6 +90,7 @@ class PairCell:
         self._potential = potential.select(group.sources)
         self._losses = {store: float(lost @ group.sources) for store, lost in losses.items()}
         self.worst_harms = self._potential.worst_harms
+        self.per_year = float(self._potential.pairs.sum())
         row, second = divmod(int(self._potential.downtime_s.argmax()), len(seconds.sources))
         self.main_sources = numbers[row], second
         self._main_rate = float(seconds.rates[list(self.main_sources)].prod())
@@ -187,12 +194,17 @@ class Overlaps:
         uncovered = sum(share for stratum, share in strata.items() if not self._strata.get(stratum))
         return uncovered <= _MAX_UNCOVERED
 
-    def explore(self, levels: Floats) -> list[Steps]:
-        """Return the first work on the samples that could matter beside these headline harms."""
+    def explore(self, levels: Floats, *, is_unattended: bool) -> list[Steps]:
+        """Return the first work on the samples that could matter beside these headline harms.
+
+        Without operators, even the briefest pair could leave a lasting outage.
+        """
         steps = []
         for cell in self.cells:
             share = (cell.worst_harms / levels[:LONG]).max()
             sizes = [size for min_share, size in _FIRST_SIZES if share > min_share]
+            if is_unattended and cell.per_year * MEAN_AGE_S > levels[DOWN]:
+                sizes.append(_UNATTENDED_SIZE)
             if sizes and not cell.pairs:
                 steps.append(cell.refine(max(*sizes, self._min_sizes.get(cell.key, 0))))
         return steps

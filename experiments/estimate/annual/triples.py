@@ -20,7 +20,7 @@ from sengu.experiments.estimate.annual.strata import Draw, Stratum
 from sengu.experiments.estimate.annual.table import TripleSample
 from sengu.sim.clock import YEAR_S, from_seconds
 
-_FIRST_SIZE: Final = 16
+FIRST_TRIPLES: Final = 16
 
 
 class _ActiveFault(NamedTuple):
@@ -65,6 +65,15 @@ class Triples:
         self.total_s = YEAR_S * float(self._p_leading[-1].sum())
 
     @property
+    def per_year(self) -> float:
+        """The triples that begin in a year: as many as end, at the end of any of their faults."""
+        ends_per_s = [1 / source.mean_active_s for source in self._sources if source.p_active]
+        p_active = self._p_active[self._p_active > 0]
+        p_others = p_active.sum() - p_active
+        p_two_others = (p_others**2 - (p_active**2).sum() + p_active**2) / 2
+        return YEAR_S * float((p_active * p_two_others) @ ends_per_s) if self.total_s else 0.0
+
+    @property
     def size(self) -> int:
         """The number of sampled triples."""
         return len(self._triples)
@@ -76,7 +85,7 @@ class Triples:
 
     def refine(self) -> Steps:
         """Double the sample."""
-        indices = range(self.size, max(_FIRST_SIZE, 2 * self.size))
+        indices = range(self.size, max(FIRST_TRIPLES, 2 * self.size))
         yield from in_parallel(map(self._simulate, indices))
         self._triples.sort(key=lambda triple: triple.position)
 

@@ -8,18 +8,22 @@ Time with two masters is only potential harm: an old master that reboots is writ
 seconds even in a good design, and no client may be connected to it. So a difference in split brain
 is decisive only if the same design also loses more writes or has more long split brains, or if the
 difference exceeds both a minute a year and the downtime that this design saves.
+
+A sample can lack the overlaps that do most of a harm. An advantage is also possible if the other
+design's allowance for them outweighs all that it is known to gain.
 """
 
 from collections.abc import Collection, Mapping, Sequence
 from itertools import permutations
 from typing import NamedTuple
 
-from sengu.experiments.estimate.decisions.materiality import is_material
+from sengu.experiments.estimate.decisions.materiality import is_material, weigh
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     LONG_SPLIT_BRAIN_S,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
+    WORST_YEAR,
     WRITES_LOST,
     Metric,
 )
@@ -88,7 +92,7 @@ class Evidence:
         self.metrics = metrics
         self.decided = decided
         self.counted = [decided] if decided else metrics
-        self._means: dict[tuple[Metric, str], float] = {}
+        self._means: dict[tuple[Metric, str], Interval | None] = {}
 
         pairs = permutations(self.designs, 2)
         self.gains = {
@@ -117,6 +121,10 @@ class Evidence:
             never_differed = gain.p_any_high is not None
             if gain.needed or not never_differed:
                 gains[metric] = gain
+
+        # A bad year does not show the rare harm that could reverse the mean.
+        if DOWNTIME in gains and gains[DOWNTIME].is_left_open:
+            gains.pop(WORST_YEAR, None)
         return gains
 
     def _classify_gains(self, pair: Pair) -> None:
@@ -133,6 +141,9 @@ class Evidence:
                     clear.append(metric)
                 if metric == self.decided or self._matters(pair, metric, backed_by=significant):
                     decisive.append(metric)
+            elif self._is_either_dwarfed(pair, metric):
+                if self._may_outweigh(pair, metric):
+                    possible.append(metric)
             elif self._matters(pair, metric, backed_by=gains):
                 possible.append(metric)
 
@@ -142,11 +153,31 @@ class Evidence:
         self.possible[pair] = tuple(possible)
 
     def mean_of(self, metric: Metric, design: str) -> float:
-        """Return a design's annual mean in the metric's unit; 0 if it is unknown."""
+        """Return a design's annual mean, or its bound if it has only that; 0 if it is unknown."""
+        mean = self._find_mean(metric, design)
+        return 0.0 if mean is None else mean.estimate_or_bound
+
+    def _find_mean(self, metric: Metric, design: str) -> Interval | None:
         if (metric, design) not in self._means:
-            mean = self.estimates.estimate(self.points[design], metric)
-            self._means[metric, design] = float(mean or 0.0)
+            self._means[metric, design] = self.estimates.estimate(self.points[design], metric)
         return self._means[metric, design]
+
+    def _is_either_dwarfed(self, pair: Pair, metric: Metric) -> bool:
+        """Return whether either design has only a bound, and so no estimated gain."""
+        means = (self._find_mean(metric, design) for design in pair)
+        return any(mean is not None and mean.is_dwarfed for mean in means)
+
+    def _may_outweigh(self, pair: Pair, metric: Metric) -> bool:
+        """Return whether the middle of a gain's interval exceeds the other design's sure gains."""
+        design, other = pair
+        gain = self.gains[pair][metric]
+        middle = ((gain.low or 0.0) + (gain.high or 0.0)) / 2
+        if middle <= 0 or not is_material(metric, middle, self.mean_of(metric, other)):
+            return False
+
+        others_gains = self.gains[other, design].items()
+        sure_s = sum(weigh(harm, max(0.0, each.low or 0.0)) for harm, each in others_gains)
+        return weigh(metric, middle) > sure_s
 
     def _is_large(self, pair: Pair, metric: Metric) -> bool:
         """Return whether the first design's estimated gain is material for the second design."""

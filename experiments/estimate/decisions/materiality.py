@@ -63,8 +63,10 @@ def judge_harm(metric: Metric, before: YearlyTotal, after: YearlyTotal) -> Judge
 
 def may_gain(metric: Metric, before: YearlyTotal, after: YearlyTotal) -> bool:
     """Return whether the estimated reduction of a mean would matter, significant or not."""
-    gain = after.reduction(metric, before).estimate
-    return gain > 0 and _is_material_mean(metric, gain, before.mean_of(metric))
+    gain = after.reduction(metric, before)
+    if gain.estimate <= 0 or gain.is_dwarfed:
+        return False
+    return _is_material_mean(metric, gain.estimate, before.mean_of(metric))
 
 
 def _is_material_mean(metric: Metric, difference: float, level: float) -> bool:

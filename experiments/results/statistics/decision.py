@@ -18,6 +18,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.experiments.results.statistics.differences import (
+    allow_for_unseen,
     change_confidence,
     difference,
     difference_of_designs,
@@ -40,6 +41,8 @@ def decision_distance(
     margin_share: float,
     means: tuple[Interval, Interval] | None = None,
     confidence: float = CONFIDENCE,
+    *,
+    overlaps: tuple[float, float] = (0.0, 0.0),
 ) -> float:
     """Return how far the test is from a decision: at most 1 if decided, and inf if unknown.
 
@@ -52,6 +55,7 @@ def decision_distance(
         margin_share: the equivalence margin, as a share of the lower mean.
         means: both means with 95 % intervals, if they were estimated from individual outages.
         confidence: the level of the deciding interval.
+        overlaps: what unseen overlaps could add to each of the ``means``.
     """
     gap = higher - lower
     margin = margin_share * float(lower.mean())
@@ -61,10 +65,11 @@ def decision_distance(
         upper_bound = zero_sample_interval(gap.size, confidence, largest=greatest).high
         if upper_bound is None or not margin:
             return math.inf
-        return upper_bound / margin
+        return math.hypot(upper_bound, max(overlaps)) / margin
 
     if means:
         interval = difference_of_designs(higher, lower, means, confidence)
+        interval = allow_for_unseen(interval, means, overlaps)
     else:
         interval = difference(gap, confidence)
     return _distance_to_decision(interval, margin)

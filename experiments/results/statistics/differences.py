@@ -41,11 +41,13 @@ import numpy as np
 from numpy.typing import NDArray
 lazy from scipy.special import gammaincinv, ndtri
 
-from sengu.experiments.results.statistics.clustering import widen_for_clustering
+from sengu.experiments.results.statistics.clustering import bound_unseen_lives, widen_for_clustering
 from sengu.experiments.results.statistics.compound_poisson import unseen_factor
 from sengu.experiments.results.statistics.interval import (
+    FEW_LIVES,
     INCIDENT,
     MIN_RELIABLE_EVENTS,
+    UNSEEN_OVERLAPS,
     Interval,
     require_confidence,
 )
@@ -149,6 +151,39 @@ def difference_of_designs(
     low = max(years.low, from_means.low + shift)
     high = min(years.high, from_means.high + shift)
     return replace(years, low=low, high=high, method=f"{years.method}; {from_means.method}")
+
+
+def allow_for_unseen(
+    difference: Interval, means: tuple[Interval, Interval], overlaps: tuple[float, float]
+) -> Interval:
+    """Widen a difference of whole years by what their ``means`` allow for.
+
+    ``overlaps`` is the harm that the unseen overlaps could add to each mean. These do not cancel:
+    the years cannot show that both designs would suffer alike. Neither can a few service lives show
+    the difference under a lasting choice that none of them made.
+    """
+    from_lives = max(bound_unseen_lives(mean) for mean in means)
+    if difference.p_any_high is not None:
+        if not from_lives and not any(mean.allows_for_unseen_overlaps for mean in means):
+            return difference
+        difference = replace(difference, low=0.0, high=0.0, p_any_high=None)
+    if difference.low is None or difference.high is None:
+        return difference
+
+    centre = difference.estimate
+    above, below = overlaps
+    widened = replace(
+        difference,
+        low=centre - math.hypot(centre - difference.low, below, from_lives),
+        high=centre + math.hypot(difference.high - centre, above, from_lives),
+    )
+    if from_lives:
+        widened = replace(widened, thin=True).mark(FEW_LIVES)
+    if max(overlaps) > abs(centre):
+        widened = widened.mark(UNSEEN_OVERLAPS)
+    if any(mean.is_dwarfed for mean in means):
+        widened = widened.mark_if_dwarfed(max(overlaps))
+    return widened
 
 
 def subtract_paired(minuend: Floats, subtrahend: Floats) -> Floats:

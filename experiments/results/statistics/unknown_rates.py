@@ -20,13 +20,15 @@ interval that treats the recorded rates as exact:
     3 years     .950   .976       .973                        .748
     10 years    .960   .959       .931                        .762
 
-The harm of overlapping faults is multiplied by the ratio of each of their causes. Whole years
-do not record the cause of a second fault, which therefore gets the average ratio.
+The harm of overlapping faults is multiplied by the ratio of each of their causes, and so is the
+allowance for unseen ones. Whole years do not record the cause of a second fault that they did meet,
+which therefore gets the average ratio.
 """
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
+from itertools import chain
 from math import prod
 from typing import Final, NamedTuple
 
@@ -100,10 +102,20 @@ class OverlapHarm(NamedTuple):
     Attributes:
         share: the share of the mean in incidents with several faults.
         unseen: what the overlaps that the years were too few to meet could add to it.
+        causes: the share of ``unseen`` by the causes of the overlapping faults.
     """
 
     share: float = 0.0
     unseen: float = 0.0
+    causes: Mapping[tuple[str, ...], float] = frozendict()
+
+    def sample_unseen(self, uncertainty: RateUncertainty) -> Floats:
+        """Return draws of ``unseen`` at the true rates."""
+        ratios = {cause: uncertainty.rate_ratios(cause) for cause in chain(*self.causes)}
+        draws = np.zeros(DRAWS)
+        for causes, share in self.causes.items():
+            draws += share * prod(ratios[cause] for cause in causes)
+        return self.unseen * draws
 
 
 NO_OVERLAPS: Final = OverlapHarm()
@@ -130,7 +142,7 @@ def add_rate_uncertainty(
     draws = _sample_mean(mean, "the mean") * ratios * (1.0 + overlaps.share * (ratios - 1.0))
 
     # The interval of the mean allows for unseen overlaps, but only in proportion to one rate.
-    unseen = overlaps.unseen * np.maximum(ratios**2 - ratios, 0.0)
+    unseen = np.maximum(overlaps.sample_unseen(uncertainty) - overlaps.unseen * ratios, 0.0)
     return _set_quantile_bounds(mean, draws, draws + unseen + _sample_missed_harm(uncertainty))
 
 
@@ -138,6 +150,7 @@ def add_rate_uncertainty_to_difference(
     difference: Interval,
     parts: tuple[Parts, Parts],
     uncertainty: tuple[RateUncertainty, RateUncertainty],
+    overlaps: tuple[OverlapHarm, OverlapHarm] = (NO_OVERLAPS, NO_OVERLAPS),
 ) -> Interval:
     """Like `add_rate_uncertainty`, but for the difference of two means that share their rates."""
     minuend, subtrahend = parts
@@ -159,20 +172,41 @@ def add_rate_uncertainty_to_difference(
     average = gaps / total_gap if total_gap else 1.0
     draws = rescaled + average * (difference.estimate - explained + _sample_error(difference))
 
-    lows = draws - _sample_missed_harm(subtrahend_rates)
-    highs = draws + _sample_missed_harm(minuend_rates)
+    minuend_overlaps, subtrahend_overlaps = overlaps
+    draws += _sample_second_rate(minuend, minuend_rates, minuend_overlaps)
+    draws -= _sample_second_rate(subtrahend, subtrahend_rates, subtrahend_overlaps)
+
+    def sample_allowance(rates: RateUncertainty, own: OverlapHarm) -> Floats:
+        # As for a mean, the interval has the unseen overlaps in proportion to one rate.
+        unseen = np.maximum(own.sample_unseen(rates) - own.unseen * average, 0.0)
+        return unseen + _sample_missed_harm(rates)
+
+    lows = draws - sample_allowance(subtrahend_rates, subtrahend_overlaps)
+    highs = draws + sample_allowance(minuend_rates, minuend_overlaps)
     return _set_quantile_bounds(difference, lows, highs)
+
+
+def _sample_second_rate(
+    parts: Parts, uncertainty: RateUncertainty, overlaps: OverlapHarm
+) -> Floats:
+    """Sample what the second rate of the observed overlaps adds to a mean."""
+    ratios = _sample_rate_ratio(parts, uncertainty)
+    from_overlaps = overlaps.share * sum(part.estimate for part in parts.values())
+    return from_overlaps * ratios * (ratios - 1.0)
 
 
 def _contribution(parts: Parts, cause: str) -> float:
     return parts[cause].estimate if cause in parts else 0.0
 
 
-def most_uncertain_cause(parts: Parts, uncertainty: RateUncertainty) -> str:
+def most_uncertain_cause(
+    parts: Parts, uncertainty: RateUncertainty, overlaps: OverlapHarm = NO_OVERLAPS
+) -> str:
     """Return the cause whose rate uncertainty widens the interval most, or "" if none does."""
     widths = {}
     for cause in uncertainty.rates:
-        contribution = _contribution(parts, cause)
+        unseen_share = sum(share for causes, share in overlaps.causes.items() if cause in causes)
+        contribution = _contribution(parts, cause) + overlaps.unseen * unseen_share
         if contribution:
             bounds = np.quantile(uncertainty.rate_ratios(cause), (0.025, 0.975))
             widths[cause] = contribution * float(np.ptp(bounds))

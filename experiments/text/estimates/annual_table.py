@@ -12,7 +12,10 @@ from sengu.experiments.estimate.analysis.first_year import (
     describe_escalation,
     describe_first_year,
 )
-from sengu.experiments.estimate.analysis.model_limits import describe_wide_risk
+from sengu.experiments.estimate.analysis.model_limits import (
+    describe_lasting_outages,
+    describe_wide_risk,
+)
 from sengu.experiments.estimate.annual.amounts import write_mean
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
@@ -45,8 +48,6 @@ def format_estimate(year: YearlyTotal, metric: Metric, separator: str = " ") -> 
 
 def format_rate_range(year: YearlyTotal, metric: Metric) -> str:
     """Format the range that allows for uncertain failure rates; empty if there is none."""
-    if year.is_undersampled(metric):
-        return ""
     return format_wide_range(year.rate_range_of(metric), formatter_for(metric))
 
 
@@ -54,7 +55,9 @@ def format_wide_range(interval: Interval | None, number: Formatter) -> str:
     """Format the bounds of an interval, or only the upper one if they are very far apart."""
     if interval is None or interval.high is None or not interval.estimate:
         return ""
-    if not is_informative(interval.low, interval.high):
+    if interval.lacks_rare_cause:
+        return ""
+    if interval.is_dwarfed or not is_informative(interval.low, interval.high):
         return f"up to {number(interval.high)}"
     return interval.ci(number, brief=True)
 
@@ -100,6 +103,7 @@ def remark_on_year(year: YearlyTotal, *, brief: bool = False) -> Iterator[str]:
     caveats = (
         describe_harm_without_fault,
         describe_escalation,
+        describe_lasting_outages,
         describe_wide_risk,
     )
     topics = caveats if brief else (*details, *caveats)

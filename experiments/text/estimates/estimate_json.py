@@ -57,8 +57,8 @@ def point_to_json(
         "method": "annual" if is_annual else "years",
         "sample": {"incidents": summary.runs} if is_annual else sample,
         "long_split_brain_s": summary.long_split_brain_s,
-        "metrics": _numbers_to_json(summary.numbers, summary),
-        "stores": {name: _numbers_to_json(store.numbers, summary) for name, store in stores},
+        "metrics": _numbers_to_json(summary.numbers),
+        "stores": {name: _numbers_to_json(store.numbers) for name, store in stores},
         "causes": _causes_to_json(summary),
         "stages": {
             name: {DOWNTIME.number: interval_to_json(mean)} for name, mean in stages.items()
@@ -83,12 +83,12 @@ def interval_to_json(interval: Interval) -> dict[str, object]:
     }
     if interval.is_rough:
         entry["rough"] = True
-    if interval.needed is not None:
+    if interval.is_undersampled:
         entry["undersampled"] = True
     return entry
 
 
-def _numbers_to_json(numbers: Mapping[str, Interval], summary: DesignSummary) -> dict[str, object]:
+def _numbers_to_json(numbers: Mapping[str, Interval]) -> dict[str, object]:
     """Return the metrics of a design or a store, each with its range under uncertain rates."""
     entries: dict[str, object] = {}
     for name, interval in numbers.items():
@@ -99,8 +99,6 @@ def _numbers_to_json(numbers: Mapping[str, Interval], summary: DesignSummary) ->
         entry = interval_to_json(interval)
         if ranged := numbers.get(name + _RATE_RANGE):
             entry |= {"rates_low": _to_finite(ranged.low), "rates_high": _to_finite(ranged.high)}
-        if summary.is_undersampled(name):
-            entry["undersampled"] = True
         entries[name] = entry
     return entries
 

@@ -6,8 +6,7 @@ from dataclasses import replace
 lazy from rich import box
 lazy from rich.table import Table
 
-from sengu.experiments.display.number_table import ROUGH_NOTE, number_cell
-from sengu.experiments.results.estimate_text import write_estimate
+from sengu.experiments.display.number_table import ROUGH_NOTE, UNDERSAMPLED_NOTE, number_cell
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.formatting import format_minutes, format_seconds, short_number
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
@@ -26,18 +25,14 @@ SIDE_BY_SIDE = 3
 """The maximum number of designs that fit side by side in 100 columns."""
 
 
-def _cell(summary: DesignSummary, name: str, value: Interval | None) -> str:
-    if value is not None and summary.is_undersampled(name):
-        return write_estimate(value, choose_formatter(name), is_undersampled=True).join()
+def _cell(name: str, value: Interval | None) -> str:
     if is_probability(name):
         return format_probability(value)
     return number_cell(value, number=choose_formatter(name))
 
 
-def _list_cells(
-    summaries: Sequence[DesignSummary], name: str, values: Sequence[Interval | None]
-) -> list[str]:
-    return [_cell(summary, name, value) for summary, value in zip(summaries, values, strict=True)]
+def _list_cells(name: str, values: Sequence[Interval | None]) -> list[str]:
+    return [_cell(name, value) for value in values]
 
 
 def render_summary(summaries: Sequence[DesignSummary]) -> Table:
@@ -75,6 +70,8 @@ def _caption(summaries: Sequence[DesignSummary]) -> str:
     lines = ["In brackets: 95 % CI."]
     if any(value.is_rough for value in values):
         lines.append(ROUGH_NOTE)
+    if any(value.is_dwarfed for value in values):
+        lines.append(UNDERSAMPLED_NOTE)
     if any(value.thin and value.assumes_longer_outage for value in values):
         lines += ["Upper bounds assume that nothing lasts longer than the longest incident seen."]
     if any(summary.unknown for summary in summaries):
@@ -135,9 +132,9 @@ def _metric_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
             continue
 
         label = strip_time_unit(labelled.label_of(name))
-        yield [label, *_list_cells(summaries, name, values)]
+        yield [label, *_list_cells(name, values)]
         for store, store_values in metric_by_store(summaries, name):
-            yield [f"  of {store}", *_list_cells(summaries, name, store_values)]
+            yield [f"  of {store}", *_list_cells(name, store_values)]
 
 
 def _cause_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
@@ -163,7 +160,7 @@ def _class_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
             times = [mean and replace(mean, needed=None) for mean in times]
 
         if name == "split-brain":
-            cells = _list_cells(summaries, SPLIT_BRAIN.number, times)
+            cells = _list_cells(SPLIT_BRAIN.number, times)
         else:
             cells = [number_cell(mean, number=format_seconds) for mean in times]
         yield [f"  {name}", *cells]

@@ -7,6 +7,7 @@ lazy from rich.table import Table
 
 from sengu.experiments.display.number_table import (
     ROUGH_NOTE,
+    UNDERSAMPLED_NOTE,
     compact_table,
     number_cell,
 )
@@ -30,6 +31,7 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
+from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.wording import MAX_STORES, format_probability, formatter_for
 from sengu.experiments.text.estimates.annual_table import format_wide_range
 from sengu.sim.clock import YEAR_S
@@ -96,18 +98,17 @@ def read_year(year: YearlyTotal, long_split_brain_s: float = LONG_SPLIT_BRAIN_S)
     by_store: dict[Metric, dict[str, float]] = {}
     if len(year.stores) > 1:
         for metric in (SPLIT_BRAIN, WRITES_LOST):
-            by_store[metric] = {name: year.mean_of(metric.of_store(name)) for name in year.stores}
+            means = {name: year.interval_of(metric.of_store(name)) for name in year.stores}
+            by_store[metric] = _select_known(means)
         risks = {store: year.store_risk(store, long_split_brain_s) for store in year.stores}
-        by_store[SPLIT_BRAIN_RISK] = {
-            name: p.estimate for name, p in risks.items() if p is not None
-        }
+        by_store[SPLIT_BRAIN_RISK] = _select_known(risks)
     return YearColumn(
         estimates=estimates,
         ranges={metric: _write_range(year, metric, _formatter_in_unit(metric)) for metric in HARM},
         by_store=by_store,
         risk_label=label_risk(long_split_brain_s),
-        total_downtime_s=year.mean_of(DOWNTIME),
-        split_s=year.mean_of(SPLIT_BRAIN),
+        total_downtime_s=_read_seconds(year, DOWNTIME),
+        split_s=_read_seconds(year, SPLIT_BRAIN),
         written_s=year.mean_of(BOTH_WRITTEN),
     )
 
@@ -134,12 +135,10 @@ def _write_mean(result: YearlyTotal | DesignSummary, metric: Metric, number: For
     mean = result.estimate(metric)
     if mean is None:
         return "-"
-    return write_estimate(mean, number, is_undersampled=result.is_undersampled(metric)).join()
+    return write_estimate(mean, number).join()
 
 
 def _write_range(result: YearlyTotal | DesignSummary, metric: Metric, number: Formatter) -> str:
-    if result.is_undersampled(metric):
-        return ""
     return format_wide_range(result.rate_range(metric), number)
 
 
@@ -147,17 +146,26 @@ def _formatter_in_unit(metric: Metric) -> Formatter:
     return lambda value: formatter_for(metric)(metric.scale * value)
 
 
-def _read_seconds(summary: DesignSummary, metric: Metric) -> float:
-    """Return the mean of a time; 0 if it is unknown, or needs more years."""
-    mean = summary.estimate(metric)
-    return 0.0 if mean is None or mean.needed else metric.scale * mean.estimate
+def _read_seconds(result: YearlyTotal | DesignSummary, metric: Metric) -> float:
+    """Return the mean of a time; 0 if it is unknown."""
+    mean = result.estimate(metric)
+    return 0.0 if mean is None or mean.needed or mean.is_dwarfed else metric.scale * mean.estimate
 
 
 def _read_stores(summary: DesignSummary, metric: Metric) -> dict[str, float]:
     if len(summary.stores) < 2:
         return {}
     parts = {store: harm.numbers.get(metric.number) for store, harm in summary.stores.items()}
-    return {store: part.estimate for store, part in parts.items() if part and not part.needed}
+    return _select_known(parts)
+
+
+def _select_known(parts: Mapping[str, Interval | None]) -> dict[str, float]:
+    """Return the mean of each store that has one."""
+    return {
+        store: part.estimate
+        for store, part in parts.items()
+        if part and not part.needed and not part.is_dwarfed
+    }
 
 
 def _read_percentiles(summary: DesignSummary) -> dict[Metric, str]:
@@ -185,14 +193,11 @@ def year_table(profile_name: str, designs: Mapping[str, YearColumn]) -> Table:
 def describe_intervals(summaries: Sequence[DesignSummary]) -> str:
     """Return the legend of what the table's headings do not explain; it may be empty."""
     sentences = ["In brackets: 95 % CI."] if len(summaries) > 1 else []
-    means = (
-        summary.estimate(metric)
-        for summary in summaries
-        for metric in HARM
-        if not summary.is_undersampled(metric)
-    )
-    if any(mean is not None and mean.is_rough for mean in means):
+    means = [mean for summary in summaries for metric in HARM if (mean := summary.estimate(metric))]
+    if any(mean.is_rough and not mean.lacks_rare_cause for mean in means):
         sentences.append(ROUGH_NOTE)
+    if any(mean.is_dwarfed for mean in means):
+        sentences.append(UNDERSAMPLED_NOTE)
     return " ".join(sentences)
 
 

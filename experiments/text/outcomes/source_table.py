@@ -42,6 +42,10 @@ def split_by_source(
     """
     columns_by_harm: dict[Metric, Sequence[_Column]] = {}
     for harm in harms:
+        totals = (year.estimate(harm) for year in years)
+        if all(total and total.is_dwarfed for total in totals):
+            continue  # The causes of most of this harm are unknown.
+
         columns = [_sum_by_cause(year, harm) for year in years]
         if any(_is_visible(column, harm) for column in columns):
             columns_by_harm[harm] = columns

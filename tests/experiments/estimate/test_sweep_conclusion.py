@@ -15,7 +15,7 @@ from sengu.experiments.estimate.analysis.paired_comparison import PAIRED_BY
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK
-from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.results.statistics.interval import LACKS_RARE_CAUSE, Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.spec_json import parse_point_name
@@ -119,7 +119,11 @@ def test_a_minimum_in_the_middle_is_found() -> None:
 def test_a_mean_that_may_lack_a_rare_cause_has_no_interval() -> None:
     """If this fails, a century without a rare fault shows a narrow interval far below the truth."""
     sweep = build_sweep([10, 20], [25, 50])
-    summaries = [replace(each, too_few_for_stores="rare causes") for each in sweep.summaries]
+    name = "split_brain_s_per_year"
+    summaries = [
+        replace(each, numbers={**each.numbers, name: each.numbers[name].mark(LACKS_RARE_CAUSE)})
+        for each in sweep.summaries
+    ]
     sweep = replace(sweep, summaries=summaries)
     cells = compare_points(sweep, [SPLIT_BRAIN]).scorecard.frame.query("row == 'Split brain'")
     assert len(cells) == 2 and cells[["low", "high"]].isna().all(axis=None)

@@ -28,7 +28,7 @@ def count_faults(targets: list[str], per_year: float, lasts_s: float) -> Counter
 
 
 def bound_minutes(faults: Counter[FaultClass]) -> float:
-    overlaps = UnseenOverlaps(faults, YEARS, failovers=0, failover_fault_s=0.0)
+    overlaps = UnseenOverlaps(faults, YEARS, failovers={}, failover_fault_s=0.0)
     high = overlaps.widen_downtime(NARROW).high
     assert high is not None
     return high
@@ -78,6 +78,7 @@ def test_similar_faults_share_a_class() -> None:
         {
             "target": ["a"] * len(durations_s),
             "longest_fault_s": pa.array(durations_s, pa.float64()),
+            "cause": ["crash"] * len(durations_s),
             "stale_s": unknown,
             "writes_missed": unknown,
         }

@@ -62,8 +62,8 @@ class MetricChange(NamedTuple):
     @property
     def matters(self) -> bool:
         """Whether the change is significant, and large enough to matter."""
-        old = self.before.estimate
-        new = self.after.estimate
+        old = self.before.estimate_or_bound
+        new = self.after.estimate_or_bound
         if self.metric in TRIAL_METRICS:
             return self.is_significant and judge_trials(old, new, NOTABLE_S) != "small"
         return self.is_significant and is_material(self.metric.total, new - old, max(old, new))
@@ -269,6 +269,8 @@ class SweptPoints:
 
         change = MetricChange(metric, before, after, self._subtract(metric, start, end))
         if change.is_significant or before.estimate == after.estimate:
+            return change
+        if change.difference.is_left_open:
             return change
 
         # The interval of whole years allows for a long outage that was not observed, so it can

@@ -75,7 +75,7 @@ def _read_point(
         value = summary.estimate(metric)
         if value is None:
             continue
-        if summary.is_undersampled(metric.total):
+        if value.lacks_rare_cause and not value.is_dwarfed:
             # Its interval covers only the causes that occurred.
             value = replace(value, low=None, high=None, thin=True, p_any_high=None)
         estimates[metric] = value

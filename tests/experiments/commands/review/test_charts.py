@@ -67,6 +67,7 @@ def test_the_sources_show_the_causes_of_the_risk() -> None:
         return {cause: Interval(value, None, None, "", 1, 1) for cause, value in amounts.items()}
 
     year: Any = SimpleNamespace(
+        estimate=lambda harm: None,
         by_origin=lambda harm: estimate_all(cut=20.0) if harm == DOWNTIME else {},
         risk_by_cause=lambda long_s: estimate_all(crash=0.24, cut=0.12, hang=0.04),
     )

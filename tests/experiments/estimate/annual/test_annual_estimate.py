@@ -124,18 +124,6 @@ def test_a_client_without_a_timeout_does_not_force_the_fallback() -> None:
     assert not estimate(design, profile(crash=crash), rough=True).fallback
 
 
-def test_a_pair_without_recovery_counts_for_a_week() -> None:
-    """One rare pair of faults would replace the estimate by a few years that never meet it."""
-    design = sengu.Design.of({**ALONE, "redis": {"shop": {"master": "db", "restart": None}}}).spec
-    faults = profile(
-        blip=fault("isolate", ["db"], "1y", "10s"), crash=fault("kill", "stores", "1y")
-    )
-    rates = sengu.Profile.of(faults).spec
-    blip, crash = (Injection(name, None, (), 0) for name in ("blip db", "crash redis@db"))
-    pair = Incident(Setup(design, rates, 0), None, History(0), blip, (1, crash))
-    assert simulate(pair).harm[0] == pytest.approx(7 * 86_400, rel=0.001)
-
-
 def masters_after_a_crash(design, rates):
     crashes = (Injection("crash a", None, (), nonce) for nonce in range(12))
     incidents = (Incident(Setup(design, rates, 0), None, History(0), crash) for crash in crashes)

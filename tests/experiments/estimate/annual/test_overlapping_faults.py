@@ -102,7 +102,7 @@ def test_an_outage_at_boot_is_counted_once():
     )
     model = estimate(ALONE, rates).distribution.model
     excess_s = model.table.overlaps.harms[:, 0]
-    from_pairs_s = model.frequencies[-excess_s.size :] @ excess_s
+    from_pairs_s = model.frequencies[model.singles :][: excess_s.size] @ excess_s
     # Either outage begins during the other, and they share 10 of their 20 days on average.
     overlaps_per_year = 2 * 0.5 * 20 / (365.25 + 20)
     assert from_pairs_s == pytest.approx(-overlaps_per_year * 10 * 86400, rel=0.4)
@@ -156,7 +156,7 @@ def test_whole_years_allow_for_a_pair_that_they_missed():
     answer = case.answers["writes_lost"]
     assert lost.estimate < 1000 and lost.thin
     assert answer < lost.high < 4 * answer
-    assert lost.ci() in lost.text()
+    assert lost.text() == f"{lost.bound()} (undersampled)"
 
 
 def test_a_replica_that_stays_behind_loses_all_writes_since():

@@ -146,7 +146,12 @@ def test_a_failed_check_repeats_only_the_incidents_of_its_cause() -> None:
     with mock.patch.object(batches, "simulate", wraps=simulate) as spy:
         integration.run(ROUGH._replace(max_events=1), lambda share: None)
     counts = Counter(call.args[0][2:5] for call in spy.call_args_list)
-    assert {first.source for (_, first, _), count in counts.items() if count > 1} == {"power east"}
+    repeated = [
+        {first.source, second and second[1].source}
+        for (_, first, second), count in counts.items()
+        if count > 1
+    ]
+    assert repeated and all("power east" in faults for faults in repeated)
     assert any(first.source == "cable a" for _, first, _ in counts)
 
 

@@ -18,10 +18,11 @@ def evidence_of(means, overrides=None, decided=None):
     overrides = overrides or {}
 
     def estimate(point, metric):
-        return means[metric][point]
+        mean = means[metric][point]
+        return Interval(mean, mean, mean, "", 100, 100)
 
     def difference(metric, first, second, confidence):
-        gap = estimate(first, metric) - estimate(second, metric)
+        gap = means[metric][first] - means[metric][second]
         exact = Interval(gap, gap, gap, "", 100, 100, confidence=confidence)
         return replace(exact, **overrides.get(metric, {}))
 
