@@ -62,7 +62,8 @@ def list_further_metrics(points: SweptPoints, conclusion: Conclusion) -> list[Me
 def fit_format(conclusion: Conclusion, metric: Metric) -> AmountFormat:
     """Return the one unit of a metric, with enough digits to show each clear difference."""
     options = [*choice.options for choice in conclusion.choices]
-    values = [float(option.summary.estimate(metric) or 0.0) for option in options]
+    means = [option.summary.estimate(metric) for option in options]
+    values = [mean.estimate_or_bound if mean else 0.0 for mean in means]
 
     steps = [*choice.steps.values() for choice in conclusion.choices]
     changes = [change for step in steps for change in step.changes if change.metric == metric]
@@ -90,8 +91,8 @@ def _build_cell(choice: Choice, option: Option, amounts: AmountFormat) -> Cell:
     cell = Cell(option.name, write_level(value, amounts), mark=_mark(choice, option, metric))
     if value is None:
         return cell
-    if value.is_undersampled or option.summary.is_undersampled(metric.total):
-        return cell._replace(bounds=amounts.bounds(value))
+    if value.is_undersampled:
+        return cell._replace(remarks=[amounts.bounds(value)])
 
     cell = cell._replace(
         remarks=["rough"] if value.is_rough and value.estimate else [],

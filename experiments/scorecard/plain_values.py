@@ -39,7 +39,7 @@ def _step_to_json(step: Step, profile: str) -> dict[str, Any]:
 def _change_to_json(change: Change) -> dict[str, Any]:
     """Return a change; a level is None if it is unknown, or if an outage outlasts its trials."""
     before, after = (
-        None if value is None or value.needed else value.estimate
+        None if value is None or value.is_undersampled else value.estimate
         for value in (change.before, change.after)
     )
     return {"metric": change.metric.number, "from": before, "to": after}

@@ -141,7 +141,8 @@ def _rank(step: Step, changes: Sequence[Change], decided: Metric | None) -> list
 
 def weigh_summary(summary: DesignSummary) -> float:
     """Return the weighted harm of a point, in seconds a year."""
-    return sum(weigh(metric, float(summary.estimate(metric) or 0.0)) for metric in HARM)
+    means = {metric: summary.estimate(metric) for metric in HARM}
+    return sum(weigh(metric, mean.estimate_or_bound) for metric, mean in means.items() if mean)
 
 
 def measure_harm_s(step: Step, change: Change) -> float:

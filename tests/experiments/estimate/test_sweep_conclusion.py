@@ -126,7 +126,8 @@ def test_a_mean_that_may_lack_a_rare_cause_has_no_interval() -> None:
     ]
     sweep = replace(sweep, summaries=summaries)
     cells = compare_points(sweep, [SPLIT_BRAIN]).scorecard.frame.query("row == 'Split brain'")
-    assert len(cells) == 2 and cells[["low", "high"]].isna().all(axis=None)
+    assert list(cells["remarks"]) == ["too few years"] * 2
+    assert cells[["value", "low", "high"]].isna().all(axis=None)
 
 
 def test_noise_gives_no_conclusion() -> None:
