@@ -22,11 +22,13 @@ from sengu.experiments.advice.steps.vetoes import Veto, adds_constant_split
 from sengu.experiments.assessment.candidates.changes import candidate_fixes, select_involved
 from sengu.experiments.assessment.candidates.redundancy import preserve_redundancy
 from sengu.experiments.assessment.differences.annual_effect import HOST_GAIN_S, AnnualEffect
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.regressions import Regression
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.outcomes.placements import INITIAL
 from sengu.experiments.results.margins import MANY_WRITES
 from sengu.models.base.system import ChangeKind, ProposedChange
 
@@ -58,14 +60,22 @@ def is_weakness(cost: Regression) -> bool:
     if cost.harm == "lost writes":
         return before.writes_lost < MANY_WRITES
 
+    if cost.placement != INITIAL and not cost.mode.fault.is_loss:
+        return False  # Some cut link keeps users from a moved master in nearly any design.
+
     # An outage in place of two masters is what a safeguard is for.
     return cost.harm == "outage" and not before.is_lasting
 
 
+def _list_weaknesses(evaluator: FixEvaluator, settings: Settings) -> list[Regression]:
+    """Return the outages first, so that a step which goes for one of them gets no safeguard."""
+    costs = filter(is_weakness, list_worse_cases(evaluator, settings))
+    return sorted(costs, key=lambda cost: cost.harm != "outage")
+
+
 def _remove_weakness(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
     """Return the steps with a safeguard more or a step less; None if each weakness stays."""
-    costs = list_worse_cases(search.evaluator, get_settings(steps))
-    for cost in filter(is_weakness, costs):
+    for cost in _list_weaknesses(search.evaluator, get_settings(steps)):
         index = find_origin(search.evaluator, steps, cost)
         is_valuable = _saves_minute(search, steps, index)
 
