@@ -150,7 +150,8 @@ def plot_scorecard(scorecard: Scorecard, ax: Axes, *, grow: bool = False) -> Axe
         set_footnote(ax, *scorecard.legend, source=scorecard.source)
 
         layout = _fit_layout(ax, grid, grow=grow)
-        width_ems, height_ems = ax.bbox.size / em_px(ax)
+        width_ems = ax.bbox.width / em_px(ax)
+        height_ems = ax.bbox.height / em_px(ax)
         needed_ems = layout.measure_grid(grid)
 
         # Only axes that the caller supplied can be too low; everything in them then shrinks.
@@ -309,6 +310,6 @@ class _Painter:
         return top
 
     def _fill(self, left: float, top: float, width: float, height: float, **style: Any) -> None:
-        box = Rectangle((left, top), width, height, **{"linewidth": 0, "clip_on": False} | style)
-        box.set_in_layout(False)
+        box = Rectangle((left, top), width, height, linewidth=0, clip_on=False, in_layout=False)
+        box.set(**style)
         self._ax.add_patch(box)

@@ -273,7 +273,7 @@ def _name_design(result: StudyResult) -> str:
 def _build_incident_row(row: IncidentRow, options: Sequence[Option]) -> Row:
     """Return a row whose outages all have one unit."""
     incidents = [row.incidents.get(option.name) for option in options]
-    waits_s = [each.wait_s for each in incidents if each and round(each.wait_s or 0.0)]
+    waits_s = [each.wait_s for each in incidents if each and each.wait_s and round(each.wait_s)]
     in_minutes = bool(waits_s) and min(waits_s) >= 60 and max(waits_s) > SLOW_S
 
     def build_cell(name: str, incident: Incident | None) -> Cell:

@@ -58,7 +58,7 @@ class Case:
     def kinds(self) -> list[tuple[object, ...] | None]:
         """The usual lasting harms in each design, and whether they stop all users."""
         return [
-            trials and (*filter(trials.is_usual, FATAL), trials.stops_all_users)
+            (*filter(trials.is_usual, FATAL), trials.stops_all_users) if trials else None
             for trials in self.trials
         ]
 

@@ -12,7 +12,8 @@ import numpy as np
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.assessment.findings.weaknesses import screen_placements
-from sengu.experiments.assessment.verdict.evidence import choose_failover_seeds, choose_many_seeds
+from sengu.experiments.assessment.verdict.evidence import choose_many_seeds
+from sengu.experiments.assessment.verdict.failovers import choose_failover_seeds
 from sengu.experiments.assessment.verdict.outcome_wording import has_wait
 from sengu.experiments.assessment.verdict.survival import Survival
 from sengu.experiments.estimate.annual.harm import Floats

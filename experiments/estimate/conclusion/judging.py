@@ -130,7 +130,7 @@ def _choose(points: SweptPoints, choice: Choice, preferred: Sequence[object]) ->
             step=choice.steps.get(leader.name) or _find_nearest_step(choice),
         )
     elif effects := [step for step in choice.steps.values() if step.changes]:
-        outcome = "too few years" if choice.advice else "effect"
+        outcome: Outcome = "too few years" if choice.advice else "effect"
         choice = replace(choice, outcome=outcome, step=max(effects, key=_measure_effect))
 
     return replace(choice, cautions=list(list_cautions(points, choice)))

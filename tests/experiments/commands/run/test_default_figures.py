@@ -71,7 +71,7 @@ def test_a_comparison_and_a_sweep_draw_and_decide_alike(comparison) -> None:
 
 
 def test_the_profiles_own_rate_is_current() -> None:
-    """A rate with a range or a source would never be current, and the best row would be that of 1y."""
+    """A rate with a range or a source would never be current, and the best row be that of 1y."""
     crash = {"fault": "down", "on": ["db"], "every": RANGED, "lasts": "1min", "source": "a log"}
     vary = {"profile.faults.crash.mtbf": ["1y", "4y"], "hosts.db.boot": ["2min", "20min"]}
     sweep = sengu.sweep(ALONE, {"title": "crashes", "faults": {"crash": crash}}, vary, workers=1)
