@@ -4,11 +4,11 @@ from collections.abc import Sequence
 from typing import Any
 
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
+from sengu.experiments.text.estimates.estimate_json import interval_to_json
 from sengu.experiments.text.outcomes.replay_commands import finding_command
 lazy from sengu.experiments.advice.plan import Plan
 lazy from sengu.experiments.assessment.findings.finding import Finding
 lazy from sengu.experiments.config_files.base.findings import Finding as Violation
-lazy from sengu.experiments.results.statistics.interval import Interval
 lazy from sengu.experiments.text.advice.proposals import Proposal
 
 
@@ -70,10 +70,6 @@ def export_outlook(plan: Plan) -> dict[str, Any] | None:
         "writes_lost_per_year": year.interval_of(WRITES_LOST),
     }
     return {
-        "metrics": {name: _export_interval(interval) for name, interval in metrics.items()},
+        "metrics": {name: interval_to_json(interval) for name, interval in metrics.items()},
         "remaining": plan.residual.to_json(),
     }
-
-
-def _export_interval(interval: Interval) -> dict[str, float | None]:
-    return {"estimate": interval.estimate, "low": interval.low, "high": interval.high}

@@ -149,11 +149,14 @@ def check_figures(outputs: Outputs) -> None:
             assert [flatten(cell) for cell in board_steps[label]] == passed_on
 
         for cell, year in zip(cells, years, strict=True):
-            assert_is_rounded(cell, year["metrics"][metric]["estimate"])
-        assert_is_rounded(board_now[label][0], point["metrics"][metric]["estimate"])
+            assert_is_rounded(cell, year["metrics"][metric])
+        assert_is_rounded(board_now[label][0], point["metrics"][metric])
 
 
-def assert_is_rounded(text: str, value: float) -> None:
+def assert_is_rounded(text: str, mean: dict[str, float]) -> None:
+    is_bound = text.startswith("at most")
+    assert is_bound == mean.get("undersampled", False), text
+    value = mean["high" if is_bound else "estimate"]
     if text.startswith("all data of"):  # The cell has the frequency instead.
         assert value > 0
     elif text.startswith("none"):
