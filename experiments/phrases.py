@@ -32,3 +32,9 @@ def capitalise_first(text: str) -> str:
 def lowercase_first(text: str) -> str:
     """Make a sentence a clause: only its first letter changes."""
     return text[:1].lower() + text[1:]
+
+
+def abbreviate(name: str, limit: int = 40) -> str:
+    """Replace the middle of a long name by an ellipsis; names often differ only at their end."""
+    half = limit // 2
+    return name if len(name) <= limit else f"{name[:half]}…{name[1 - half :]}"

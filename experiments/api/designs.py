@@ -386,10 +386,8 @@ class Design(Loaded[DesignSpec]):
 
         The arguments are as in :meth:`sengu.Results.figure`.
         """
-        heading = get_display_title(self)
         axes = make_target(ax, size, subtitle, footnote, title).axes()
-        name = "" if heading == self.name else self.name
-        plot_drawing(draw(self.spec), axes, title=heading, subtitle=name)
+        plot_drawing(draw(self.spec), axes, title=get_display_title(self), name=self.name)
         return to_picture(axes, f"the design {self.name}")
 
     def _repr_html_(self) -> str:

@@ -1,12 +1,12 @@
 """Figures: one module for each kind, with a ``plot_*`` function that takes data and an `ax`.
 
-The kinds are scorecard, nines, ccdf, waterfall, timeline, tornado, curve, heat, pareto, paired,
-convergence, differences, dns_names and load. These modules are shared:
+The kinds are scorecard, nines, ccdf, distributions, waterfall, timeline, tornado, curve, heat,
+pareto, paired, convergence, differences, dns_names, load and profile. These modules are shared:
 
     palette          the colours, each with one meaning; also used by the review page and the board
     style            the matplotlib style, and how each state is drawn
     picture          creating, saving and displaying a figure
-    errors           the error of a figure that cannot be drawn
+    errors           the errors of a figure that cannot be drawn
     size, fonts      figure and font sizes; fallback fonts
     panels           splitting axes into panels
     layout_engine    the constrained layout, for a title above several panels
@@ -16,6 +16,8 @@ convergence, differences, dns_names and load. These modules are shared:
     sample_text      what a figure says about its sample
     captions         the user's replacements for those texts
     bars             grouped horizontal bars
+    densities        distributions of durations, as rows of shapes
+    line_labels      the labels of lines, on the right of their panel
     panel_unit       the one unit of a panel, and its numbers
     point_names      the names of designs and of a sweep's points
     alternatives     the designs or points of a figure, and its default panels

@@ -34,7 +34,7 @@ def choose_default_panels(builder: ScorecardBuilder) -> list[Metric]:
 
     steps = [*choice.steps.values() for choice in builder.conclusion.choices]
     if any(change.metric == FAILOVER_OUTAGE for step in steps for change in step.changes):
-        metrics.append(FAILOVER_OUTAGE)
+        metrics.insert(MAX_PANELS - 1, FAILOVER_OUTAGE)
     return metrics[:MAX_PANELS] or [DOWNTIME]
 
 

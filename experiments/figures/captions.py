@@ -15,7 +15,8 @@ class Captions(NamedTuple):
     Attributes:
         title, x_label: "" keeps the generated text.
         headings: the heading of each panel; "" keeps the generated one.
-        subtitle, footnote: None keeps the generated text, and "" removes it.
+        subtitle: a line below the title; no figure has one of its own.
+        footnote: None keeps the generated text, and "" removes it.
     """
 
     title: str = ""

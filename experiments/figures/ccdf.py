@@ -1,52 +1,49 @@
 """Plot the complementary distribution (CCDF) of yearly downtime, one line per design."""
 
 from collections.abc import Mapping, Sequence
-from math import ceil
 from typing import NamedTuple
 
 import numpy as np
-from matplotlib.lines import Line2D
 lazy from matplotlib.axes import Axes
+lazy from matplotlib.transforms import Bbox
 
 from sengu.experiments.estimate.annual.harm import Floats
 from sengu.experiments.figures.labels import (
     SECONDARY_TEXT,
-    add_legend_below,
     apply_layout,
     choose_title,
-    ensure_height,
     set_footnote,
     set_heading,
-    summary_names,
 )
+from sengu.experiments.figures.line_labels import LineLabel, label_lines
 from sengu.experiments.figures.palette import DOWN, MUTED
 from sengu.experiments.figures.panel_unit import PanelUnit
-from sengu.experiments.figures.point_names import add_warning
-from sengu.experiments.figures.sample_text import NO_SAMPLE, SampleText
-from sengu.experiments.figures.size import em, is_narrow
+from sengu.experiments.figures.point_names import NamedPoint
+from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, series_style
-from sengu.experiments.figures.text_size import space_px, text_width_px
-from sengu.experiments.figures.ticks import set_log_ticks
+from sengu.experiments.figures.text_size import space_px, wrap_name
 from sengu.experiments.phrases import lowercase_first
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.quantiles import quantile
-from sengu.experiments.results.summary import DesignSummary
 from sengu.sim.clock import YEAR_S
 lazy from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
 
 P_BAD_YEAR = 0.95
 """The percentile that defines a bad year."""
 
-_LOG_FROM_RUNS = 500
-"""The minimum number of runs for a logarithmic y-axis."""
+_LOG_FROM_RATIO = 100.0
+"""Heuristic: the x-axis is logarithmic if the bad years are this multiple of the typical ones."""
+
+_TAIL_FROM_RUNS = 500
+"""The minimum number of runs for a p99, and for a logarithmic y-axis."""
 
 _P95_FROM_RUNS = 20
 """The minimum number of runs for a p95, which one run in twenty exceeds."""
 
 _VISIBLE_FACTOR = 1.25
-"""Heuristic: two medians that differ by this factor are visibly apart on the logarithmic axis."""
+"""Heuristic: two medians that differ by this factor are visibly apart."""
 
 
 class Percentile(NamedTuple):
@@ -56,6 +53,11 @@ class Percentile(NamedTuple):
     name: str
     marker: str
     symbol: str
+
+    @property
+    def odds(self) -> str:
+        """The share of the runs that exceed it: ``1 in 20``."""
+        return f"1 in {round(1 / (1 - self.p))}"
 
 
 MARKED_PERCENTILES = (
@@ -76,21 +78,17 @@ class DowntimeSample(NamedTuple):
         period: the word for one run, "year" or "run".
         length_min: the length of one run.
         bad_years: the p95 from each design's summary; a missing one is computed from ``minutes``.
-        fatal: the designs that leave users down when some host dies.
     """
 
     minutes: dict[str, Floats]
     period: str
     length_min: float
     bad_years: Mapping[str, Interval] = frozendict()
-    fatal: Sequence[str] = ()
 
 
-def collect_downtime(
-    estimates: AnnualEstimates, summaries: Sequence[DesignSummary]
-) -> DowntimeSample:
-    """Return the downtime of each run of the summarised designs, which must have finished runs."""
-    by_name = dict(zip(summary_names(summaries), summaries, strict=True))
+def collect_downtime(estimates: AnnualEstimates, points: Sequence[NamedPoint]) -> DowntimeSample:
+    """Return the downtime of each run of some points, which must have finished runs."""
+    by_name = {point.signed_name: point.summary for point in points}
     minutes = {}
     bad_years = {}
     for name, summary in by_name.items():
@@ -99,7 +97,7 @@ def collect_downtime(
         if minutes[name].size >= _P95_FROM_RUNS:
             bad_years[name] = summary.numbers[WORST_YEAR.number]
 
-    first = summaries[0]
+    first = points[0].summary
     years_per_run = 1.0 if first.period == "year" else first.years / first.runs
     return DowntimeSample(
         minutes=minutes,
@@ -110,32 +108,34 @@ def collect_downtime(
 
 
 def plot_exceedance(
-    downtime: DowntimeSample, ax: Axes, sample: SampleText = NO_SAMPLE, grow: bool = False
+    downtime: DowntimeSample, ax: Axes, *, note: str = "", source: str = "", grow: bool = False
 ) -> Axes:
-    """Draw P(yearly downtime > x) over a logarithmic x-axis; ``grow`` makes room for the legend.
+    """Draw P(yearly downtime > x), with a mark at each percentile that the sample can estimate.
 
-    Years without downtime cannot be shown on that axis, so the legend states their share. The
-    median, p95 and p99 are marked if they are positive and the sample is large enough to estimate
-    them. The y-axis is logarithmic if there are enough years to resolve the tail.
+    Args:
+        downtime: the years of each design.
+        ax: the axes to draw on, which are also returned.
+        note, source: sentences on the names and on what was simulated, for the footnote.
+        grow: enlarge the figure if the names of the lines need it.
     """
     quoted = _estimate_quoted_percentiles(downtime)
     unit = PanelUnit.fit(DOWNTIME, (value.estimate for value in quoted.values()))
 
     with figure_style(em(ax)):
-        left, right = _choose_x_limits(downtime.minutes)
-        curves = []
+        _format_axes(ax, downtime, unit)
         for number, name in enumerate(downtime.minutes):
-            label = _describe_series(downtime, name, quoted[name], unit)
-            curves.append(_draw_series(ax, downtime, name, number, left, label))
-        _format_axes(ax, downtime, left, right, unit)
+            _draw_series(ax, downtime, name, number)
+        set_heading(ax, _compose_title(downtime, quoted, unit))
 
-        set_heading(ax, _compose_title(downtime, quoted, unit), sample.condition)
-        add_legend_below(ax, curves, columns=2)
-        set_footnote(ax, sample.size)
+        shown = [each for each in MARKED_PERCENTILES if _is_resolved(each.p, downtime)]
+        keys = [f"{each.symbol} {each.name}: {each.odds} is worse." for each in shown]
+        set_footnote(ax, note, *keys, source=source)
 
-        if grow:
-            ensure_height(ax)
-        _label_directly(ax, downtime, unit)
+        if len(quoted) == 1:
+            _label_percentiles(ax, downtime, unit)
+        else:
+            label_lines(ax, _list_line_labels(ax, downtime, quoted, unit), grow=grow)
+        _draw_availability_guides(ax, downtime.length_min)
     return ax
 
 
@@ -154,192 +154,158 @@ def _estimate_quoted_percentiles(downtime: DowntimeSample) -> dict[str, Interval
     }
 
 
-def _describe_series(downtime: DowntimeSample, name: str, quoted: Interval, unit: PanelUnit) -> str:
-    """Return the legend entry of a design."""
+def _locate_percentiles(downtime: DowntimeSample, name: str, ax: Axes) -> dict[Percentile, float]:
+    """Return the downtime at each percentile that a design's line shows."""
+    values = {}
+    for percentile in MARKED_PERCENTILES:
+        value = quantile(downtime.minutes[name], percentile.p)
+        if percentile.p == P_BAD_YEAR:
+            value = downtime.bad_years.get(name, value)
+        if value.estimate >= ax.get_xlim()[0] and _is_resolved(percentile.p, downtime):
+            values[percentile] = value.estimate
+    return values
+
+
+def _is_resolved(p: float, downtime: DowntimeSample) -> bool:
+    """Return whether every design has enough runs to estimate quantile ``p``."""
+    runs = min(minutes.size for minutes in downtime.minutes.values())
+    return runs * (1 - p) >= 1 and (p <= P_BAD_YEAR or runs >= _TAIL_FROM_RUNS)
+
+
+def _label_percentiles(ax: Axes, downtime: DowntimeSample, unit: PanelUnit) -> None:
+    """Write the percentiles of the only design beside their markers, on the side that has room."""
+    apply_layout(ax)
+    (name,) = downtime.minutes
+    taken: list[Bbox] = []
+    for percentile, value in reversed(_locate_percentiles(downtime, name, ax).items()):
+        label = ax.annotate(
+            f"{percentile.name}: {unit.text(value)}",
+            (value, 1 - percentile.p),
+            xytext=(0.7 * em(ax), 0.2 * em(ax)),
+            textcoords="offset points",
+            va="bottom",
+            color=DOWN,
+            weight="bold",
+            in_layout=False,
+        )
+        if label.get_window_extent().x1 > ax.bbox.x1:
+            label.set(x=-0.7 * em(ax), ha="right")
+        if label.get_window_extent().count_overlaps(taken):
+            label.set_y(1.6 * em(ax))
+        taken.append(label.get_window_extent())
+
+
+def _list_line_labels(
+    ax: Axes, downtime: DowntimeSample, quoted: Mapping[str, Interval], unit: PanelUnit
+) -> list[LineLabel]:
+    """Label each line at a height of its own; the line with the worst years is the highest."""
     percentile = "p95" if _has_p95(downtime) else "median"
-    label = f"{name}: {percentile} {quoted.text(unit.text)}"
+    ranked = sorted(quoted, key=lambda name: -quoted[name].estimate)
+    to_data = ax.transAxes + ax.transData.inverted()
+    heights = np.linspace(0.85, 0.1, len(ranked) + 2)[1:-1]
 
-    zero_share = float(np.mean(downtime.minutes[name] == 0))
-    if zero_share:
-        label += f"; no downtime in {format_percent(zero_share)} of the {downtime.period}s"
-    return label
-
-
-def _label_directly(ax: Axes, downtime: DowntimeSample, unit: PanelUnit) -> None:
-    """Write the percentiles of one design, or the names of two, beside their markers."""
-    medians = {name: quantile(minutes, 0.5).estimate for name, minutes in downtime.minutes.items()}
-
-    if len(medians) == 1:
-        (name,) = medians
+    labels = []
+    for name, height in zip(ranked, heights, strict=True):
         minutes = downtime.minutes[name]
-        for percentile in MARKED_PERCENTILES:
-            value = quantile(minutes, percentile.p).estimate
-            if percentile.p == P_BAD_YEAR and name in downtime.bad_years:
-                value = downtime.bad_years[name].estimate
-            if value > 0 and _is_resolved(percentile.p, minutes.size):
-                text = f"{percentile.name}: {unit.text(value)}"
-                _label_marker(ax, text, (value, 1 - percentile.p), DOWN, is_above=True)
+        _, share = to_data.transform((0, height))
+        share = max(min(share, float(np.mean(minutes > 0))), ax.get_ylim()[0])
+        x = max(float(np.quantile(minutes, 1 - share, method="higher")), ax.get_xlim()[0])
 
-    elif len(medians) == 2 and all(medians.values()):
-        rightmost = max(medians, key=lambda name: medians[name])
-        for number, (name, median) in enumerate(medians.items()):
-            colour, _ = series_style(number)
-            _label_marker(ax, name, (median, 0.5), colour, is_above=name == rightmost)
+        text = f"{wrap_name(name, ax, 28)}\n{percentile}: {unit.text(quoted[name].estimate)}"
+        colour, _ = series_style(list(quoted).index(name))
+        labels.append(LineLabel(text, point=(x, share), colour=colour))
+    return labels
 
 
-def _label_marker(
-    ax: Axes, text: str, point: tuple[float, float], colour: str, *, is_above: bool
-) -> None:
-    """Label a point of a falling curve, above and right of it or below and left, if that fits."""
-    direction = 1 if is_above else -1
-    label = ax.annotate(
-        text,
-        point,
-        xytext=(0.7 * direction * em(ax), 0.2 * direction * em(ax)),
-        textcoords="offset points",
-        ha="left" if is_above else "right",
-        va="bottom" if is_above else "top",
-        color=colour,
-        weight="bold",
-        in_layout=False,
-    )
-
-    box = label.get_window_extent()
-    other_boxes = [other.get_window_extent() for other in ax.texts if other is not label]
-    is_outside = box.x0 < ax.bbox.x0 or box.x1 > ax.bbox.x1
-    if is_outside or box.count_overlaps(other_boxes):
-        label.remove()
-
-
-def _draw_series(
-    ax: Axes, downtime: DowntimeSample, name: str, number: int, left: float, label: str
-) -> Line2D:
-    """Draw and return the curve of one design from x = ``left``, and mark its percentiles."""
+def _draw_series(ax: Axes, downtime: DowntimeSample, name: str, number: int) -> None:
+    """Draw the curve of one design, and mark its percentiles."""
     colour, line_style = series_style(number)
     if len(downtime.minutes) == 1:
         colour = DOWN
 
     # The curve starts at the share of years with any downtime, and drops at each of those years.
+    left, _ = ax.get_xlim()
     minutes = downtime.minutes[name]
     positive = minutes[minutes > 0]
     xs = np.append(left, positive).clip(left)
     years_above = positive.size - np.arange(positive.size + 1)
-    (curve,) = ax.step(
+    ax.step(
         xs,
         years_above / minutes.size,
         where="post",
         color=colour,
         linestyle=line_style,
         linewidth=0.18 * em(ax),
-        label=label,
+        label=name,
     )
 
-    for percentile in MARKED_PERCENTILES:
-        value = quantile(minutes, percentile.p).estimate
-        if value > 0 and _is_resolved(percentile.p, minutes.size):
-            ax.plot(
-                value,
-                1 - percentile.p,
-                percentile.marker,
-                color=colour,
-                markersize=0.8 * em(ax),
-                markeredgecolor="white",
-                markeredgewidth=0.1 * em(ax),
-                zorder=5,
-            )
-    return curve
+    for percentile, value in _locate_percentiles(downtime, name, ax).items():
+        ax.plot(
+            value,
+            1 - percentile.p,
+            percentile.marker,
+            color=colour,
+            markersize=0.8 * em(ax),
+            markeredgecolor="white",
+            markeredgewidth=0.1 * em(ax),
+            zorder=5,
+            clip_on=False,
+        )
 
 
-def _is_resolved(p: float, runs: int) -> bool:
-    """Return whether there are enough runs to estimate quantile ``p`` and show it on the y-axis."""
-    runs_above = runs * (1 - p)
-    is_visible = p <= P_BAD_YEAR or runs >= _LOG_FROM_RUNS
-    return runs_above >= 1 and is_visible
-
-
-def _choose_x_limits(series: dict[str, Floats]) -> tuple[float, float]:
-    """Return the x-limits in minutes. The axis extends below a second only to show a median."""
-    samples = [minutes[minutes > 0] for minutes in series.values() if minutes.any()]
-    if not samples:
-        return 0.1, 100.0
-
-    one_second = 1 / 60
-    lowest_median = min(float(np.median(sample)) for sample in samples)
-    floor = min(one_second, lowest_median)
-
-    positive = np.concatenate(samples)
-    shortest = max(floor, float(positive.min()))
-    longest = float(positive.max())
-    return shortest / 1.5, longest * 2.0
-
-
-def _format_axes(
-    ax: Axes, downtime: DowntimeSample, left: float, right: float, unit: PanelUnit
-) -> None:
-    ax.set_xscale("log")
-    ax.set_xlim(left, right)
-    unit.set_ticks(ax.xaxis)
-
+def _format_axes(ax: Axes, downtime: DowntimeSample, unit: PanelUnit) -> None:
+    """Choose the scales and limits from the years that have any downtime."""
+    samples = [minutes[minutes > 0] for minutes in downtime.minutes.values() if minutes.any()]
+    typical = min((float(np.median(sample)) for sample in samples), default=1.0)
+    bad = max((float(np.quantile(sample, 0.99)) for sample in samples), default=1.0)
     most_runs = max(minutes.size for minutes in downtime.minutes.values())
-    ax.set_ylim(0, 1.03)
-    if most_runs >= _LOG_FROM_RUNS:
-        ax.set_ylim(0.7 / most_runs, 1.3)
-        ax.set_yscale("log")
-        set_log_ticks(ax.yaxis)
+
+    ax.set(xlim=(0, 1.25 * bad), ylim=(0, 1.12), yticks=np.linspace(0, 1, 6))
+    if bad >= _LOG_FROM_RATIO * typical:
+        # The axis extends below a second only to show a median.
+        positive = np.concatenate(samples)
+        shortest = max(min(1 / 60, typical), float(positive.min()))
+        ax.set(xlim=(shortest / 1.5, 2.0 * float(positive.max())), xscale="log")
+        if most_runs >= _TAIL_FROM_RUNS:
+            ax.set(ylim=(0.7 / most_runs, 2.5), yscale="log")
+            ax.set_yticks([10.0**-power for power in range(int(np.log10(most_runs)) + 1)])
+            ax.minorticks_off()
+
+    unit.set_ticks(ax.xaxis)
     ax.yaxis.set_major_formatter(lambda share, _: format_percent(share))
-
     ax.set_xlabel(unit.add_unit(f"Downtime in a {downtime.period}"))
-    ax.set_ylabel(f"Share of {downtime.period}s with more downtime")
+    heading = f"Share of {downtime.period}s with more downtime"
+    name, *others = downtime.minutes
+    ax.set_ylabel(heading if others else f"{heading}: {name}")
     ax.grid(True, which="major")
-
-    _draw_percentile_guides(ax, most_runs, has_key=len(downtime.minutes) > 1 or is_narrow(ax))
-    _draw_availability_guides(ax, downtime.length_min)
-
-
-def _draw_percentile_guides(ax: Axes, runs: int, *, has_key: bool) -> None:
-    """Draw a horizontal line at each marked percentile; ``has_key`` names it on the right edge."""
-    for percentile in MARKED_PERCENTILES:
-        if not _is_resolved(percentile.p, runs):
-            continue
-        y = 1 - percentile.p
-        ax.axhline(y, color=MUTED, linewidth=0.8, linestyle=":", zorder=1)
-        if has_key:
-            ax.annotate(
-                f"{percentile.symbol} {percentile.name}",
-                (1.005, y),
-                xycoords=("axes fraction", "data"),
-                va="center",
-                fontsize="small",
-                annotation_clip=False,
-            )
 
 
 def _draw_availability_guides(ax: Axes, length_min: float) -> None:
-    """Draw a vertical line at the downtime of each level in `NINES`, and name it along the top."""
-    apply_layout(ax)
+    """Draw a line at the downtime of each level in `NINES` whose name has room along the top."""
     left, right = ax.get_xlim()
-    levels = []
-    for unavailability, label in NINES:
+    taken = [text.get_window_extent() for text in ax.texts if text.get_text()]
+    for unavailability, name in NINES:
         minutes = unavailability * length_min
-        if left < minutes < right:
-            levels.append((minutes, label))
+        if not left < minutes < right:
+            continue
 
-    # The levels are a decade apart. Labels that are too wide for that are shortened or skipped.
-    decade_px = ax.bbox.width / np.log10(right / left) - 2 * space_px(ax)
-    suffix = " available" if text_width_px("99.9999 % available", ax) < decade_px else ""
-    step = ceil(text_width_px("99.9999 %", ax) / max(decade_px, 1))
-
-    for minutes, label in levels[::step]:
-        ax.axvline(minutes, color=MUTED, linewidth=0.8, linestyle=":", zorder=1)
-        ax.annotate(
-            label + suffix,
-            (minutes, 1.01),
+        label = ax.annotate(
+            f"{name} available",
+            (minutes, 1),
             xycoords=("data", "axes fraction"),
-            ha="center",
-            va="bottom",
+            xytext=(0.3 * em(ax), 0),
+            textcoords="offset points",
+            va="top",
             fontsize="small",
             color=SECONDARY_TEXT,
+            in_layout=False,
         )
+        box = label.get_window_extent().padded(space_px(ax))
+        if box.x1 > ax.bbox.x1 or box.count_overlaps(taken):
+            label.remove()
+        else:
+            taken.append(box)
+            ax.axvline(minutes, color=MUTED, linewidth=1.2, linestyle=":", zorder=1)
 
 
 def _compose_title(
@@ -372,8 +338,5 @@ def _compose_title(
 
     both = f"{subject} over {unit.text(most)} down with {worst}, {unit.text(least)} with {best}"
     one = f"With {worst}, {lowercase_first(subject)} over {unit.text(most)} of downtime"
-    return choose_title(
-        add_warning(both, [worst, best], downtime.fatal),
-        add_warning(one, [worst], downtime.fatal),
-        description,
-    )
+    span = f"{subject} over {unit.range(least, most)} of downtime"
+    return choose_title(both, one, span, description)

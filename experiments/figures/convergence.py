@@ -1,39 +1,35 @@
 """Plot the convergence of an estimate as years are added, and where the study stopped."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
 
 import numpy as np
 lazy import pandas as pd
 lazy import pyarrow as pa
 lazy from matplotlib.axes import Axes
-lazy from scipy.optimize import isotonic_regression
 
 from sengu.experiments.figures.labels import (
-    LINE_EMS,
-    apply_layout,
     choose_title,
-    ensure_height,
     point_names,
     set_footnote,
     set_heading,
 )
+from sengu.experiments.figures.line_labels import LineLabel, label_lines
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.sample_text import describe_sample
-from sengu.experiments.figures.size import SMALL, em, em_px, figure_dpi
+from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, series_style
-from sengu.experiments.figures.text_size import PADDING_EMS, wrap_name
+from sengu.experiments.figures.text_size import wrap_name
 from sengu.experiments.figures.ticks import format_tick, set_log_ticks
-from sengu.experiments.phrases import capitalise_first, join_words
+from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.estimates import complement
 from sengu.experiments.results.formatting import Formatter, short_number
 from sengu.experiments.results.metrics import FAILED_REQUESTS, HARM, RECOVERY_DEBT, REQUEST_SUCCESS
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.wording import choose_formatter, metric_title
-lazy from sengu.experiments.estimate.annual.harm import Floats
 lazy from sengu.experiments.results.sample import NEEDED, read_sample
 lazy from sengu.experiments.results.summary import summarise_sample
 
@@ -58,14 +54,6 @@ MAX_BANDS: Final = 3
 
 More bands would hide each other, so only the final intervals are then printed.
 """
-
-
-class LineEnd(NamedTuple):
-    """The end of a line: its label, the final mean, and its colour."""
-
-    label: str
-    estimate: float
-    colour: str
 
 
 def choose_sample_sizes(runs: int) -> list[int]:
@@ -199,16 +187,16 @@ def plot_convergence(
         ax.grid(True)
 
         counts = [int(count) for count in by_name["years"].max()]
-        sample = describe_sample(counts, period, list(steps["profile"]), seed)
-        set_heading(ax, convergence_title(table, period), sample.condition)
-        set_footnote(ax, f"{_footnote(table, stopped_at, period)} {sample.size}")
-        _label_ends(ax, ends, grow=grow)
+        source = describe_sample(counts, period, list(steps["profile"]), seed)
+        set_heading(ax, convergence_title(table, period))
+        set_footnote(ax, *_list_notes(table, stopped_at, period), source=source)
+        label_lines(ax, ends, grow=grow)
     return ax
 
 
 def _draw_line(
     ax: Axes, name: str, rows: pd.DataFrame, number: int, formatter: Formatter, *, has_band: bool
-) -> LineEnd:
+) -> LineLabel:
     """Draw the running estimate of one design, and return what to write at its end."""
     colour, line_style = series_style(number)
     years = rows["years"].to_numpy(dtype=np.float64)
@@ -238,7 +226,7 @@ def _draw_line(
     )
     mean_text = "\n".join(mean.text_parts(formatter, brief=True)).rstrip()
     label = f"{wrap_name(name, ax, 24)}\n{mean_text}"
-    return LineEnd(label=label, estimate=mean.estimate, colour=colour)
+    return LineLabel(label, point=(float(years[-1]), mean.estimate), colour=colour)
 
 
 def _mark_stop(ax: Axes, stopped_at: int, error_share: float | None, period: str) -> None:
@@ -289,67 +277,6 @@ def _set_limits(ax: Axes, table: pd.DataFrame) -> None:
     ax.set_xlim(float(table["years"].min()), float(table["years"].max()))
 
 
-def _label_ends(ax: Axes, ends: Sequence[LineEnd], *, grow: bool) -> None:
-    """Label the right end of each line with its name and final interval, avoiding overlaps.
-
-    A displaced label gets a leader line.
-    """
-    heights_px = []
-    for end in ends:
-        line_count = end.label.count("\n") + 1
-        heights_px.append(em_px(ax) * (LINE_EMS * SMALL * line_count + PADDING_EMS))
-    if grow:
-        ensure_height(ax, sum(heights_px) / em_px(ax))
-    apply_layout(ax)
-
-    _, top = ax.get_ylim()
-    line_ys_px = [end.estimate / top * ax.bbox.height for end in ends]
-    label_ys_px = spread_labels(line_ys_px, heights_px, float(ax.bbox.height))
-
-    for end, line_y_px, label_y_px in zip(ends, line_ys_px, label_ys_px, strict=True):
-        shift_points = (label_y_px - line_y_px) * 72 / figure_dpi(ax)
-        placement: dict[str, Any] = {
-            "xy": (1.0, line_y_px / ax.bbox.height),
-            "xycoords": "axes fraction",
-            "xytext": (1.6 * em(ax), shift_points),
-            "textcoords": "offset points",
-            "annotation_clip": False,
-        }
-        ax.annotate(
-            end.label,
-            va="center",
-            color=end.colour,
-            weight="bold",
-            fontsize="small",
-            linespacing=1.15,
-            **placement,
-        )
-        leader = {"arrowstyle": "-", "color": end.colour, "linewidth": 0.8, "shrinkA": 0}
-        ax.annotate("", arrowprops=leader, **placement)
-
-
-def spread_labels(preferred: Sequence[float], heights: Sequence[float], available: float) -> Floats:
-    """Return non-overlapping label centres that are as close as possible to ``preferred``.
-
-    The order is preserved, and all labels lie between 0 and ``available`` if they fit.
-    """
-    middles = np.asarray(preferred, dtype=float)
-    sizes = np.asarray(heights, dtype=float)
-    order = np.argsort(middles, kind="stable")
-    sorted_sizes = sizes[order]
-    height_below = np.cumsum(sorted_sizes) - sorted_sizes
-
-    # The free space under a label is its lower edge, less the height of the labels below it.
-    # Labels do not overlap if that never decreases; isotonic regression finds the nearest such fit.
-    preferred_space = middles[order] - sorted_sizes / 2 - height_below
-    total_space = max(0.0, available - float(sizes.sum()))
-    space_below = np.clip(isotonic_regression(preferred_space).x, 0.0, total_space)
-
-    centres = np.empty_like(middles)
-    centres[order] = space_below + height_below + sorted_sizes / 2
-    return centres
-
-
 def convergence_title(table: pd.DataFrame, period: str = "year") -> str:
     """Return a title that states by how much the true mean may exceed the final estimate."""
     final = _final_rows(table)
@@ -360,7 +287,10 @@ def convergence_title(table: pd.DataFrame, period: str = "year") -> str:
     has_enough_data = ~final["thin"].astype(bool) & (final["needed"] == 0)
     has_margin = (final["estimate"] > 0) & final["high"].notna()
     if not (has_enough_data & has_margin).all():
-        return f"{after}, the mean {metric_name} is still a rough estimate"
+        return choose_title(
+            f"{after}, the mean {metric_name} is still a rough estimate",
+            f"{after}, the mean is still a rough estimate",
+        )
 
     excess = final["high"] - final["estimate"]
     margins = (excess / final["estimate"]).to_numpy(dtype=np.float64)
@@ -376,20 +306,11 @@ def convergence_title(table: pd.DataFrame, period: str = "year") -> str:
     )
 
 
-def _footnote(table: pd.DataFrame, stopped_at: int | None, period: str) -> str:
-    notes = [f"Lines: mean of the {period}s so far."]
-    if table["name"].nunique() <= MAX_BANDS:
-        notes.append("Bands: 95 % CI, from where it fits the axis.")
-    else:
-        notes.append("Below each mean: its 95 % CI.")
+def _list_notes(table: pd.DataFrame, stopped_at: int | None, period: str) -> Iterator[str]:
+    has_bands = table["name"].nunique() <= MAX_BANDS
+    yield f"Lines: mean of the {period}s so far."
+    yield "Bands: 95 % CI." if has_bands else "Below each mean: its 95 % CI."
+    if not _final_rows(table)["seen"].all():
+        yield "A mean of 0 has only an upper bound."
     if stopped_at is None:
-        notes.append(f"The number of {period}s was fixed in advance.")
-
-    final = _final_rows(table)
-    is_seen = final["seen"].astype(bool)
-    unobserved = [str(name) for name in final.loc[~is_seen, "name"]]
-    if unobserved:
-        notes.append(
-            f"Never observed for {join_words(unobserved)}, so only an upper bound is known."
-        )
-    return " ".join(notes)
+        yield f"The number of {period}s was fixed in advance."

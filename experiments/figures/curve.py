@@ -1,40 +1,41 @@
 """Curves of a sweep: up to four metrics against a parameter, with confidence intervals."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 lazy from matplotlib.axes import Axes
 lazy from matplotlib.ticker import MaxNLocator
 lazy from matplotlib.transforms import offset_copy
 
-from sengu.experiments.estimate.analysis.sweep.labels import HYPOTHETICAL
 from sengu.experiments.estimate.analysis.sweep.metrics import (
     FAILOVER_LIMIT,
-    STILL_DOWN,
     name_briefly,
     to_display,
 )
 from sengu.experiments.figures import palette
 from sengu.experiments.figures.curve_axis import Tick, plan_axis, set_x_axis
+from sengu.experiments.figures.errors import NoRoom
 from sengu.experiments.figures.labels import (
+    SECONDARY_TEXT,
     add_legend_below,
     mark_clipped,
     set_footnote,
     set_heading,
 )
 from sengu.experiments.figures.panel_unit import PanelUnit
-from sengu.experiments.figures.panels import list_panels, split_into_panels
+from sengu.experiments.figures.panels import split_into_panels
 from sengu.experiments.figures.picture import NotDrawable
-from sengu.experiments.figures.point_labels import LabelPlacer
+from sengu.experiments.figures.point_labels import LabelPlacer, PointLabel
+from sengu.experiments.figures.point_names import NamedPoint, mark_value
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour, series_style
 from sengu.experiments.figures.ticks import format_tick
 from sengu.experiments.phrases import capitalise_first, pluralise
-from sengu.experiments.results.amounts import AmountFormat
+from sengu.experiments.results.amounts import Amount, AmountFormat
 from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.metrics import Metric
 from sengu.experiments.results.statistics.interval import NONE_SEEN, Interval
-from sengu.experiments.text.parameter_names import describe_value, name_failure_pattern
+from sengu.experiments.text.parameter_names import describe_value
 lazy from sengu.experiments.estimate.analysis.sweep.record import SweepLine, SweepRecord
 
 if TYPE_CHECKING:
@@ -45,9 +46,6 @@ if TYPE_CHECKING:
 MARKERS: Final = "osD^vPX*"
 """The marker of each line. More lines than this would be indistinguishable."""
 
-_DOWN_MARK: Final = STILL_DOWN.replace(" after", "\nafter")
-"""The mark of a value that leaves users down, in two lines."""
-
 _MAX_HEADROOM: Final = 2.0
 """Heuristic: the y-axis ends at this multiple of the largest mean, however wide an interval is."""
 
@@ -55,13 +53,10 @@ _ENDLESS_HEADROOM: Final = 5.0
 """Heuristic: outages that end stay this far below the mark of those that outlast their trials."""
 
 _MAX_LABELLED_LINES: Final = 3
-"""Heuristic: more lines get colours of their own and a legend, and few labels."""
+"""Heuristic: more lines get colours of their own and a legend."""
 
-_MAX_WIDE_PANELS: Final = 2
-"""Heuristic: more panels are compact, and several lines in them have few labels."""
-
-_MAX_LABELLED_POINTS: Final = 4
-"""Heuristic: so few points all have their values, which then need the room of the ticks."""
+MAX_LABELLED_POINTS: Final = 24
+"""Heuristic: a panel with more points has only its scale."""
 
 _SHIFT_EMS: Final = 0.6
 """The horizontal offset between lines, which keeps their intervals apart."""
@@ -72,23 +67,19 @@ class CurveText(NamedTuple):
 
     Attributes:
         names: each parameter in words.
-        definitions: the cautions, and sentences on the metrics, for the footnote.
-        sample: what was simulated, for the footnote.
-        footnote, legend, x_ticks: the user's replacements, as in `PlotOptions`.
+        signs, definitions, source: the footnote on the signs, the metrics and what was simulated.
+        legend, x_ticks: the user's replacements, as in `PlotOptions`.
         zero: the label of a point without any event.
-        named_points: the points that the title compares. They are labelled first.
     """
 
     title: str
-    subtitle: str
     names: Mapping[str, str]
+    signs: str = ""
     definitions: Sequence[str] = ()
-    sample: str = ""
-    footnote: str | None = None
+    source: str = ""
     legend: Sequence[str] | None = None
     x_ticks: Sequence[str] = ()
     zero: str = NONE_SEEN
-    named_points: frozenset[str] = frozenset()
 
 
 class _Curve(NamedTuple):
@@ -96,15 +87,6 @@ class _Curve(NamedTuple):
 
     points: Sequence[SweepPoint]
     artist: Line2D
-
-
-class _PointLabel(NamedTuple):
-    """The label of one point of a line. Required labels are placed before the others."""
-
-    artist: Line2D
-    point_index: int
-    text: str
-    is_required: bool
 
 
 def plot_curve(
@@ -115,66 +97,98 @@ def plot_curve(
     Args:
         record: the sweep.
         ax: the axes to draw on, which are also returned.
-        metrics: up to four. They stand side by side, or stacked if that is too narrow.
+        metrics: one for each panel.
         x_parameter: the parameter on the x-axis.
         text: the title and the labels.
 
-    Raises NotDrawable if no point has a value for a metric, or there are too many lines.
+    Raises:
+        NotDrawable: if no point has a value for a metric, or there are too many lines.
+        NoRoom: if a value or its name would have to be omitted; see `name_as_rows`.
     """
-    order = {point: index for index, point in enumerate(record.points)}
-    lines = sorted(record.lines[x_parameter], key=lambda line: order[line.points[0]])
+    lines = _sort_lines(record, x_parameter)
     _require_drawable(record, lines, metrics)
 
     line_labels = _label_lines(record, lines, text)
     ticks = _list_ticks(record, x_parameter, text.x_ticks)
-    is_compact = len(metrics) > _MAX_WIDE_PANELS
     has_few_lines = len(lines) <= _MAX_LABELLED_LINES
     may_label_directly = text.legend is None and has_few_lines and len(metrics) == 1
     headroom = 1.4 if may_label_directly and line_labels else 1.2
 
     with figure_style(em(ax)):
-        shown_ticks = _drop_warnings(ticks) if is_compact else ticks
-        centre = is_compact and len(ticks) <= _MAX_LABELLED_POINTS
-        axis = plan_axis(ax, shown_ticks, panels=len(metrics), centre=centre)
-        panels = split_into_panels(ax, len(metrics), stacked=axis.is_stacked)
+        axis = plan_axis(ax, ticks, panels=len(metrics))
+        is_choice = len(lines) == 1 and len(ticks) <= 3 and all(t.value.isdigit() for t in ticks)
+        is_joined = axis.is_numeric and not is_choice
+
+        panels = split_into_panels(ax, len(metrics))
         curves_by_panel = []
         for panel, metric in zip(panels, metrics, strict=True):
             set_x_axis(panel, axis)
-            _set_y_axis(panel, record, metric, headroom, is_compact=is_compact)
+            panel.set_xlabel(text.names[x_parameter])
+            _set_y_axis(panel, record, metric, headroom)
+            if x_parameter in record.current:
+                x = axis.positions.get(record.current[x_parameter])
+                _mark_current(panel, x, label="" if text.x_ticks else "current")
+
             colours = _choose_colours(record, lines, metric, is_only_panel=len(metrics) == 1)
-            curves = _draw_lines(panel, lines, colours, metric, axis.positions, axis.is_joined)
+            curves = _draw_lines(panel, lines, colours, metric, axis.positions, is_joined)
             curves_by_panel.append(curves)
             _mark_endless(panel, record, metric, x_parameter, axis.positions)
 
-        bottom_panels = panels[-1:] if axis.is_stacked else panels
-        x_label = text.names[x_parameter]
-        if not text.x_ticks and any(name == x_parameter for name, _ in record.hypothetical):
-            x_label += f"\n* {HYPOTHETICAL}"
-        for panel in bottom_panels:
-            panel.set_xlabel(x_label)
+        artists = [curve.artist for curve in curves_by_panel[0]]
+        for artist, label in zip(artists, line_labels, strict=False):
+            artist.set_label(label)
+        set_heading(ax, text.title)
+        notes = [text.signs, *_list_notes(record, panels, metrics), *text.definitions]
+        set_footnote(ax, *notes, source=text.source)
 
-        legend_curves = curves_by_panel[0]
-        for curve, label in zip(legend_curves, line_labels, strict=False):
-            curve.artist.set_label(label)
-        set_heading(ax, text.title, text.subtitle)
-        footnote = _compose_footnote(record, panels, metrics, text)
-        set_footnote(ax, footnote)
+        placers = [LabelPlacer(panel) for panel in panels]
+        if line_labels and not (
+            may_label_directly and placers[0].label_lines(artists, line_labels)
+        ):
+            _remove_footnote(ax)
+            add_legend_below(ax, artists)
+            set_footnote(ax, *notes, source=text.source)
+            placers = [LabelPlacer(panel) for panel in panels]  # The layout has changed.
 
-        is_tight = centre and len(panels) > _MAX_WIDE_PANELS + 1
-        placers = [LabelPlacer(panel, above=is_tight) for panel in panels]
-        if line_labels:
-            is_labelled = False
-            if may_label_directly:
-                artists = [curve.artist for curve in legend_curves]
-                is_labelled = placers[0].label_lines(artists, line_labels)
-            if not is_labelled:
-                _insert_legend(ax, legend_curves, footnote)
-                placers = [LabelPlacer(panel) for panel in panels]  # The layout has changed.
-
+        if len(record.points) > MAX_LABELLED_POINTS:
+            return ax
         for placer, metric, curves in zip(placers, metrics, curves_by_panel, strict=True):
-            amounts = record.format_of(metric)
-            _label_points(record, placer, curves, amounts, text, ticks, x_parameter, is_compact)
+            labels = _list_values(record, curves, record.format_of(metric), text)
+            if not placer.label_points(list(labels)):
+                raise NoRoom("the values do not fit beside their points")
     return ax
+
+
+def name_as_rows(
+    record: SweepRecord, points: Sequence[NamedPoint], x_parameter: str, text: CurveText
+) -> list[NamedPoint]:
+    """Name the points of a curve as the rows of bars, in a group for each line."""
+    lines = _sort_lines(record, x_parameter)
+    groups = _label_lines(record, lines, text) or [""] * len(lines)
+    ticks = dict(_list_ticks(record, x_parameter, text.x_ticks))
+    by_name = {point.summary.design: point for point in points}
+
+    rows = []
+    for line, group in zip(lines, groups, strict=True):
+        for swept in line.points:
+            value = line.value_of(swept)
+            name = ticks[value] if text.x_ticks else value
+            if group:
+                name = describe_value(text.names[x_parameter], name)
+
+            point = by_name[swept.name]
+            row = point._replace(
+                short_name=name,
+                group=group or text.names[x_parameter],
+                is_current=point.is_current and not text.x_ticks,
+            )
+            rows.append(row)
+    return rows
+
+
+def _sort_lines(record: SweepRecord, parameter: str) -> list[SweepLine]:
+    """Return the lines of a parameter in the order of the sweep."""
+    return sorted(record.lines[parameter], key=lambda line: record.points.index(line.points[0]))
 
 
 def _require_drawable(
@@ -194,7 +208,7 @@ def _require_drawable(
 
 
 def _list_ticks(record: SweepRecord, parameter: str, custom_labels: Sequence[str]) -> list[Tick]:
-    """Return a tick for each value. It says if that is current, hypothetical or fatal."""
+    """Return a tick for each value. It has a sign if that is hypothetical or fatal."""
     values = list(dict.fromkeys(point.values[parameter] for point in record.points))
     if custom_labels:
         labels = _require_one_each(custom_labels, values, "tick")
@@ -202,32 +216,33 @@ def _list_ticks(record: SweepRecord, parameter: str, custom_labels: Sequence[str
 
     ticks = []
     for value in values:
-        remarks = [pattern] if (pattern := name_failure_pattern(parameter, value)) else []
-        if value == record.current.get(parameter):
-            remarks.append("(current)")
-        points = [point for point in record.points if point.values[parameter] == value]
-        if all(record.leaves_users_down(point) for point in points):
-            remarks.append(_DOWN_MARK)
-        label = f"{value}*" if (parameter, value) in record.hypothetical else value
-        ticks.append(Tick(value=value, label=label, remarks=remarks))
+        is_hypothetical = (parameter, value) in record.hypothetical
+        stays_down = _is_fatal(record, parameter, value)
+        label = mark_value(value, is_hypothetical=is_hypothetical, stays_down=stays_down)
+        ticks.append(Tick(value, label))
     return ticks
 
 
-def _drop_warnings(ticks: Sequence[Tick]) -> list[Tick]:
-    """Leave it to the title and the footnote to say that a value leaves users down."""
-    return [
-        tick._replace(remarks=[text for text in tick.remarks if text != _DOWN_MARK])
-        for tick in ticks
-    ]
+def _is_fatal(record: SweepRecord, parameter: str, value: str) -> bool:
+    """Return whether every point with this value leaves users down."""
+    points = (point for point in record.points if point.values[parameter] == value)
+    return all(map(record.leaves_users_down, points))
 
 
-def _set_y_axis(
-    ax: Axes, record: SweepRecord, metric: Metric, headroom: float, *, is_compact: bool
-) -> None:
-    """Set the ticks and the heading in the unit of the labels. The data keep the metric's unit.
+def _mark_current(ax: Axes, x: float | None, label: str) -> None:
+    """Shade the current value, if it is drawn."""
+    if x is None:
+        return
+    width = 1.6 * em(ax)
+    ax.axvline(x, color=palette.PALE, linewidth=width, solid_capstyle="butt", zorder=0)
+    place = ax.get_xaxis_transform()
+    ax.text(
+        x, 1, label, transform=place, ha="center", va="bottom", color=SECONDARY_TEXT, size="small"
+    )
 
-    A compact panel has the unit at its ticks, which keeps its heading short.
-    """
+
+def _set_y_axis(ax: Axes, record: SweepRecord, metric: Metric, headroom: float) -> None:
+    """Set the ticks and the heading in the unit of the labels. The data keep the metric's unit."""
     values = [point.estimates[metric] for point in record.points if metric in point.estimates]
     if not values:  # Every outage outlasts its trials.
         ax.set_yticks([])
@@ -251,14 +266,10 @@ def _set_y_axis(
         ticks = [tick for tick in ticks if tick <= 100]
     to_data = 1.0 if amounts.unit == "%" else 1 / amounts.factor
 
-    if is_compact and len(record.parameters) == 1 and len(values) <= _MAX_LABELLED_POINTS:
-        ticks = [0.0]
-    unit = amounts.unit if is_compact else ""
-    labels = [f"{format_tick(tick)} {unit}".rstrip() if tick else "0" for tick in ticks]
-    ax.set_yticks([tick * to_data for tick in ticks], labels)
+    ax.set_yticks([tick * to_data for tick in ticks], map(format_tick, ticks))
     ax.set_ylim(0, top * to_data)
 
-    ax.set_ylabel(PanelUnit(amounts).name if is_compact else PanelUnit(amounts).heading)
+    ax.set_ylabel(PanelUnit(amounts).heading)
     ax.grid(True, axis="y")
     ax.spines["left"].set_visible(False)
     ax.tick_params(axis="y", length=0)
@@ -380,12 +391,12 @@ def _label_lines(record: SweepRecord, lines: Sequence[SweepLine], text: CurveTex
     for line in lines:
         parts = []
         for name, value in line.conditions.items():
+            is_hypothetical = (name, value) in record.hypothetical
+            stays_down = _is_fatal(record, name, value)
+            label = describe_value(text.names[name], value)
+            label = mark_value(label, is_hypothetical=is_hypothetical, stays_down=stays_down)
             remark = " (current)" if record.current.get(name) == value else ""
-            if (name, value) in record.hypothetical:
-                remark += f" ({HYPOTHETICAL})"
-            parts.append(describe_value(text.names[name], value) + remark)
-        if all(map(record.leaves_users_down, line.points)):
-            parts.append(STILL_DOWN)
+            parts.append(label + remark)
         generated.append(", ".join(parts))
 
     if text.legend is None:
@@ -404,70 +415,36 @@ def _require_one_each(labels: Sequence[str], replaced: Sequence[str], kind: str)
     return labels
 
 
-def _insert_legend(ax: Axes, curves: Sequence[_Curve], footnote: str) -> None:
-    """Put a legend between the panels and the footnote."""
-    for panel in list_panels(ax):
-        old_footnotes = [text for text in panel.texts if text.get_gid() == "notes"]
-        for old_footnote in old_footnotes:
-            old_footnote.remove()
-
-    add_legend_below(ax, [curve.artist for curve in curves])
-    set_footnote(ax, footnote)
+def _remove_footnote(ax: Axes) -> None:
+    for footnote in [text for text in ax.texts if text.get_gid() == "notes"]:
+        footnote.remove()
 
 
-def _label_points(
-    record: SweepRecord,
-    placer: LabelPlacer,
-    curves: Sequence[_Curve],
-    amounts: AmountFormat,
-    text: CurveText,
-    ticks: Sequence[Tick],
-    x_parameter: str,
-    is_compact: bool,
-) -> None:
-    """Write the estimates beside their points, where there is room."""
-    # A point does not repeat the mark of its tick or line, and adds none to a user's own ticks.
-    exempt_values = {tick.value for tick in ticks if _DOWN_MARK in tick.remarks or text.x_ticks}
-
-    labels = []
+def _list_values(
+    record: SweepRecord, curves: Sequence[_Curve], amounts: AmountFormat, text: CurveText
+) -> Iterator[PointLabel]:
+    """Yield the label of each point. It has a sign if neither its tick nor its line has that."""
     for curve in curves:
-        is_line_marked = text.legend is None and all(map(record.leaves_users_down, curve.points))
         for index, point in enumerate(curve.points):
             value = point.estimates[amounts.metric]
-            label_text = text.zero if is_unseen(value) else str(amounts.estimate(value))
+            amount = Amount(text.zero) if is_unseen(value) else amounts.estimate(value)
+            number = amount.number if amount.unit == amounts.unit else str(amount)
+            if is_unseen(value):
+                number = "0"  # Its marker is hollow.
 
-            is_exempt = is_line_marked or point.values[x_parameter] in exempt_values
-            has_warning = record.leaves_users_down(point) and not (is_exempt or is_compact)
-            if has_warning:
-                label_text += f",\n{_DOWN_MARK}"
-
-            is_required = has_warning or point.name in text.named_points
-            labels.append(
-                _PointLabel(
-                    artist=curve.artist, point_index=index, text=label_text, is_required=is_required
-                )
-            )
-
-    to_place = [label for label in labels if label.is_required]
-    if len(curves) <= (1 if is_compact else _MAX_LABELLED_LINES):
-        to_place += [label for label in labels if not label.is_required]
-    for label in to_place:
-        placer.label_point(label.artist, label.point_index, label.text)
+            is_signed = any(_is_fatal(record, *item) for item in point.values.items())
+            stays_down = record.leaves_users_down(point) and not (is_signed or text.x_ticks)
+            sign = mark_value("", is_hypothetical=False, stays_down=stays_down)
+            yield PointLabel(curve.artist, index, text=f"{amount}{sign}", number=number + sign)
 
 
-def _compose_footnote(
-    record: SweepRecord, panels: Sequence[Axes], metrics: Sequence[Metric], text: CurveText
-) -> str:
-    if text.footnote is not None:
-        return text.footnote
-
-    values = []
-    for point in record.points:
-        values += [point.estimates[metric] for metric in metrics if metric in point.estimates]
-
-    notes = ["Pale bars: 95 % CI."]
+def _list_notes(
+    record: SweepRecord, panels: Sequence[Axes], metrics: Sequence[Metric]
+) -> Iterator[str]:
+    yield "Pale bars: 95 % CI."
     if any(line.get_gid() == "clipped" for panel in panels for line in panel.lines):
-        notes.append("Arrow: it extends further.")
-    if any(_is_rough(value) for value in values):
-        notes.append("Hollow: from few or no events.")
-    return " ".join([*notes, *text.definitions, text.sample])
+        yield "Arrow: it extends further."
+
+    values = (point.estimates.get(metric) for point in record.points for metric in metrics)
+    if any(value and _is_rough(value) for value in values):
+        yield "Hollow: from few or no events."

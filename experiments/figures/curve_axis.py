@@ -1,18 +1,20 @@
 """The x-axis of a curve: the position of each swept value, and tick labels that do not collide.
 
-Numbers and durations are placed to scale if their labels then fit, and otherwise evenly.
+Numbers and durations are placed to scale if their labels then fit, and otherwise evenly. Their
+labels are turned if even that is too narrow.
 """
 
 from collections.abc import Mapping, Sequence
 from itertools import pairwise
-from math import log
+from math import ceil, log
 from typing import Final, NamedTuple
 
 lazy from matplotlib.axes import Axes
 
 from sengu.experiments.estimate.analysis.sweep.grid import parse_numeric_values
-from sengu.experiments.figures.size import cell_bbox, em, is_narrow
-from sengu.experiments.figures.text_size import space_px, text_width_px, wrap_text
+from sengu.experiments.figures.errors import NoRoom
+from sengu.experiments.figures.size import SMALL, cell_bbox, em, em_px
+from sengu.experiments.figures.text_size import space_px, text_width_px, wrap_name
 
 _LOG_FROM_RATIO: Final = 10.0
 """Heuristic: the axis is logarithmic if its values span more than this ratio."""
@@ -20,7 +22,7 @@ _LOG_FROM_RATIO: Final = 10.0
 _PANEL_SHARE: Final = 0.78
 """Heuristic: the share of its column that a panel has, after margins and the labels of y."""
 
-_MARGINS: Final = (0.13, 0.32)
+_MARGINS: Final = (0.1, 0.2)
 """The room before the first and after the last value, as shares of the distance between them.
 
 Values are labelled on their right.
@@ -28,11 +30,10 @@ Values are labelled on their right.
 
 
 class Tick(NamedTuple):
-    """A swept value, its label, and the remarks below that."""
+    """A swept value and its label."""
 
     value: str
     label: str
-    remarks: Sequence[str] = ()
 
 
 class CurveAxis(NamedTuple):
@@ -40,56 +41,47 @@ class CurveAxis(NamedTuple):
 
     Attributes:
         positions: the x coordinate of each swept value.
-        labels: the tick label of each value; it is empty if there is no room for it.
+        labels: the tick label of each value; of dozens of numbers, only every few have one.
         is_log: whether the scale is logarithmic.
-        is_joined: whether the values are numbers, so that lines may connect them.
-        is_centred: whether few values are spaced evenly, with their labels above them.
-        is_stacked: whether two panels need the whole width each.
+        is_numeric: whether the values are numbers, so that lines may connect them.
+        is_turned: whether the labels stand upright.
     """
 
     positions: Mapping[str, float]
     labels: Mapping[str, str]
-    is_log: bool
-    is_joined: bool
-    is_centred: bool
-    is_stacked: bool
+    is_log: bool = False
+    is_numeric: bool = True
+    is_turned: bool = False
 
 
-def plan_axis(ax: Axes, ticks: Sequence[Tick], panels: int, *, centre: bool = False) -> CurveAxis:
-    """Return the layout of the x-axis, before ``ax`` is split into this number of panels."""
-    numbers = parse_numeric_values([tick.value for tick in ticks])
-    is_numeric = numbers is not None and len(set(numbers)) == len(ticks)
-    to_scale = {}
-    if numbers is not None and is_numeric:
-        to_scale = {tick.value: float(number) for tick, number in zip(ticks, numbers, strict=True)}
-        ticks = sorted(ticks, key=lambda tick: to_scale[tick.value])
-    evenly = {tick.value: float(index) for index, tick in enumerate(ticks)}
+def plan_axis(ax: Axes, ticks: Sequence[Tick], panels: int) -> CurveAxis:
+    """Return the layout of the x-axis, before ``ax`` is split into this number of panels.
 
-    # Panels are stacked if even the narrowest labels would collide side by side.
-    whole_px = _PANEL_SHARE * float(cell_bbox(ax).width)
-    narrowest = {tick.value: _break_label(tick) for tick in ticks}
-    fits_beside = _labels_fit(ax, narrowest, evenly, whole_px / panels, is_log=False)
-    is_stacked = panels > 1 and (is_narrow(ax) or not fits_beside)
-    width_px = whole_px if is_stacked else whole_px / panels
+    Raises NoRoom if the values are no numbers, and their labels do not fit side by side.
+    """
+    width_px = _PANEL_SHARE * float(cell_bbox(ax).width) / panels
+    labels = {tick.value: wrap_name(tick.label, ax, 16) for tick in ticks}
+    numbers = parse_numeric_values(list(labels))
+    if numbers is None or len(set(numbers)) < len(ticks):
+        evenly = {value: float(index) for index, value in enumerate(labels)}
+        if not _labels_fit(ax, labels, evenly, width_px, is_log=False):
+            raise NoRoom("the values do not fit side by side")
+        return CurveAxis(evenly, labels, is_numeric=False)
 
-    labels = {tick.value: _wrap_label(ax, tick, width_px / len(ticks)) for tick in ticks}
-    is_log = is_numeric and 0 < _LOG_FROM_RATIO * min(to_scale.values()) < max(to_scale.values())
-    fits_to_scale = is_numeric and _labels_fit(ax, labels, to_scale, width_px, is_log=is_log)
-    if fits_to_scale and not centre:
-        positions = to_scale
-    else:
-        positions = evenly
-        is_log = False
-        labels = _thin_out(ax, ticks, labels, width_px)
+    to_scale = dict(zip(labels, map(float, numbers), strict=True))
+    is_log = 0 < _LOG_FROM_RATIO * min(numbers) < max(numbers)
+    if _labels_fit(ax, labels, to_scale, width_px, is_log=is_log):
+        return CurveAxis(to_scale, labels, is_log=is_log)
 
-    return CurveAxis(
-        positions=positions,
-        labels=labels,
-        is_log=is_log,
-        is_joined=is_numeric,
-        is_centred=centre,
-        is_stacked=is_stacked,
-    )
+    ascending = sorted(to_scale, key=lambda value: to_scale[value])
+    evenly = {value: float(index) for index, value in enumerate(ascending)}
+    if _labels_fit(ax, labels, evenly, width_px, is_log=False):
+        return CurveAxis(evenly, labels)
+
+    step_px = width_px / (len(ticks) * (1 + sum(_MARGINS)))
+    every = ceil(em_px(ax) / step_px)
+    turned = {value: " ".join(labels[value].split()) for value in ascending[::every]}
+    return CurveAxis(evenly, dict.fromkeys(labels, "") | turned, is_turned=True)
 
 
 def set_x_axis(ax: Axes, axis: CurveAxis) -> None:
@@ -98,14 +90,15 @@ def set_x_axis(ax: Axes, axis: CurveAxis) -> None:
         ax.set_xscale("log")
         ax.minorticks_off()
     ax.set_xticks(list(axis.positions.values()), [axis.labels[value] for value in axis.positions])
-    ax.tick_params(axis="x", labelsize=em(ax))
+    if axis.is_turned:
+        ax.tick_params(axis="x", labelsize=SMALL * em(ax), rotation=90)
+    else:
+        ax.tick_params(axis="x", labelsize=em(ax), rotation=0)
 
     low = min(axis.positions.values())
     high = max(axis.positions.values())
     before, after = _choose_margins(len(axis.positions))
-    if axis.is_centred:
-        ax.set_xlim(low - 0.5, high + 0.5)
-    elif axis.is_log:
+    if axis.is_log:
         ax.set_xlim(low / (high / low) ** before, high * (high / low) ** after)
     else:
         span = (high - low) or 1.0
@@ -115,23 +108,6 @@ def set_x_axis(ax: Axes, axis: CurveAxis) -> None:
 def _choose_margins(count: int) -> tuple[float, float]:
     """Return `_MARGINS`, widened so that two values do not stand at the very edges."""
     return (0.45, 0.55) if count <= 2 else _MARGINS
-
-
-def _break_label(tick: Tick) -> str:
-    """Return a label in its narrowest form, with a line for each word."""
-    return "\n".join([*tick.label.split(), *tick.remarks])
-
-
-def _wrap_label(ax: Axes, tick: Tick, slot_px: float) -> str:
-    """Return a label with its remarks, wrapped if it is too wide and is not a number."""
-    is_too_wide = _label_width_px(ax, tick.label) > slot_px
-    if is_too_wide and not parse_numeric_values([tick.value]):
-        lines = []
-        for part in tick.label.split("\n"):
-            lines += wrap_text(part, slot_px, ax)
-    else:
-        lines = [tick.label]
-    return "\n".join([*lines, *tick.remarks])
 
 
 def _label_width_px(ax: Axes, label: str) -> float:
@@ -157,29 +133,3 @@ def _labels_fit(
         if gap_px < needed_px:
             return False
     return True
-
-
-def _thin_out(
-    ax: Axes, ticks: Sequence[Tick], labels: Mapping[str, str], width_px: float
-) -> dict[str, str]:
-    """Return the labels of evenly spaced ticks, with "" for each one that would collide.
-
-    Ticks with remarks have priority.
-    """
-    margins = sum(_choose_margins(len(ticks)))
-    step_px = width_px / (max(1, len(ticks) - 1) * (1 + margins))
-    by_priority = sorted(range(len(ticks)), key=lambda index: not ticks[index].remarks)
-
-    shown = {tick.value: "" for tick in ticks}
-    shown_widths_px: dict[int, float] = {}
-    for index in by_priority:
-        value = ticks[index].value
-        label_px = _label_width_px(ax, labels[value])
-        has_room = all(
-            abs(index - other_index) * step_px >= (label_px + other_px) / 2
-            for other_index, other_px in shown_widths_px.items()
-        )
-        if has_room:
-            shown[value] = labels[value]
-            shown_widths_px[index] = label_px
-    return shown

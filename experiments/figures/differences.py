@@ -1,6 +1,6 @@
 """Plot each design's paired difference from the best one, with its confidence interval."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Mapping, Sequence
 
 lazy from matplotlib.axes import Axes
 
@@ -9,8 +9,7 @@ from sengu.experiments.figures.bars import Bar, draw_bars, set_up_bar_axes
 from sengu.experiments.figures.labels import choose_title, set_footnote, set_heading
 from sengu.experiments.figures.palette import BASELINE, INK
 from sengu.experiments.figures.panel_unit import PanelUnit
-from sengu.experiments.figures.point_names import add_warning
-from sengu.experiments.figures.sample_text import NO_SAMPLE, SampleText
+from sengu.experiments.figures.point_names import NamedPoint, add_parameter, explain_signs
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour
 lazy from sengu.experiments.estimate.analysis.paired_comparison import Ranking
@@ -18,47 +17,46 @@ lazy from sengu.experiments.estimate.analysis.paired_comparison import Ranking
 
 def plot_differences(
     rankings: Sequence[Ranking],
+    points: Sequence[NamedPoint],
     ax: Axes,
     *,
-    sample: SampleText = NO_SAMPLE,
-    caveat: str = "",
-    fatal: Collection[str] = (),
+    caveats: Sequence[str] = (),
+    source: str = "",
     grow: bool = False,
 ) -> Axes:
     """Draw a bar for each design's excess over the best; it is grey unless it is significant.
 
     Args:
         rankings: the designs, ranked by the same metric under each profile.
+        points: their names.
         ax: the axes to draw on, which are also returned.
-        sample: what was simulated, for the subtitle and the footnote.
-        caveat: a sentence that begins the subtitle.
-        fatal: the designs that leave users down when some host dies.
+        caveats, source: sentences on other metrics and on what was simulated, for the footnote.
         grow: enlarge the figure if the bars need it.
     """
     metric = rankings[0].metric
     means = [standing.value.estimate for ranking in rankings for standing in ranking.standings]
     unit = PanelUnit.fit(metric, means)
 
-    rows = {}
+    by_point = {point.summary.point: point for point in points}
+    rows: dict[str, list[Bar]] = {}
     for ranking in rankings:
         best = ranking.standings[0]
-        suffix = f", {ranking.profile}" if len(rankings) > 1 else ""
         label = f"lowest: {unit.estimate(best.value)}"
-        rows[best.design + suffix] = [Bar(start=0.0, length=0.0, label=label, colour=INK)]
-        for gap in verdicts(ranking):
-            rows[gap.other + suffix] = [_make_bar(gap, unit)]
+        bars = {best.design: Bar(start=0.0, length=0.0, label=label, colour=INK)}
+        bars |= {gap.other: _make_bar(gap, unit) for gap in verdicts(ranking)}
+        rows |= {by_point[name, ranking.profile].label(): [bar] for name, bar in bars.items()}
 
     gaps = verdicts(rankings[0])
+    names = {point.summary.design: point.signed_name for point in points}
     description = f"Differences in {metric.name} between the designs"
-    claims = _state_lead(gaps, unit, fatal) if len(rankings) == 1 else ()
-    level = f"{100 * gaps[0].more.confidence:g} %"
+    claims = _state_lead(gaps, unit, names) if len(rankings) == 1 else ()
+    marks = f"Thin lines: {100 * gaps[0].more.confidence:g} % CI of the paired difference."
 
     with figure_style(em(ax)):
-        set_up_bar_axes(ax, rows, f"{unit.heading}, in excess of the lowest")
+        set_up_bar_axes(ax, rows, add_parameter(f"{unit.heading}, in excess of the lowest", points))
         ax.axvline(0, color=INK, linewidth=1)
-        set_heading(ax, choose_title(*claims, description), f"{caveat} {sample.condition}".strip())
-        marks = f"Thin lines: {level} CI of the paired difference. Grey: not significant."
-        set_footnote(ax, f"{marks} {sample.size}".strip())
+        set_heading(ax, choose_title(*claims, description))
+        set_footnote(ax, explain_signs(points), marks, *caveats, source=source)
         draw_bars(ax, rows, grow=grow)
     return ax
 
@@ -84,7 +82,7 @@ def _make_bar(gap: Verdict, unit: PanelUnit) -> Bar:
     )
 
 
-def _state_lead(gaps: Sequence[Verdict], unit: PanelUnit, fatal: Collection[str]) -> list[str]:
+def _state_lead(gaps: Sequence[Verdict], unit: PanelUnit, names: Mapping[str, str]) -> list[str]:
     """Return ever shorter claims about the best design; none if only some gaps are significant."""
     metric = unit.metric
     nearest = gaps[0]
@@ -93,11 +91,10 @@ def _state_lead(gaps: Sequence[Verdict], unit: PanelUnit, fatal: Collection[str]
         return [f"No clear difference in mean {metric.name} between the designs"]
     if len(significant) < len(gaps):
         return []
-    if len(gaps) > 1:
-        return [add_warning(f"{nearest.best} has the {metric.least}", [nearest.best], fatal)]
 
-    saving = f"{nearest.best} has {unit.text(nearest.more.estimate)} {metric.less} a year"
-    return [
-        add_warning(f"{saving} than {nearest.other}", [nearest.best, nearest.other], fatal),
-        add_warning(saving, [nearest.best], fatal),
-    ]
+    best = names[nearest.best]
+    if len(gaps) > 1:
+        return [f"{best} has the {metric.least}"]
+
+    saving = f"{best} has {unit.text(nearest.more.estimate)} {metric.less} a year"
+    return [f"{saving} than {names[nearest.other]}", saving]

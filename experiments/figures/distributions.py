@@ -12,6 +12,7 @@ from sengu.experiments.figures.labels import apply_layout, set_footnote, set_hea
 from sengu.experiments.figures.palette import DOWN, tint
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.panels import split_into_panels
+from sengu.experiments.figures.point_names import NamedPoint, explain_signs
 from sengu.experiments.figures.size import em, em_px
 from sengu.experiments.figures.style import figure_style
 from sengu.experiments.figures.text_size import fit_xlim_to_labels, text_width_px
@@ -20,7 +21,6 @@ from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR
 from sengu.experiments.results.wording import cause_label
 from sengu.sim.distributions.text import describe_shape
 lazy from sengu.experiments.estimate.annual.harm import Floats
-lazy from sengu.experiments.figures.point_names import NamedPoint
 lazy from sengu.experiments.results.summary import DesignSummary
 lazy from sengu.sim.distributions import Distribution
 
@@ -86,7 +86,9 @@ def plot_distributions(
         set_heading(ax, title)
         set_footnote(
             ax,
-            f"Dot: a bad {period}; 1 in 20 is worse. Bar: the middle half of the {period}s.",
+            explain_signs([row.point for row in rows]),
+            f"Dot: a bad {period}; 1 in 20 is worse.",
+            f"Bar: the middle half of the {period}s.",
             f"Line: 9 {period}s in 10.",
             source=source,
         )

@@ -80,15 +80,15 @@ def plot_name_states(
     worst_mean = seconds[worst_state][worst_index]
     amount = unit.approximate(worst_mean.estimate, is_rough=not worst_mean.has_mean)
     claim = f"With {names[worst_index]}, DNS has {_STATES[worst_state]} for {amount} a year"
-    sample = describe_study(summaries, seed)
+    source = describe_study(summaries, seed)
 
     with figure_style(em(ax)):
         set_up_bar_axes(ax, rows, unit.heading)
-        set_heading(ax, choose_title(claim, "Time in which DNS is wrong"), sample.condition)
+        set_heading(ax, choose_title(claim, "Time in which DNS is wrong"))
         if len(names) > 1:
             _add_legend(ax, names)
         states = "No master: the name does not resolve. Wrong: it resolves to another host."
-        set_footnote(ax, f"{states} Small text: 95 % CI. {sample.size}")
+        set_footnote(ax, "Small text: 95 % CI.", states, source=source)
         draw_bars(ax, rows, grow=grow)
     return ax
 

@@ -7,22 +7,24 @@ import numpy as np
 lazy from matplotlib.axes import Axes
 lazy from matplotlib.colors import LinearSegmentedColormap, LogNorm, Normalize, to_hex
 
-from sengu.experiments.estimate.analysis.sweep.labels import HYPOTHETICAL
-from sengu.experiments.figures.labels import set_footnote, set_heading
+from sengu.experiments.figures.bars import fit_rows, name_rows
+from sengu.experiments.figures.labels import apply_layout, set_footnote, set_heading
 from sengu.experiments.figures.palette import PALE, WHITE, text_colour
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
-from sengu.experiments.figures.size import em
+from sengu.experiments.figures.point_names import mark_value
+from sengu.experiments.figures.size import SMALL, em
 from sengu.experiments.figures.style import figure_style, harm_colour
+from sengu.experiments.figures.text_size import space_px, text_width_px, wrap_name
 from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.metrics import Metric
+from sengu.experiments.results.statistics.interval import Interval
 lazy from sengu.experiments.estimate.analysis.sweep.record import SweepPoint, SweepRecord
 
 _MAX_WITH_BOUNDS: Final = 6
 """The maximum number of rows or columns at which a cell has room for its interval."""
 
-_DOWN_MARK: Final = "still down"
-"""The mark of a cell that leaves users down; the footnote says when."""
+_ROW_EMS: Final = 2.6
 
 _Cell = tuple[int, int]
 """The index of a row, and that of a column."""
@@ -34,9 +36,11 @@ def plot_heat(
     metric: Metric,
     *,
     title: str,
-    subtitle: str = "",
     names: Mapping[str, str] | None = None,
-    sample: str = "",
+    signs: str = "",
+    notes: Sequence[str] = (),
+    source: str = "",
+    grow: bool = False,
 ) -> Axes:
     """Draw a cell for each point of a sweep over two parameters; darker is worse.
 
@@ -46,9 +50,10 @@ def plot_heat(
         record: the sweep.
         ax: the axes to draw on, which are also returned.
         metric: the metric to draw.
-        title, subtitle: the result, and its main condition.
+        title: the result.
         names: the parameters in words.
-        sample: the cautions and what was simulated, for the footnote.
+        signs, notes, source: the footnote on the signs, the metric and what was simulated.
+        grow: enlarge the figure if the cells need it.
 
     Raises:
         NotDrawable: if a point lacks the metric.
@@ -69,41 +74,49 @@ def plot_heat(
 
     with figure_style(em(ax)):
         fills = _shade_cells(ax, cells, metric, shape=(len(rows), len(columns)))
-        has_bounds = max(len(rows), len(columns)) <= _MAX_WITH_BOUNDS
-        for cell, point in cells.items():
-            _label_cell(
-                ax,
-                cell,
-                point,
-                amounts,
-                text_colour(fills[cell]),
-                has_bounds=has_bounds,
-                leaves_users_down=record.leaves_users_down(point),
-            )
-
-        ax.set_xticks(range(len(columns)), _mark_values(record, x, columns))
-        ax.set_yticks(range(len(rows)), _mark_values(record, y, rows))
-        ax.tick_params(length=0, labelsize=em(ax))
+        name_rows(ax, _mark_values(record, y, rows))
+        _name_columns(ax, _mark_values(record, x, columns))
         ax.set_xlabel(names[x])
         ax.set_ylabel(f"{PanelUnit(amounts).heading}. Rows: {names[y]}")
         ax.spines[:].set_visible(False)
 
-        set_heading(ax, title, subtitle)
+        set_heading(ax, title)
+        has_bounds = max(len(rows), len(columns)) <= _MAX_WITH_BOUNDS
         legend = "In brackets: 95 % CI." if has_bounds else "~: rough. ?: too few years."
-        set_footnote(ax, " ".join(["Darker is worse.", legend, sample]))
+        set_footnote(ax, signs, f"Darker is worse. {legend}", *notes, source=source)
+        if grow:
+            fit_rows(ax, _ROW_EMS + has_bounds)
+        apply_layout(ax)
+
+        for cell, point in cells.items():
+            stays_down = record.leaves_users_down(point)
+            colour = text_colour(fills[cell])
+            _label_cell(
+                ax, cell, point, amounts, colour, has_bounds=has_bounds, stays_down=stays_down
+            )
     return ax
 
 
 def _mark_values(record: SweepRecord, parameter: str, values: Sequence[str]) -> list[str]:
     labels = []
     for value in values:
-        lines = [value]
-        if value == record.current.get(parameter):
-            lines.append("(current)")
-        if (parameter, value) in record.hypothetical:
-            lines.append(f"({HYPOTHETICAL})")
-        labels.append("\n".join(lines))
+        is_hypothetical = (parameter, value) in record.hypothetical
+        label = mark_value(value, is_hypothetical=is_hypothetical, stays_down=False)
+        labels.append(f"{label}\n(current)" if value == record.current.get(parameter) else label)
     return labels
+
+
+def _name_columns(ax: Axes, names: Sequence[str]) -> None:
+    """Name the columns; the names are turned if a column is too narrow for one of them."""
+    apply_layout(ax)
+    labels = [wrap_name(name, ax, 20) for name in names]
+    widest_px = max(text_width_px(line, ax, 1.0) for label in labels for line in label.splitlines())
+    if widest_px + space_px(ax) <= ax.bbox.width / len(labels):
+        ax.tick_params(axis="x", length=0, labelsize=em(ax), rotation=0)
+    else:
+        labels = [wrap_name(" ".join(name.split()), ax, 32) for name in names]
+        ax.tick_params(axis="x", length=0, labelsize=SMALL * em(ax), rotation=90)
+    ax.set_xticks(range(len(labels)), labels)
 
 
 def _shade_cells(
@@ -146,37 +159,40 @@ def _label_cell(
     colour: str,
     *,
     has_bounds: bool,
-    leaves_users_down: bool,
+    stays_down: bool,
 ) -> None:
     """Write a cell's estimate: large and above its interval if ``has_bounds``, otherwise small."""
     row, column = cell
     value = point.estimates[amounts.metric]
-    estimate = str(amounts.estimate(value))
-    style: dict[str, Any] = {"ha": "center", "color": colour}
+    estimate = str(amounts.estimate(value)) if has_bounds else _write_briefly(value, amounts)
+    estimate = mark_value(estimate, is_hypothetical=False, stays_down=stays_down)
+    style: dict[str, Any] = {"ha": "center", "color": colour, "in_layout": False}
 
     if not has_bounds:
-        if value.needed:
-            estimate = "?"
-        elif not value.estimate:
-            estimate = "none"
-        elif value.is_rough:
-            estimate = f"~{estimate}"
-        if leaves_users_down:
-            estimate += f"\n{_DOWN_MARK}"
-        ax.text(column, row, estimate, va="center", size="small", **style)
+        ax.text(column, row, _wrap_to_cell(ax, estimate), va="center", size="small", **style)
         return
 
-    remarks = []
-    if value.is_rough and value.estimate:
-        remarks.append("rough")
-    bounds = amounts.bounds(value)
-    if bounds:
-        remarks.append(bounds)
-
-    below = [f"({', '.join(remarks)})"] if remarks else []
-    if leaves_users_down:
-        below.append(_DOWN_MARK)
+    remarks = ["rough"] if value.is_rough and value.estimate else []
+    remarks += filter(None, [amounts.bounds(value)])
+    below = _wrap_to_cell(ax, f"({', '.join(remarks)})") if remarks else ""
+    size = "large" if _wrap_to_cell(ax, estimate, scale=1.4) == estimate else "small"
 
     style["textcoords"] = "offset points"
-    ax.annotate(estimate, (column, row), (0, 2), va="bottom", size="large", weight="bold", **style)
-    ax.annotate("\n".join(below), (column, row), (0, -2), va="top", size="small", **style)
+    ax.annotate(estimate, (column, row), (0, 2), va="bottom", size=size, weight="bold", **style)
+    ax.annotate(below, (column, row), (0, -2), va="top", size="small", **style)
+
+
+def _write_briefly(value: Interval, amounts: AmountFormat) -> str:
+    if value.needed:
+        return "?"
+    if not value.estimate:
+        return "none"
+    estimate = str(amounts.estimate(value))
+    return f"~{estimate}" if value.is_rough else estimate
+
+
+def _wrap_to_cell(ax: Axes, text: str, scale: float = SMALL) -> str:
+    """Break a text at its last space if it is wider than a cell."""
+    left, right = ax.get_xlim()
+    fits = text_width_px(text, ax, scale) + space_px(ax) <= ax.bbox.width / (right - left)
+    return text if fits else "\n".join(text.rsplit(" ", 1))

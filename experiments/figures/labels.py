@@ -34,7 +34,7 @@ from sengu.experiments.figures.captions import Captions, get_captions
 from sengu.experiments.figures.palette import INK
 from sengu.experiments.figures.panels import list_panels
 from sengu.experiments.figures.picture import MARGIN, NotDrawable
-from sengu.experiments.figures.size import SMALL, cell_bbox, em, is_slide
+from sengu.experiments.figures.size import SMALL, cell_bbox, em, is_narrow, is_slide
 from sengu.experiments.figures.text_size import (
     FILL_SHARE,
     count_fitting_characters,
@@ -44,6 +44,7 @@ from sengu.experiments.figures.text_size import (
     wrap_text,
 )
 from sengu.experiments.figures.y_label import move_y_label_above
+from sengu.experiments.phrases import abbreviate
 lazy from sengu.experiments.results.summary import DesignSummary
 
 SECONDARY_TEXT = "#595959"
@@ -69,6 +70,9 @@ LINE_EMS = 1.45
 _LOG_SCALE = re.compile(r"\blog(arithmic)?\s+scale|対数", re.IGNORECASE)
 """Matches an axis label that already names its scale, in English or Japanese."""
 
+_NAME = re.compile(r"“[^”]*”|\S+")
+"""Matches a word, or a name in quotes."""
+
 _KANA = re.compile("[\u3041-\u30ff]")
 """Matches a label in Japanese."""
 
@@ -92,10 +96,11 @@ def choose_title(*titles: str) -> str:
     return titles[-1]
 
 
-def set_heading(ax: Axes, title: str, subtitle: str = "") -> None:
-    """Set the title and the subtitle, and turn the y label of each panel into its heading.
+def set_heading(ax: Axes, title: str) -> None:
+    """Set the title, and turn the y label of each panel into its heading.
 
-    Call this after the axes have been labelled. The user's `Captions` replace these texts.
+    Call this after the axes have been labelled. The user's `Captions` replace these texts, and may
+    add a subtitle.
 
     Raises NotDrawable if the user gave more headings than there are panels.
     """
@@ -106,14 +111,12 @@ def set_heading(ax: Axes, title: str, subtitle: str = "") -> None:
 
     # The texts are stacked upwards; `top` is the height used so far, in points.
     top = _place_headings(panels)
-    if any(panel.get_ylabel() for panel in panels):
+    if top:
         top += 0.6 * font_size
     top += 0.8 * font_size
 
     left_px, available_px = _text_column(ax)
-    if captions.subtitle is not None:
-        subtitle = captions.subtitle
-    subtitle = _wrap_paragraphs(subtitle, available_px, ax)
+    subtitle = _wrap_paragraphs(captions.subtitle or "", available_px, ax)
     if subtitle:
         subtitle_text = ax.text(
             0,
@@ -127,7 +130,10 @@ def set_heading(ax: Axes, title: str, subtitle: str = "") -> None:
         )
         top += _height_points(subtitle_text, ax) + 0.7 * font_size
 
-    title, scale = _fit_title(captions.title or title, available_px, ax)
+    if captions.title or is_narrow(ax):
+        title, scale = _fit_title(captions.title or title, available_px, ax, _SMALLEST_TITLE)
+    else:
+        title, scale = _fit_title(_shorten_title(title, available_px, ax), available_px, ax, SMALL)
     title_text = ax.set_title(
         title, y=1, pad=top, fontsize=scale * font_size, color=INK, gid="title"
     )
@@ -174,10 +180,7 @@ def _place_headings(panels: Sequence[Axes]) -> float:
             panel.yaxis.label.set(text=wrapped, fontsize=font_size, color=INK)
             top += _height_points(panel.yaxis.label, first)
             _reserve_space(panel, _TOP, top)
-
-        is_in_top_row = panel.bbox.y1 > first.bbox.y0
-        if is_in_top_row:
-            tops.append(top)
+        tops.append(top)
     return max(tops)
 
 
@@ -199,10 +202,29 @@ def _name_scale(axis: Axis) -> str:
     return label + " (log\N{NO-BREAK SPACE}scale)"
 
 
-def _fit_title(title: str, available_px: float, ax: Axes) -> tuple[str, float]:
+def _shorten_title(title: str, available_px: float, ax: Axes) -> str:
+    """Fit a title on one line: abbreviate long names, or else omit the reason."""
+    claim, *_ = re.split("[:;] ", title)
+    candidates = [*_list_abbreviations(title), *_list_abbreviations(claim)]
+    for candidate in candidates:
+        if _find_filling_scale(candidate, available_px, ax) >= _SMALLEST_TITLE:
+            return candidate
+    return candidates[-1]
+
+
+def _list_abbreviations(text: str) -> list[str]:
+    """Return a text, and versions of it whose long names are ever shorter."""
+
+    def shorten_names(limit: int) -> str:
+        return _NAME.sub(lambda name: abbreviate(name[0], limit), text)
+
+    return list(dict.fromkeys([text, *map(shorten_names, (36, 24, 16))]))
+
+
+def _fit_title(title: str, available_px: float, ax: Axes, smallest: float) -> tuple[str, float]:
     """Return a title and its relative font size. It is wrapped only if shrinking is not enough."""
     scale = min(_LARGEST_TITLE, _find_filling_scale(title, available_px, ax))
-    if scale >= _SMALLEST_TITLE and title.count("\n") < TITLE_LINES:
+    if scale >= smallest and title.count("\n") < TITLE_LINES:
         return title, scale
 
     max_chars = count_fitting_characters(title, available_px, ax, LARGE, "bold")
@@ -283,21 +305,17 @@ def _height_above(ax: Axes) -> float:
     return to_points(max([ax.bbox.y1, *tops]) - ax.bbox.y1, ax)
 
 
-def _find_bottom(ax: Axes) -> tuple[Axes, float]:
-    """Return the first of the lowest panels, and the height of the labels below it in points."""
-    panels = list_panels(ax)
-    is_stacked = panels[-1].bbox.y1 < ax.bbox.y0
-    lowest = panels[-1] if is_stacked else ax
-
-    bottoms = [lowest.bbox.y0]
-    for panel in panels:
+def _depth_below(ax: Axes) -> float:
+    """Return the height of the labels and the legend below the panels, in points."""
+    bottoms = [ax.bbox.y0]
+    for panel in list_panels(ax):
         legend = panel.get_legend()
         if legend:
             bottoms.append(legend.get_window_extent().y0)
         x_labels = _x_labels_bbox(panel)
         if x_labels is not None:
             bottoms.append(x_labels.y0)
-    return lowest, to_points(lowest.bbox.y0 - min(bottoms), ax)
+    return to_points(ax.bbox.y0 - min(bottoms), ax)
 
 
 def wrap_title(title: str, max_chars: int) -> str:
@@ -351,13 +369,12 @@ def set_footnote(ax: Axes, *legend: str, source: str = "") -> None:
     if not lines:
         return
 
-    lowest, depth = _find_bottom(ax)
-    depth += 0.9 * em(ax)
-    text = lowest.text(
+    depth = _depth_below(ax) + 0.9 * em(ax)
+    text = ax.text(
         0,
         0,
         lines,
-        transform=_anchor(lowest, left_px, -depth),
+        transform=_anchor(ax, left_px, -depth),
         va="top",
         fontsize="small",
         color=SECONDARY_TEXT,
@@ -365,7 +382,7 @@ def set_footnote(ax: Axes, *legend: str, source: str = "") -> None:
         gid="notes",
     )
 
-    _reserve_space(lowest, _BOTTOM, -depth - _height_points(text, ax))
+    _reserve_space(ax, _BOTTOM, -depth - _height_points(text, ax))
     apply_layout(ax)
 
 
@@ -373,8 +390,8 @@ def _fit_footnote(ax: Axes, legend: Sequence[str], source: str, available_px: fl
     """Return the longest footnote that has two lines; narrow axes may need more for any."""
     max_words = MAX_WORDS - len(ax.get_title("left").split())
     lengths = range(len(legend), 0, -1) or [0]
-    for count, separator in product(lengths, "\n "):
-        note = " ".join(legend[:count]) + separator + source
+    for brief, count, separator in product(_list_abbreviations(source), lengths, "\n "):
+        note = " ".join(legend[:count]) + separator + brief
         lines = _wrap_paragraphs(note.strip(), available_px, ax, SMALL)
         if lines.count("\n") < 2 and len(note.split()) <= max_words:
             break
@@ -385,8 +402,7 @@ def add_legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> N
     """Add a legend below the panels, with as many columns as fit. ``ax`` is the first panel."""
     apply_layout(ax)
     left_px, available_px = _text_column(ax)
-    lowest, depth = _find_bottom(ax)
-    depth += 0.6 * em(ax)
+    depth = _depth_below(ax) + 0.6 * em(ax)
 
     # Long dash patterns need a long handle to be distinguishable.
     handle_length = 1.3 if all(isinstance(handle, Patch) for handle in handles) else 3.5
@@ -395,13 +411,13 @@ def add_legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> N
 
     # Each attempt replaces the legend of the previous one.
     for column_count in range(min(columns, len(handles)), 0, -1):
-        legend = lowest.legend(
+        legend = ax.legend(
             handles=handles,
             labels=labels,
             loc="upper left",
             ncols=column_count,
             bbox_to_anchor=(0, 0),
-            bbox_transform=_anchor(lowest, left_px, -depth),
+            bbox_transform=_anchor(ax, left_px, -depth),
             borderaxespad=0,
             borderpad=0,
             handlelength=handle_length,
@@ -413,7 +429,7 @@ def add_legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> N
             break
 
     legend.set_in_layout(False)
-    _reserve_space(lowest, _BOTTOM, -depth - _height_points(legend, ax))
+    _reserve_space(ax, _BOTTOM, -depth - _height_points(legend, ax))
     apply_layout(ax)
 
 

@@ -1,21 +1,23 @@
 """Plot the load distribution over the instances of an application."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Final
 
 import numpy as np
 lazy import pandas as pd
 lazy from matplotlib.axes import Axes
 
-from sengu.experiments.figures.bars import choose_hatch
+from sengu.experiments.figures.bars import choose_hatch, fit_rows
 from sengu.experiments.figures.labels import choose_title, set_footnote, set_heading
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.sample_text import describe_sample
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, series_style
+from sengu.experiments.phrases import abbreviate
 from sengu.experiments.results.formatting import format_seconds, short_number
 
 BAR_HEIGHT: Final = 0.6
+_ROW_EMS: Final = 1.4
 
 _GROUP_KEYS: Final = ("design", "profile", "application")
 """The columns that identify a group of bars: the instances of one application."""
@@ -28,7 +30,12 @@ _LABEL_LEFT_FROM_PERCENT: Final = 72
 
 
 def plot_loads(
-    loads: pd.DataFrame, ax: Axes, *, seed: int | None = None, period: str = "year"
+    loads: pd.DataFrame,
+    ax: Axes,
+    *,
+    seed: int | None = None,
+    period: str = "year",
+    grow: bool = False,
 ) -> Axes:
     """Draw the share of an application's requests that each instance received.
 
@@ -40,6 +47,7 @@ def plot_loads(
         ax: the axes to draw on, which are also returned.
         seed: the seed of the study, for the footnote.
         period: the word for one run, "year" or "run".
+        grow: enlarge the figure if the bars need it.
 
     Raises:
         NotDrawable: if there are no rows, because no application is called by another.
@@ -54,13 +62,13 @@ def plot_loads(
     with figure_style(em(ax)):
         ax.set_ylim(max(positions) + 0.7, -1.0)
         ax.set_xlim(0, 101)
-        ax.set_yticks(positions, list(table["backend"]), fontsize=em(ax))
+        ax.set_yticks(positions, map(abbreviate, table["backend"]), fontsize=em(ax))
 
         groups = table.groupby(list(_GROUP_KEYS), sort=False)
         for number, ((design, profile, application), group) in enumerate(groups):
             name = f"{design}, {profile}" if has_profiles else design
             ys = [position_of[index] for index in group.index]
-            _draw_group(ax, f"{name}: {application}", group, ys, number)
+            _draw_group(ax, f"{abbreviate(str(name), 50)}: {application}", group, ys, number)
 
         ax.tick_params(axis="y", length=0)
         ax.spines["left"].set_visible(False)
@@ -69,9 +77,11 @@ def plot_loads(
         ax.grid(True, axis="x")
 
         counts = loads.groupby(["design", "profile"])["replication"].nunique()
-        sample = describe_sample(list(counts), period, list(loads["profile"]), seed)
-        set_heading(ax, load_title(table), sample.condition)
-        set_footnote(ax, f"{_footnote(table)} {sample.size}")
+        source = describe_sample(list(counts), period, list(loads["profile"]), seed)
+        set_heading(ax, load_title(table))
+        set_footnote(ax, *_list_notes(table), source=source)
+        if grow:
+            fit_rows(ax, _ROW_EMS)
     return ax
 
 
@@ -123,7 +133,7 @@ def _draw_group(
     ax: Axes, title: str, group: pd.DataFrame, ys: Sequence[float], number: int
 ) -> None:
     """Draw the heading of one application, the line of an even share, and a bar per instance."""
-    ax.annotate(title, (0, ys[0] - 0.42), xytext=(0, 0), textcoords="offset points", va="bottom")
+    ax.text(0, ys[0] - 0.42, title, va="bottom", in_layout=False)
 
     even_percent = 100 * float(group["fair"].iloc[0])
     ax.plot(
@@ -209,8 +219,7 @@ def load_title(table: pd.DataFrame) -> str:
     )
 
 
-def _footnote(table: pd.DataFrame) -> str:
-    note = "Bars: mean share. Lines: the range over all runs. Dotted: an even share."
+def _list_notes(table: pd.DataFrame) -> Iterator[str]:
+    yield "Bars: mean share. Lines: the range over all runs. Dotted: an even share."
     if not np.any(table["overloaded_s"] > 0):
-        note += " No instance was ever overloaded."
-    return note
+        yield "No instance was ever overloaded."

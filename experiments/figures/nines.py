@@ -1,6 +1,7 @@
 """The headline figures as bars: a row for each design or point, and a panel for each metric."""
 
 from collections.abc import Sequence
+from itertools import pairwise
 from typing import Final, NamedTuple
 
 lazy from matplotlib.axes import Axes
@@ -19,6 +20,7 @@ from sengu.experiments.figures.palette import BASELINE, INK, WHITE
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.panels import split_into_panels
 from sengu.experiments.figures.picture import NotDrawable
+from sengu.experiments.figures.point_names import NamedPoint, explain_signs
 from sengu.experiments.figures.size import SMALL, cell_bbox, em, em_px, is_narrow, is_slide
 from sengu.experiments.figures.style import figure_style, harm_colour
 from sengu.experiments.figures.text_size import text_width_px, wrap_name
@@ -28,7 +30,6 @@ from sengu.experiments.results.metrics import AVAILABILITY, DOWNTIME, Metric
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
-lazy from sengu.experiments.figures.point_names import NamedPoint
 
 MAX_PANELS: Final = 4
 
@@ -88,8 +89,8 @@ def plot_nines(
     metrics: Sequence[Metric],
     *,
     title: str,
-    subtitle: str = "",
     notes: Sequence[str] = (),
+    source: str = "",
     grow: bool = False,
 ) -> Axes:
     """Draw a bar with its value and confidence interval for each point and metric.
@@ -98,8 +99,8 @@ def plot_nines(
         points: the rows. With several designs and several profiles, they are grouped by profile.
         ax: the axes to draw on, which become the first panel and are returned.
         metrics: one metric for each panel.
-        title, subtitle: the result, and its main condition.
-        notes: sentences for the end of the footnote.
+        title: the result.
+        notes, source: sentences on the metrics and on what was simulated, for the footnote.
         grow: fit the figure to the rows.
 
     Raises NotDrawable for too many metrics, or if no point has a value for one.
@@ -120,8 +121,8 @@ def plot_nines(
             panel.set(ylabel=column.unit.name, xlim=(0, column.end), xticks=[])
             panel.tick_params(axis="y", length=0, pad=0.8 * em(ax), labelsize=em(ax))
             panel.spines[:].set_visible(False)
-        set_heading(ax, title, subtitle)
-        set_footnote(ax, " ".join([*_explain_marks(points, columns), *notes]))
+        set_heading(ax, title)
+        set_footnote(ax, *_explain_marks(points, columns), *notes, source=source)
 
         height_rows = positions[-1] + 1
         style = _fit_rows(ax, columns, height_rows, grow=grow)
@@ -193,11 +194,11 @@ def _choose_remark(
 
 def _explain_marks(points: Sequence[NamedPoint], columns: Sequence[_Column]) -> list[str]:
     values = [cell.value for column in columns for cell in column.cells if cell.value]
-    notes = ["Thin lines: 95 % CI."]
+    notes = [explain_signs(points), "Thin lines: 95 % CI."]
     if any(value.is_rough for value in values):
-        notes.append("Pale bars: rough, from few events.")
+        notes.append("Pale: from few events.")
     if any(point.is_reference for point in points):
-        notes.append("Grey: the row that others are compared with.")
+        notes.append("Grey: the baseline.")
     return notes
 
 
@@ -232,14 +233,12 @@ def _label_rows(ax: Axes, points: Sequence[NamedPoint]) -> list[float]:
 
 def _fit_rows(ax: Axes, columns: Sequence[_Column], rows: float, *, grow: bool) -> _RowStyle:
     """Give the rows the height that their texts need, and return their style."""
-    name_lines = max(label.get_text().count("\n") + 1 for label in ax.get_yticklabels())
     is_stacked = not _fits_on_one_line(ax, columns, 1.0)
 
     cell_ems = _MIN_ROW_EMS
     if is_stacked:
         cell_ems += 1.3 * _LINE_EMS
-    name_ems = _LINE_EMS * name_lines + 0.4
-    needed_ems = max(cell_ems, name_ems)
+    needed_ems = max(cell_ems, _measure_names(ax))
     if grow:
         ensure_height(ax, needed_ems * rows, exactly=not is_slide(ax))
     apply_layout(ax)
@@ -258,6 +257,15 @@ def _fit_rows(ax: Axes, columns: Sequence[_Column], rows: float, *, grow: bool) 
     if height_ems < needed_ems:
         ax.tick_params(axis="y", labelsize=em(ax) * height_ems / needed_ems)
     return _RowStyle(height_ems=height_ems, value_scale=scale, is_stacked=is_stacked)
+
+
+def _measure_names(ax: Axes) -> float:
+    """Return the height of a row at which no two names or group headings touch, in ems."""
+    lines = [label.get_text().count("\n") + 1 for label in ax.get_yticklabels()]
+    needs_ems = [_LINE_EMS * lines[0] + 0.4]
+    for (y, count), (next_y, next_count) in pairwise(zip(ax.get_yticks(), lines, strict=True)):
+        needs_ems.append((_LINE_EMS * (count + next_count) / 2 + 0.4) / (next_y - y))
+    return max(needs_ems)
 
 
 def _fits_on_one_line(ax: Axes, columns: Sequence[_Column], value_scale: float) -> bool:

@@ -1,6 +1,6 @@
 """Scatter plot that compares two designs over paired years, with one point for each year."""
 
-from collections.abc import Collection
+from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -19,12 +19,12 @@ from sengu.experiments.figures.labels import (
 from sengu.experiments.figures.palette import INK, MUTED
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
-from sengu.experiments.figures.point_names import add_warning
+from sengu.experiments.figures.point_names import NamedPoint, explain_signs
 from sengu.experiments.figures.sample_text import describe_sample, infer_period_name
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.figures.ticks import log_tick_values
-from sengu.experiments.phrases import capitalise_first
+from sengu.experiments.phrases import abbreviate, capitalise_first
 from sengu.experiments.results.metrics import Metric
 from sengu.experiments.results.statistics.differences import subtract_paired
 
@@ -48,10 +48,10 @@ def plot_paired(
     runs: pd.DataFrame,
     ax: Axes,
     verdict: Verdict,
+    points: Sequence[NamedPoint],
     *,
     first: str = "",
     seed: int | None = None,
-    fatal: Collection[str] = (),
 ) -> Axes:
     """Plot the yearly values of two designs against each other, with the line y = x.
 
@@ -62,10 +62,10 @@ def plot_paired(
         runs: rows of `results.RUNS` under one profile, with the columns design, profile,
             replication, status, horizon_s and the metric's column.
         ax: the axes to draw on, which are also returned.
-        verdict: the verdict on the two designs, for the title and the subtitle.
+        verdict: the verdict on the two designs, for the title and the footnote.
+        points: their names.
         first: the design on the y-axis; by default the one with the higher mean.
         seed: the seed of the study, for the footnote.
-        fatal: the designs that leave users down when some host dies.
 
     Raises:
         NotDrawable: if the designs have no finished year in common, or there are several profiles.
@@ -74,11 +74,12 @@ def plot_paired(
     first = first or verdict.other
     second = verdict.other if first == verdict.best else verdict.best
     ys, xs = read_paired_values(runs, first, second, metric)
-    groups = _group_years(runs, first, second, excess=subtract_paired(ys, xs))
+    names = {point.summary.design: point.signed_name for point in points}
+    groups = _group_years(names, first, second, excess=subtract_paired(ys, xs))
 
     period = infer_period_name(runs)
     unit = PanelUnit.fit(metric, [float(xs.mean()), float(ys.mean())])
-    sample = describe_sample([xs.size], period, list(runs["profile"]), seed)
+    source = describe_sample([xs.size], period, list(runs["profile"]), seed)
 
     with figure_style(em(ax)):
         handles = []
@@ -100,32 +101,40 @@ def plot_paired(
 
         _set_axes(ax, np.concatenate([xs, ys]), unit)
         amount = unit.add_unit(f"{metric.name} in a {period}")
-        ax.set_xlabel(f"{second}: {amount}")
-        ax.set_ylabel(f"{first}: {amount}")
+        ax.set_xlabel(f"{names[second]}: {amount}")
+        ax.set_ylabel(f"{names[first]}: {amount}")
 
-        title = _compose_title(verdict, fatal)
-        subtitle = f"{_compare_means(verdict, unit)} {sample.condition}".strip()
-        set_heading(ax, title, subtitle)
+        set_heading(ax, _compose_title(verdict, names))
 
         add_legend_below(ax, handles, columns=3)
-        note = f"Each point is one {period}, with the same faults for both designs."
-        set_footnote(ax, f"{note} Dashed: no difference. {sample.size}")
+        set_footnote(
+            ax,
+            explain_signs(points),
+            _compare_means(verdict, unit, names),
+            f"Point: one {period}, with the same faults for both.",
+            "Dashed: no difference.",
+            source=source,
+        )
     return ax
 
 
-def _group_years(runs: pd.DataFrame, first: str, second: str, excess: Floats) -> list[_YearGroup]:
+def _group_years(
+    names: Mapping[str, str], first: str, second: str, excess: Floats
+) -> list[_YearGroup]:
     """Group the years by the sign of ``excess``, the first design's value minus the second's."""
-    designs = list(dict.fromkeys(runs["design"]))
+    designs = list(names)
     first_colour, _ = series_style(designs.index(first))
     second_colour, _ = series_style(designs.index(second))
     return [
-        _YearGroup(first, f"{first} has more", excess > 0, colour=first_colour, marker="^"),
-        _YearGroup(second, f"{second} has more", excess < 0, colour=second_colour, marker="v"),
+        _YearGroup(first, f"{names[first]} has more", excess > 0, colour=first_colour, marker="^"),
+        _YearGroup(
+            second, f"{names[second]} has more", excess < 0, colour=second_colour, marker="v"
+        ),
         _YearGroup("equal", "equal", excess == 0, colour=MUTED, marker="o"),
     ]
 
 
-def _compose_title(verdict: Verdict, fatal: Collection[str]) -> str:
+def _compose_title(verdict: Verdict, names: Mapping[str, str]) -> str:
     """Say in how many years a design is better, if the sign test is significant."""
     metric = verdict.metric
     counts = verdict.apart
@@ -135,22 +144,22 @@ def _compose_title(verdict: Verdict, fatal: Collection[str]) -> str:
     if not counts.is_significant():
         return description
 
-    better, worse = verdict.best, verdict.other
+    better, worse = names[verdict.best], names[verdict.other]
     if counts.more > counts.less:
         better, worse = worse, better
     how_often = f"in {max(counts.less, counts.more):,} of {counts.years:,} {verdict.period}s"
     return choose_title(
-        add_warning(f"{better} has {metric.less} than {worse} {how_often}", [better, worse], fatal),
-        add_warning(f"{better} has {metric.less} {how_often}", [better], fatal),
+        f"{better} has {metric.less} than {worse} {how_often}",
+        f"{better} has {metric.less} {how_often}",
         description,
     )
 
 
-def _compare_means(verdict: Verdict, unit: PanelUnit) -> str:
+def _compare_means(verdict: Verdict, unit: PanelUnit, names: Mapping[str, str]) -> str:
     more = verdict.more
     if not more.is_significantly_positive:
         return "The means do not differ significantly."
-    return f"{verdict.other} averages {more.text(unit.text)} more a year."
+    return f"{abbreviate(names[verdict.other])} averages {more.text(unit.text)} more a year."
 
 
 def read_paired_values(

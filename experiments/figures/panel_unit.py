@@ -15,7 +15,7 @@ from sengu.experiments.results.formatting import join_range, short_number
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.statistics.interval import Interval
 
-ROUGH_NOTE: Final = "About: a rough estimate, from few events."
+ROUGH_NOTE: Final = "About: from few events."
 
 _UNIT_WORDS: Final = {"h": "hours", "min": "minutes", "s": "seconds"}
 

@@ -1,7 +1,7 @@
 """Split axes into several panels, in a new figure or in a cell of the caller's own figure."""
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.size import SMALL, em
 
@@ -26,14 +26,9 @@ class _Split(NamedTuple):
 
 
 def split_into_panels(
-    ax: Axes,
-    count: int,
-    *,
-    stacked: bool = False,
-    share_y: bool = False,
-    widths: Sequence[float] = (),
+    ax: Axes, count: int, *, share_y: bool = False, widths: Sequence[float] = ()
 ) -> list[Axes]:
-    """Return ``count`` panels side by side, or ``stacked`` on one x-axis; the first is ``ax``.
+    """Return ``count`` panels side by side, with these relative ``widths``; the first is ``ax``.
 
     With ``share_y``, only the first panel labels the y-axis.
     """
@@ -42,37 +37,27 @@ def split_into_panels(
     figure = ax.get_figure(root=False)
     assert figure is not None
     split = _Split(added=[], slot=ax.get_subplotspec(), position=ax.get_position(original=True))
-    shared: dict[str, Any] = {"sharex": ax if stacked else None, "sharey": ax if share_y else None}
+    shared = ax if share_y else None
 
     if split.slot is None:
-        first, *others = _divide(split.position, count, stacked=stacked)
+        first, *others = _divide(split.position, count)
         ax.set_position(first)
-        split.added.extend(figure.add_axes(box, **shared) for box in others)
+        split.added.extend(figure.add_axes(box, sharey=shared) for box in others)
     else:
-        rows, columns = (count, 1) if stacked else (1, count)
-        grid = split.slot.subgridspec(
-            rows, columns, hspace=0, wspace=0, width_ratios=widths or None
-        )
+        grid = split.slot.subgridspec(1, count, wspace=0, width_ratios=widths or None)
         ax.set_subplotspec(grid[0])
-        split.added.extend(figure.add_subplot(grid[n], **shared) for n in range(1, count))
+        split.added.extend(figure.add_subplot(grid[n], sharey=shared) for n in range(1, count))
     setattr(ax, _ATTRIBUTE, split)
 
-    panels = [ax, *split.added]
     for panel in split.added:
         panel.tick_params(labelsize=SMALL * em(ax), labelleft=not share_y)
-    if stacked:
-        for panel in panels[:-1]:
-            panel.tick_params(labelbottom=False)
-    return panels
+    return [ax, *split.added]
 
 
-def _divide(box: Bbox, count: int, *, stacked: bool) -> list[tuple[float, float, float, float]]:
-    """Return the left, bottom, width and height of each panel, in reading order."""
+def _divide(box: Bbox, count: int) -> list[tuple[float, float, float, float]]:
+    """Return the left, bottom, width and height of each panel."""
     share = 1 / (count + (count - 1) * _GAP_SHARE)
     steps = [number * share * (1 + _GAP_SHARE) for number in range(count)]
-    if stacked:
-        height = share * box.height
-        return [(box.x0, box.y1 - step * box.height - height, box.width, height) for step in steps]
     return [(box.x0 + step * box.width, box.y0, share * box.width, box.height) for step in steps]
 
 
@@ -90,7 +75,6 @@ def join_panels(ax: Axes) -> None:
     for panel in split.added:
         if panel.get_figure(root=False) is not None:
             panel.remove()
-    ax.tick_params(labelbottom=True)
     if split.slot is None:
         ax.set_position(split.position)
     else:

@@ -1,16 +1,17 @@
 """Plot the Pareto front: downtime against a second harm, with each design's number of hosts."""
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from matplotlib.lines import Line2D
 lazy from matplotlib.axes import Axes
 lazy from matplotlib.axis import Axis
+lazy from matplotlib.lines import Line2D
 
-from sengu.experiments.estimate.analysis.sweep.metrics import name_briefly
 from sengu.experiments.figures.labels import (
+    LINE_EMS,
     add_legend_below,
     apply_layout,
+    ensure_height,
     mark_clipped,
     set_footnote,
     set_heading,
@@ -20,15 +21,14 @@ from sengu.experiments.figures.palette import WHITE
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.pareto_labels import MarkerLabelPlacer
 from sengu.experiments.figures.picture import NotDrawable
-from sengu.experiments.figures.sample_text import NO_SAMPLE, SampleText
-from sengu.experiments.figures.size import em, is_narrow
+from sengu.experiments.figures.point_names import NamedPoint, add_parameter, explain_signs
+from sengu.experiments.figures.size import em, is_narrow, is_slide
 from sengu.experiments.figures.style import figure_style, series_style
 from sengu.experiments.figures.text_size import wrap_name
 from sengu.experiments.figures.ticks import format_tick, log_tick_values
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.statistics.interval import Interval
-lazy from sengu.experiments.figures.point_names import NamedPoint
 
 CLIP_FACTOR: Final = 30.0
 """Bounds are clipped at this multiple of the largest estimate, or they would dominate the axis."""
@@ -50,7 +50,8 @@ _MAX_LARGE: Final = 3
 
 MARKERS: Final = "osD^vPX*"
 MAX_NAMED: Final = 6
-"""The maximum number of designs labelled by name; with more designs, the markers are numbered."""
+_MAX_NAMED_CHARS: Final = 240
+"""The limits on the designs labelled by name; beyond them, the markers are numbered."""
 
 
 class Coordinate(NamedTuple):
@@ -108,7 +109,9 @@ def plot_pareto(
     *,
     title: str,
     metric: Metric = SPLIT_BRAIN,
-    sample: SampleText = NO_SAMPLE,
+    notes: Sequence[str] = (),
+    source: str = "",
+    grow: bool = False,
 ) -> Axes:
     """Draw each design as a point with error bars; significantly dominated designs are hollow.
 
@@ -121,7 +124,8 @@ def plot_pareto(
         dominated: the (design, profile) pairs that another design significantly dominates.
         title: the result.
         metric: the metric on the y-axis.
-        sample: the texts that describe the sample.
+        notes, source: sentences on the metric and on what was simulated, for the footnote.
+        grow: enlarge the figure if the key needs it.
 
     Raises:
         NotDrawable: if a design is missing from ``hosts``.
@@ -136,22 +140,34 @@ def plot_pareto(
         ax.set_xlim(x_axis.low, x_axis.high)
         ax.set_ylim(y_axis.low, y_axis.high)
 
-        handles = []
+        markers = []
         for index, design in enumerate(designs):
-            marker = "." if _is_numbered(designs, ax) else MARKERS[index % len(MARKERS)]
+            marker = MARKERS[index % len(MARKERS)]
             colour, _ = series_style(index)
-            handles.append(_draw_design(ax, design, x_axis, y_axis, marker=marker, colour=colour))
+            markers.append(_draw_design(ax, design, x_axis, y_axis, marker=marker, colour=colour))
 
         _label_axis(ax.xaxis, x_axis)
         _label_axis(ax.yaxis, y_axis)
         ax.grid(True)
 
-        set_heading(ax, title, sample.condition)
-        if is_narrow(ax):
-            add_legend_below(ax, handles)
-        set_footnote(ax, f"{_compose_footnote(designs, ax)} {sample.size}".strip())
-        if not is_narrow(ax):
-            _label_markers(ax, designs, x_axis, y_axis)
+        ax.set_ylabel(add_parameter(ax.get_ylabel(), points))
+
+        set_heading(ax, title)
+        labels = [str(each.get_label()) for each in markers]
+        is_numbered = len(designs) > MAX_NAMED or len("".join(labels)) > _MAX_NAMED_CHARS
+        if is_narrow(ax) or is_numbered:
+            for number, each in enumerate(markers, start=1):
+                each.set_label(f"{number}  {each.get_label()}")
+            if grow:  # The legend takes its height from the axes; a slide has several columns.
+                lines = sum(len(label.splitlines()) for label in labels)
+                ensure_height(ax, LINE_EMS * lines / (3 if is_slide(ax) else 1))
+            add_legend_below(ax, markers)
+            labels = [str(number) for number in range(1, len(designs) + 1)]
+
+        set_footnote(ax, explain_signs(points), *_list_notes(designs, ax), *notes, source=source)
+        if grow:
+            ensure_height(ax)
+        _label_markers(ax, [_locate(design, x_axis, y_axis) for design in designs], labels)
     return ax
 
 
@@ -240,11 +256,6 @@ def _label_axis(axis: Axis, scale: _AxisRange) -> None:
     axis.set_ticks(list(labels), list(labels.values()))
 
 
-def _is_numbered(designs: Sequence[DesignPoint], ax: Axes) -> bool:
-    """Return whether the markers are numbered; narrow figures use a legend instead."""
-    return len(designs) > MAX_NAMED and not is_narrow(ax)
-
-
 def _locate(design: DesignPoint, x_axis: _AxisRange, y_axis: _AxisRange) -> tuple[float, float]:
     return x_axis.locate(design.downtime.estimate), y_axis.locate(design.harm.estimate)
 
@@ -258,7 +269,7 @@ def _draw_design(
     marker: str,
     colour: str,
 ) -> Line2D:
-    """Draw a design's marker, with an error bar for each metric that was observed."""
+    """Draw and return a design's marker, with an error bar for each metric that was observed."""
     x, y = _locate(design, x_axis, y_axis)
 
     def draw_error_bar(name: str, xs: Sequence[float], ys: Sequence[float]) -> None:
@@ -290,69 +301,34 @@ def _draw_design(
         markeredgewidth=2.2,
         zorder=4,
         gid=design.name,
-        label=design.label,
+        label=_describe_design(ax, design, x_axis, y_axis),
     )
     return point
 
 
+def _describe_design(ax: Axes, design: DesignPoint, x_axis: _AxisRange, y_axis: _AxisRange) -> str:
+    """Return the label of a marker: the design, above its values on the two axes."""
+    downtime, harm = design.means
+    values = f"{x_axis.unit.estimate(downtime)}; {y_axis.unit.estimate(harm)}"
+    return f"{wrap_name(design.label, ax, 40)}\n{values}"
+
+
 def _label_markers(
-    ax: Axes, designs: Sequence[DesignPoint], x_axis: _AxisRange, y_axis: _AxisRange
+    ax: Axes, positions: Sequence[tuple[float, float]], labels: Sequence[str]
 ) -> None:
-    """Label each marker in free space; with many designs, use numbers and a key on the right."""
-    is_numbered = _is_numbered(designs, ax)
-    if is_numbered:
-        _add_key(ax, designs)
+    """Label each marker in free space."""
     apply_layout(ax)
-
-    is_large = len(designs) <= _MAX_LARGE
-    placer = MarkerLabelPlacer(ax, [_locate(design, x_axis, y_axis) for design in designs])
-    for index, label in enumerate(_describe_designs(ax, designs, x_axis.unit, y_axis.unit)):
-        text = str(index + 1) if is_numbered else label
+    size = "medium" if len(labels) <= _MAX_LARGE else "small"
+    placer = MarkerLabelPlacer(ax, positions)
+    for index, label in enumerate(labels):
         colour, _ = series_style(index)
-        placer.label_marker(index, text, colour=colour, size="medium" if is_large else "small")
+        placer.label_marker(index, label, colour=colour, size=size)
 
 
-def _describe_designs(
-    ax: Axes, designs: Sequence[DesignPoint], x_unit: PanelUnit, y_unit: PanelUnit
-) -> list[str]:
-    """Return the label of each marker: the design, and those of its values that differ."""
-    columns = []
-    for index, unit in enumerate((x_unit, y_unit)):
-        texts = [unit.estimate(design.means[index]) for design in designs]
-        is_shared = len(designs) > 1 and len(set(texts)) == 1
-        if not is_shared:
-            columns.append([f"{name_briefly(unit.metric)} {text}" for text in texts])
-
-    names = [wrap_name(design.label, ax, 40) for design in designs]
-    return ["\n".join(lines) for lines in zip(names, *columns, strict=True)]
-
-
-def _add_key(ax: Axes, designs: Sequence[DesignPoint]) -> None:
-    """Add the key to the numbered markers on the right."""
-    lines = [
-        f"{number} {wrap_name(design.label, ax, 40)}"
-        for number, design in enumerate(designs, start=1)
-    ]
-    ax.annotate(
-        "\n".join(lines),
-        (1, 1),
-        xycoords="axes fraction",
-        xytext=(12, 0),
-        textcoords="offset points",
-        va="top",
-        fontsize="small",
-        linespacing=1.35,
-        annotation_clip=False,
-    )
-
-
-def _compose_footnote(designs: Sequence[DesignPoint], ax: Axes) -> str:
+def _list_notes(designs: Sequence[DesignPoint], ax: Axes) -> Iterator[str]:
     """Explain the symbols that the figure uses."""
-    notes = ["Lower left is better. Lines: 95 % CI."]
+    yield "Lower left is better. Lines: 95 % CI."
     if any(design.is_dominated for design in designs):
-        notes.append("Hollow: another is clearly better.")
-    if any(0 in (design.downtime.estimate, design.harm.estimate) for design in designs):
-        notes.append("None: not seen, but not ruled out.")
+        yield "Hollow: another is clearly better."
     if any(line.get_gid() == "clipped" for line in ax.lines):
-        notes.append("Arrow: the interval extends beyond the axis.")
-    return " ".join(notes)
+        yield "Arrow: it extends further."

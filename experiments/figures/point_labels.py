@@ -1,5 +1,6 @@
 """Place the labels of a curve's points and lines where they cover nothing."""
 
+import math
 from collections.abc import Iterator, Sequence
 from itertools import product
 from typing import Final, Literal, NamedTuple
@@ -40,6 +41,9 @@ _BESIDE: Final = (
 )
 """The places of a value, in the order in which they are tried."""
 
+_MAX_BESIDE: Final = 8
+"""Heuristic: with more points on a line, a value between two of them could belong to either."""
+
 _LINE_DISTANCES_EMS: Final = (1.6, 2.2, 3.0, 3.8)
 """The distances of a line's label, which leave room for the value between the two."""
 
@@ -47,19 +51,23 @@ _OVERHANG_EMS: Final = 0.9
 """The maximum overhang of a label into its panel's right margin."""
 
 
+class PointLabel(NamedTuple):
+    """The value of one point of a line, with its unit and without it."""
+
+    line: Line2D
+    point_index: int
+    text: str
+    number: str
+
+
 class LabelPlacer:
-    """The occupied places of a panel. Create it after the layout is final.
+    """The occupied places of a panel. Create it after the layout is final."""
 
-    With ``above``, a single line has its values above their intervals, where there is room.
-    """
-
-    def __init__(self, ax: Axes, *, above: bool = False) -> None:
-        self._above = above
+    def __init__(self, ax: Axes) -> None:
         self._ax = ax
         self._em_px = em_px(ax)
         self._curves = [line for line in ax.lines if line.get_gid() == "curve"]
         self._taken = [text.get_window_extent() for text in ax.texts if text.get_gid() == "limit"]
-        self._values: list[tuple[str, np.ndarray]] = []
 
         intervals = [line for line in ax.lines if line.get_gid() == "interval"]
         self._bars = [self._enclose(_to_pixels(line), 0.25) for line in intervals]
@@ -67,32 +75,62 @@ class LabelPlacer:
             self._enclose([point], 0.3) for line in self._curves for point in _to_pixels(line)
         ]
 
-    def label_point(self, line: Line2D, index: int, text: str) -> None:
-        """Write a value beside a point, unless there is no room, or it already stands there."""
-        point = _to_pixels(line)[index]
-        for other_text, other in self._values:
-            if other_text == text and np.hypot(*(point - other)) < 1.5 * self._em_px:
-                return
+    def label_points(self, labels: Sequence[PointLabel]) -> bool:
+        """Write every value beside its point, or none; return whether there is room for all.
 
-        # A value on a line or a pale bar is better than none.
-        for may_cross, side in product((False, True), self._list_value_places(line, point)):
-            label = self._annotate(line, index, text, side, weight="bold")
-            box = label.get_window_extent()
+        The values lose first their unit, then their size, and at last they may cover lines.
+        """
+        briefly = [label._replace(text=label.number) for label in labels]
+        is_dense = any(label.point_index >= _MAX_BESIDE for label in labels)
+        return (
+            (not is_dense and self._place_values(labels, "medium"))
+            or self._place_values(briefly, "medium")
+            or self._place_values(briefly, "small")
+            or self._place_values(briefly, "small", may_cross=True)
+        )
+
+    def _place_values(
+        self, labels: Sequence[PointLabel], size: str, *, may_cross: bool = False
+    ) -> bool:
+        placed: list[Annotation] = []
+        for index, label in enumerate(labels):
+            value = self._place_value(label, size, may_cross=False)
+            if value is None and any(self._coincide(label, other) for other in labels[:index]):
+                continue
+            if value is None and may_cross:
+                value = self._place_value(label, size, may_cross=True)
+            if value is None:
+                self._remove(placed)
+                return False
+            placed.append(value)
+        return True
+
+    def _coincide(self, label: PointLabel, other: PointLabel) -> bool:
+        """Return whether two points have one value and nearly one place, and can share a label."""
+        first, second = (_to_pixels(each.line)[each.point_index] for each in (label, other))
+        return label.text == other.text and math.dist(first, second) < 1.5 * self._em_px
+
+    def _place_value(self, label: PointLabel, size: str, *, may_cross: bool) -> Annotation | None:
+        line, index, text, _ = label
+        for side in self._list_value_places(line, _to_pixels(line)[index]):
+            value = self._annotate(line, index, text, side, weight="bold", size=size)
+            box = value.get_window_extent()
             if self._is_free(box, may_cross=may_cross):
                 if may_cross:
-                    label.set_bbox({"facecolor": "white", "alpha": 0.8, "linewidth": 0, "pad": 0.5})
-                self._taken.append(box)
-                self._values.append((text, point))
-                return
-            label.remove()
+                    value.set_bbox({"facecolor": "white", "alpha": 0.8, "linewidth": 0, "pad": 0.5})
+                self._taken.append(box.padded(0.1 * self._em_px))
+                return value
+            value.remove()
+        return None
 
     def _list_value_places(self, line: Line2D, point: np.ndarray) -> list[_Side]:
         """Return the places of a value; those that face the nearest other line come last."""
         x, y = point
         gaps_px = [other_y - y for other_y in self._list_other_heights(line, x)]
         nearest_px = min(gaps_px, key=abs, default=0.0)
-        ends = list(self._list_bar_ends(point))
-        places = [*ends[:1], *_BESIDE, *ends] if self._above else [*_BESIDE, *ends]
+        places = [*_BESIDE, *self._list_bar_ends(point)]
+        if len(_to_pixels(line)) > _MAX_BESIDE:
+            places.sort(key=lambda side: side.horizontal != "center")
         return sorted(places, key=lambda side: side.up_ems * nearest_px > 0)
 
     def _list_bar_ends(self, point: np.ndarray) -> Iterator[_Side]:

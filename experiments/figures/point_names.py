@@ -1,17 +1,18 @@
 """The names of a study's points in a figure: designs, profiles, or the values of a sweep."""
 
-from collections.abc import Collection, Mapping, Sequence
-from typing import NamedTuple
+from collections.abc import Mapping, Sequence
+from typing import Final, NamedTuple
 
 from sengu.experiments.estimate.analysis.sweep.grid import parse_numeric_values
-from sengu.experiments.estimate.analysis.sweep.labels import HYPOTHETICAL, label_name
-from sengu.experiments.estimate.analysis.sweep.metrics import STILL_DOWN
+from sengu.experiments.estimate.analysis.sweep.labels import label_name
 from sengu.experiments.figures.labels import summary_names
-from sengu.experiments.phrases import join_words
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.text.parameter_names import name_failure_pattern, name_value
 lazy from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 lazy from sengu.experiments.estimate.analysis.sweep.record import SweepRecord
+
+_HYPOTHETICAL_SIGN: Final = "*"
+_DOWN_SIGN: Final = "\N{DAGGER}"
 
 
 class NamedPoint(NamedTuple):
@@ -38,17 +39,19 @@ class NamedPoint(NamedTuple):
     is_reference: bool = False
     is_hypothetical: bool = False
 
+    @property
+    def signed_name(self) -> str:
+        """The name with its signs, for a sentence."""
+        return self._add_signs(self.name)
+
     def label(self, *, in_group: bool = False) -> str:
-        """Return the name with its marks; ``in_group`` if the figure shows the group."""
-        label = self.short_name if in_group else self.name
-        marks = []
-        if self.is_current and (in_group or not self.has_other_rates):
-            marks.append("current")
-        if self.is_hypothetical:
-            marks.append(HYPOTHETICAL)
-        if self.stays_down:
-            marks.append(STILL_DOWN)
-        return f"{label} ({', '.join(marks)})" if marks else label
+        """Return the name with its signs and marks; ``in_group`` if the figure shows the group."""
+        label = self._add_signs(self.short_name if in_group else self.name)
+        is_current = self.is_current and (in_group or not self.has_other_rates)
+        return f"{label} (current)" if is_current else label
+
+    def _add_signs(self, name: str) -> str:
+        return mark_value(name, is_hypothetical=self.is_hypothetical, stays_down=self.stays_down)
 
 
 def name_designs(summaries: Sequence[DesignSummary]) -> list[NamedPoint]:
@@ -97,18 +100,42 @@ def name_sweep_points(
         )
         if len(swept.values) == 1:
             ((key, value),) = swept.values.items()
-            pattern = name_failure_pattern(key, value)
-            name = point.name if parse_numeric_values([value]) else value
-            point = point._replace(name=pattern or name, short_name=value, group=words[key])
+            name = _name_alone(key, value, record) or point.name
+            point = point._replace(name=name, short_name=value, group=words[key])
         points.append(point)
     return points
 
 
-def add_warning(title: str, named: Sequence[str], fatal: Collection[str]) -> str:
-    """Return a title with the warning on those of its ``named`` designs that leave users down."""
-    warned = [name for name in named if name in fatal]
-    if not warned:
-        return title
-    if len(named) == 1:
-        return f"{title}; it can leave users down"
-    return f"{title}; {join_words(warned)} can leave users down"
+def _name_alone(key: str, value: str, record: SweepRecord) -> str:
+    """Return words for a value that are clear without its parameter; a number may have none."""
+    values = [point.values[key] for point in record.points]
+    if not parse_numeric_values(values):
+        return value
+    patterns = {each: name_failure_pattern(key, each) for each in values}
+    return patterns[value] if len(set(patterns.values())) == len(values) else ""
+
+
+def mark_value(value: str, *, is_hypothetical: bool, stays_down: bool) -> str:
+    """Append to a name or a value the signs that `explain_signs` explains."""
+    if is_hypothetical:
+        value += _HYPOTHETICAL_SIGN
+    if stays_down:
+        value += _DOWN_SIGN
+    return value
+
+
+def explain_signs(points: Sequence[NamedPoint]) -> str:
+    """Return the footnote's words on the signs that some points have."""
+    notes = []
+    if any(point.is_hypothetical for point in points):
+        notes.append(f"{_HYPOTHETICAL_SIGN} Hypothetical.")
+    if any(point.stays_down for point in points):
+        notes.append(f"{_DOWN_SIGN} Users stay down when a host dies.")
+    return " ".join(notes)
+
+
+def add_parameter(heading: str, points: Sequence[NamedPoint]) -> str:
+    """Append the one swept parameter to a heading, unless the names of the points have it."""
+    groups = {point.group for point in points}
+    is_unnamed = all(point.name == point.short_name and point.group for point in points)
+    return f"{heading}, by {groups.pop()}" if len(groups) == 1 and is_unnamed else heading

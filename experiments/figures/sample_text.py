@@ -1,28 +1,17 @@
-"""The description of a figure's sample: its conditions, and the years or runs simulated."""
+"""The description of a figure's sample: its profiles, and the years or runs simulated."""
 
 from collections.abc import Sequence
-from typing import NamedTuple
 
 lazy import pandas as pd
 
 from sengu.experiments.estimate.analysis.sweep.labels import label_name
-from sengu.experiments.phrases import join_words
+from sengu.experiments.phrases import abbreviate, join_words
 from sengu.experiments.results.formatting import format_range
 from sengu.sim.clock import YEAR_S
 lazy from sengu.experiments.results.summary import DesignSummary
 
 
-class SampleText(NamedTuple):
-    """A sample's ``condition``, for the subtitle, and its ``size``, for the footnote."""
-
-    condition: str = ""
-    size: str = ""
-
-
-NO_SAMPLE = SampleText()
-
-
-def describe_study(summaries: Sequence[DesignSummary], seed: int | None = None) -> SampleText:
+def describe_study(summaries: Sequence[DesignSummary], seed: int | None = None) -> str:
     """Describe the profiles, the sample size and the seed of a study's summaries."""
     counts = [summary.runs for summary in summaries]
     profiles = [summary.profile for summary in summaries]
@@ -37,8 +26,8 @@ def infer_period_name(runs: pd.DataFrame) -> str:
 
 def describe_sample(
     counts: Sequence[int], period: str, profiles: Sequence[object], seed: int | None = None
-) -> SampleText:
-    """Describe a sample: "Failure profile: cloud-2015.", "100 simulated years each, seed 0."
+) -> str:
+    """Describe a sample: "Failure profile: cloud-2015. 100 simulated years each, seed 0."
 
     Args:
         counts: the number of finished runs of each point.
@@ -58,6 +47,9 @@ def describe_sample(
     names = list(dict.fromkeys(label_name(str(name)) for name in profiles))
     # A profile that was passed as a dict is called "profile", which tells the reader nothing.
     if names == ["profile"]:
-        return SampleText(size=f"{size}.")
+        return f"{size}."
+    if len(names) > 2:
+        return f"{len(names)} failure profiles. {size}."
+
     noun = "profiles" if len(names) > 1 else "profile"
-    return SampleText(condition=f"Failure {noun}: {join_words(names)}.", size=f"{size}.")
+    return f"Failure {noun}: {join_words([abbreviate(name) for name in names])}. {size}."

@@ -11,7 +11,7 @@ lazy import pandas as pd
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.plot_options import PlotOptions
 lazy from sengu.experiments.estimate.result import StudyResult
-lazy from sengu.experiments.figures.sample_text import SampleText, describe_study
+lazy from sengu.experiments.figures.sample_text import describe_study
 lazy from sengu.experiments.results.parquet import read_columns
 lazy from sengu.experiments.results.summary import DesignSummary
 lazy from sengu.experiments.study.stopping import Stopping
@@ -82,8 +82,8 @@ class StoredStudy:
         return finished
 
     @cached_property
-    def sample(self) -> SampleText:
-        """A description of the sample, for the subtitle and the footnote."""
+    def sample(self) -> str:
+        """A description of the sample, for the footnote."""
         return describe_study(self.finished_summaries, self.seed)
 
     @cached_property

@@ -17,6 +17,7 @@ from sengu.experiments.figures import palette
 from sengu.experiments.figures.labels import (
     add_legend_below,
     apply_layout,
+    choose_title,
     ensure_height,
     set_footnote,
     set_heading,
@@ -35,7 +36,7 @@ from sengu.experiments.figures.timeline_marks import (
     merge_repeats,
     place_labels,
 )
-from sengu.experiments.phrases import capitalise_first, join_words, pluralise
+from sengu.experiments.phrases import abbreviate, capitalise_first, join_words, pluralise
 from sengu.experiments.results.formatting import format_elapsed
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.simulation.timeline.timeline import Timeline, record_timeline
@@ -44,6 +45,9 @@ from sengu.experiments.simulation.trials.trial import TrialConfig
 from sengu.sim.clock import format_duration, to_seconds
 
 MAX_ROWS: Final = 8
+
+_MAX_FAULTS: Final = 4
+"""The number of faults that a footnote has room for."""
 
 _LINE_EMS: Final = 1.3 * SMALL
 """The height of a line of labels, which is the unit of the y-axis."""
@@ -79,7 +83,6 @@ def plot_timeline(
     *,
     origin_s: float | None = None,
     title: str = "",
-    subtitle: str = "",
     rows: int = MAX_ROWS,
     grow: bool = False,
     shorten: bool = False,
@@ -94,12 +97,11 @@ def plot_timeline(
         ax: the axes to draw on, which are also returned.
         origin_s: the time of the fault, shown as 0; by default the first start_s.
         title: the title, which should state the result.
-        subtitle: a description of the incident.
         rows: the maximum number of lanes. A footnote counts the omitted ones.
         grow: enlarge the figure if the lanes need it.
         shorten: omit long intervals without events if they would dwarf the outages.
         named: the lanes to prefer, such as those of the programs that caused the harm.
-        source: a sentence for the start of the footnote.
+        source: the design and the incident, for the footnote.
 
     Raises NotDrawable if there are no intervals, or if a mark is on a lane that has no intervals.
     """
@@ -120,7 +122,7 @@ def plot_timeline(
         _build_lane(name, intervals, marks, origin_s, unit.seconds)
         for name in select_lanes(intervals, marks, rows, named)
     ]
-    names = ["users" if lane.kind == USERS_KIND else lane.name for lane in lanes]
+    names = ["users" if lane.kind == USERS_KIND else abbreviate(lane.name) for lane in lanes]
     hidden_lanes = intervals["lane"].nunique() - len(lanes)
 
     with figure_style(em(ax)):
@@ -132,7 +134,7 @@ def plot_timeline(
         ax.set_yticks(range(len(lanes)), names)  # The layout needs the width of the names.
         bands = _shorten_axis(ax, lanes, unit.seconds) if shorten else []
 
-        set_heading(ax, title, subtitle)
+        set_heading(ax, title)
         _add_legend(ax, lanes)
         _add_footnote(ax, hidden_lanes, source, has_breaks=bool(bands), has_marks=not marks.empty)
         if grow:
@@ -154,7 +156,7 @@ def _add_footnote(
         notes.append(f"{pluralise(hidden_lanes, 'more row')} not shown.")
     if has_marks:
         notes.append("Log events are labelled where there is room.")
-    set_footnote(ax, " ".join([source, *notes]).strip())
+    set_footnote(ax, *notes, source=source)
 
 
 def _build_lane(
@@ -284,7 +286,6 @@ def draw_timeline(
     target: PlotTarget,
     *,
     title: str = "",
-    subtitle: str = "",
     rows: int = MAX_ROWS,
     shorten: bool = False,
     source: str = "",
@@ -296,7 +297,6 @@ def draw_timeline(
         target.axes(),
         origin_s=timeline.origin_s,
         title=title,
-        subtitle=subtitle,
         rows=rows,
         grow=target.is_resizable,
         shorten=shorten,
@@ -305,7 +305,9 @@ def draw_timeline(
     )
 
 
-def harm_title(downtime_s: float, split_brain_s: float, writes_lost: float) -> str:
+def harm_title(
+    downtime_s: float, split_brain_s: float, writes_lost: float, *, brief: bool = False
+) -> str:
     """Describe the impact: ``users down for 34 s, split brain for 5 min and 1,000 writes lost``.
 
     A short split brain that loses no writes is omitted; it still appears in its lane.
@@ -313,11 +315,12 @@ def harm_title(downtime_s: float, split_brain_s: float, writes_lost: float) -> s
     loses_writes = writes_lost >= 1
     negligible_split_s = 0 if loses_writes else LONG_SPLIT_BRAIN_S
 
+    down, split = ("down", "split brain") if brief else ("users down for", "split brain for")
     harms = []
     if downtime_s > 0:
-        harms.append(f"users down for {format_elapsed(downtime_s)}")
+        harms.append(f"{down} {format_elapsed(downtime_s)}")
     if split_brain_s > negligible_split_s:
-        harms.append(f"split brain for {format_elapsed(split_brain_s)}")
+        harms.append(f"{split} {format_elapsed(split_brain_s)}")
     if loses_writes:
         # The count is exact, like the labels in the masters' lanes.
         harms.append(f"{pluralise(round(writes_lost), 'write')} lost")
@@ -336,18 +339,25 @@ def draw_trial(
 
     split_brain_s = trial.class_seconds().get("split-brain", 0.0)
     writes_lost = sum(harm.lost for harm in harm_of(trial))
-    title = capitalise_first(harm_title(trial.total_downtime_s, split_brain_s, writes_lost))
+    amounts = (trial.total_downtime_s, split_brain_s, writes_lost)
+    ending = ""
     if trial.world.service.failing_applications:
-        title += "; not recovered when the trial ends"
+        ending = "; not recovered when the trial ends"
     elif trial.world.service.availability_class == "split-brain":
-        title += "; two masters remain"
-    subtitle = f"{design_title}: {_describe_faults(config)}"
+        ending = "; two masters remain"
+    brief = harm_title(*amounts, brief=True)
+    brief_ending = ending.removesuffix(" when the trial ends")
+    title = choose_title(harm_title(*amounts) + ending, brief + brief_ending, brief)
+
+    source = f"{abbreviate(design_title)}: {_describe_faults(config)}"
     if which:
-        subtitle += f" ({which})"
+        source += f" ({which})"
 
     from_fault = replace(timeline, origin_s=to_seconds(trial.fault_ns))
-    ax = draw_timeline(from_fault, target, title=title, subtitle=subtitle, rows=rows, shorten=True)
-    return to_picture(ax, subtitle)
+    ax = draw_timeline(
+        from_fault, target, title=capitalise_first(title), rows=rows, shorten=True, source=source
+    )
+    return to_picture(ax, source)
 
 
 def _describe_faults(config: TrialConfig) -> str:
@@ -358,4 +368,6 @@ def _describe_faults(config: TrialConfig) -> str:
         if fault.lasts_ns:
             text += f" for {format_duration(fault.lasts_ns)}"
         descriptions.append(text)
+    if len(descriptions) > _MAX_FAULTS:
+        descriptions[_MAX_FAULTS - 1 :] = [f"{len(descriptions) - _MAX_FAULTS + 1} more faults"]
     return "; ".join(descriptions)

@@ -1,7 +1,7 @@
 """Tornado chart: the effect of varying one parameter at a time between a low and a high value."""
 
 import math
-from collections.abc import Hashable, Mapping
+from collections.abc import Hashable, Iterator, Mapping
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -9,21 +9,20 @@ lazy import pandas as pd
 lazy from matplotlib.axes import Axes
 
 from sengu.experiments.estimate.analysis.sweep.metrics import name_briefly
+from sengu.experiments.figures.bars import fit_rows
 from sengu.experiments.figures.labels import (
     apply_layout,
     choose_title,
-    ensure_height,
     set_footnote,
     set_heading,
 )
 from sengu.experiments.figures.palette import BASELINE, INK
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
-from sengu.experiments.figures.sample_text import NO_SAMPLE, SampleText
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour
 from sengu.experiments.figures.text_size import space_px, wrap_name
-from sengu.experiments.phrases import capitalise_first
+from sengu.experiments.phrases import abbreviate, capitalise_first
 from sengu.experiments.results.metrics import ESTIMATED, SPLIT_BRAIN_RISK
 from sengu.experiments.text.parameter_names import name_distinctly
 
@@ -49,7 +48,7 @@ class _EffectSize(NamedTuple):
 
 
 def plot_tornado(
-    sensitivity: pd.DataFrame, ax: Axes, *, sample: SampleText = NO_SAMPLE, grow: bool = False
+    sensitivity: pd.DataFrame, ax: Axes, *, source: str = "", grow: bool = False
 ) -> Axes:
     """Draw two bars for each parameter, from the baseline to its low and its high value.
 
@@ -61,7 +60,7 @@ def plot_tornado(
     Args:
         sensitivity: a table with the columns `COLUMNS` and a single metric.
         ax: the axes to draw on, which are also returned.
-        sample: the texts that describe the sample.
+        source: what was simulated, for the footnote.
         grow: enlarge the figure if the bars need it.
 
     Raises:
@@ -99,10 +98,10 @@ def plot_tornado(
         for row in range(0, len(top_rows), 2):  # Bands lead from each name to its bars.
             ax.axhspan(row - 0.5, row + 0.5, color=BASELINE, alpha=0.12, linewidth=0, zorder=0)
 
-        set_heading(ax, tornado_title(table, unit), sample.condition)
-        set_footnote(ax, f"{_compose_footnote(table)} {sample.size}".strip())
+        set_heading(ax, tornado_title(table, unit))
+        set_footnote(ax, *_list_notes(table), source=source)
         if grow:
-            ensure_height(ax, ROW_EMS * len(top_rows))
+            fit_rows(ax, ROW_EMS)
         _make_room_for_labels(ax)
         unit.set_ticks(ax.xaxis)
         unit.label_ticks(ax.xaxis, [x * unit.amounts.factor for x in ax.get_xticks() if x >= 0])
@@ -189,7 +188,7 @@ def _draw_bar(
     is_left = value < base or (value == base and end == "low")
     gap = (-0.5 if is_left else 0.5) * em(ax)
     ax.annotate(
-        f"{unit.text(value)} at {effect[end]}",
+        f"{unit.text(value)} at {abbreviate(str(effect[end]), 24)}",
         (value, middle),
         xytext=(gap, 0),
         textcoords="offset points",
@@ -253,12 +252,9 @@ def _bound_effect(effect: Mapping[Hashable, object]) -> _EffectSize:
     return _EffectSize(at_least=at_least, at_most=at_most)
 
 
-def _compose_footnote(table: pd.DataFrame) -> str:
-    notes = ["Each bar changes one parameter; grey marks an improvement."]
+def _list_notes(table: pd.DataFrame) -> Iterator[str]:
+    if len(table) > MAX_BARS:
+        yield f"Omitted: {len(table) - MAX_BARS} lesser parameters."
+    yield "Each bar changes one parameter; grey is better."
     if "at_low_low" in table.columns:
-        notes.append("Thin lines: 95 % CI.")
-
-    omitted = len(table) - MAX_BARS
-    if omitted > 0:
-        notes.append(f"{omitted} parameters with smaller effects are omitted.")
-    return " ".join(notes)
+        yield "Thin lines: 95 % CI."

@@ -5,12 +5,11 @@ small parts are drawn together, as the *rest*.
 """
 
 from collections.abc import Mapping, Sequence
-from typing import Final, Literal, NamedTuple
+from typing import Any, Final, Literal, NamedTuple
 
 lazy from matplotlib.axes import Axes
 lazy from matplotlib.patches import Patch
 
-from sengu.experiments.display.wrapping import wrap
 from sengu.experiments.figures.bars import Bar, choose_hatch, draw_bars, fit_rows, set_up_bar_axes
 from sengu.experiments.figures.cause_names import PartNames, label_part
 from sengu.experiments.figures.labels import (
@@ -23,7 +22,7 @@ from sengu.experiments.figures.labels import (
 from sengu.experiments.figures.palette import BASELINE, INK, SPLIT_BRAIN, WHITE, text_colour, tint
 from sengu.experiments.figures.panel_unit import ROUGH_NOTE, PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
-from sengu.experiments.figures.sample_text import NO_SAMPLE, SampleText
+from sengu.experiments.figures.point_names import NamedPoint, add_parameter, explain_signs
 from sengu.experiments.figures.size import SMALL, em, em_px
 from sengu.experiments.figures.style import figure_style, harm_colour
 from sengu.experiments.figures.text_size import fit_xlim_to_labels, space_px, text_width_px
@@ -31,7 +30,6 @@ from sengu.experiments.figures.waterfall_title import compose_waterfall_title, s
 from sengu.experiments.results import wording
 from sengu.experiments.results.metrics import DOWNTIME, Metric
 lazy from sengu.experiments.estimate.analysis.breakdown import Breakdown
-lazy from sengu.experiments.figures.point_names import NamedPoint
 
 By = Literal["stage", "cause", "fault"]
 
@@ -41,7 +39,7 @@ _MAX_STEPS: Final = 5
 _MIN_STEP_SHARE: Final = 0.03
 """Heuristic: the number of parts in a waterfall, and their least share; the others are merged."""
 
-_TINTS: Final = (1.0, 0.3, 0.52, 0.14)
+_TINTS: Final = (1.0, 0.25, 0.55)
 """The strength of the harm's colour in each part of a stacked bar; neighbours differ most.
 
 The first is for the part that the title names.
@@ -53,22 +51,22 @@ _UNNAMED_TINT: Final = 0.45
 _MIN_STACKED_SHARE: Final = 0.05
 """Heuristic: a part of a stacked bar has at least this share of the longest bar."""
 
-_ROW_EMS: Final = 3.4
-_MAX_BAR_EMS: Final = 7.0
-"""The least height of a stacked bar with its gap, and the greatest height of the bar."""
+_MAX_NAMED_BARS: Final = 4
+"""Heuristic: more bars leave the names of their parts to the legend."""
+
+_ROW_EMS: Final = 3.9
+_MAX_BAR_EMS: Final = 5.0
+_GAP_EMS: Final = 1.5
+"""The least height of a row, the greatest of its stacked bar, and the room for values below it."""
 
 
 class _Segment(NamedTuple):
-    """A part of a design's bar, or the sum of its small parts.
-
-    ``label`` is its rounded value, and ``number`` the shortest form of that.
-    """
+    """A part of a design's bar, or the sum of its small parts; ``label`` is its rounded value."""
 
     name: str
     start: float
     length: float
     label: str
-    number: str
 
 
 class _Total(NamedTuple):
@@ -91,7 +89,7 @@ def plot_waterfall(
     metric: Metric = DOWNTIME,
     by: By = "stage",
     names: PartNames = frozendict(),
-    sample: SampleText = NO_SAMPLE,
+    source: str = "",
     grow: bool = False,
 ) -> Axes:
     """Draw the few large parts of each design's harm, and the rest in grey.
@@ -103,51 +101,59 @@ def plot_waterfall(
         ax: the axes to draw on, which are also returned.
         metric, by: the harm, and the kind of its parts.
         names: the causes in words, by their keys.
-        sample: the texts that describe the sample.
+        source: what was simulated, for the footnote.
         grow: enlarge the figure if the bars need it.
 
     Raises:
         NotDrawable: if no design has any of the harm.
     """
-    breakdowns = {point.name: breakdown for point, breakdown in points}
+    breakdowns = {point.signed_name: breakdown for point, breakdown in points}
     if not any(breakdown.parts for breakdown in breakdowns.values()):
         raise NotDrawable(f"no {metric.name} by {by} to draw")
 
     unit = PanelUnit.fit(metric, (breakdown.total.estimate for breakdown in breakdowns.values()))
-    keys = _select_parts(breakdowns, by)
-    fatal = [point.name for point, _ in points if point.stays_down]
+    keys = _select_parts(breakdowns)
+    fatal = [point.signed_name for point, _ in points if point.stays_down]
     title = compose_waterfall_title(breakdowns, keys, metric, by, names, fatal)
 
     title_keys_first = sorted(keys, key=lambda key: key not in title.keys)
-    if by != "stage":
+    if by == "stage":
+        keys = sorted(keys, key=[*wording.STAGES, *keys].index)
+    else:
         keys = title_keys_first  # Bars are easiest to compare where they start together.
     rest = f"other {by}s"
     drawn = {key: label_part(key, names) for key in keys}
     stacks = {name: _stack(breakdown, drawn, rest, unit) for name, breakdown in breakdowns.items()}
+
+    named = [point for point, _ in points]
+    notes = [explain_signs(named), "Ranges: 95 % CI."]
+    if any(_has_rough_value(breakdown, keys) for breakdown in breakdowns.values()):
+        notes.append(ROUGH_NOTE)
 
     with figure_style(em(ax)):
         if len(breakdowns) == 1:
             (name,) = breakdowns
             stressed = [label_part(key, names) for key in title.keys or keys]
             rows = _list_steps(stacks[name], breakdowns[name], rest, unit, stressed)
-            footnote = _compose_footnote(breakdowns, keys, "Thin line and small text", sample)
 
-            set_up_bar_axes(ax, rows, unit.heading)
-            set_heading(ax, title.text, f"Design: {name}. {sample.condition}".strip())
-            set_footnote(ax, footnote)
+            set_up_bar_axes(ax, rows, f"{unit.heading}: {name}")
+            set_heading(ax, title.text)
+            set_footnote(ax, *notes, source=source)
             draw_bars(ax, rows, grow=grow)
         else:
-            set_up_bar_axes(ax, [point.label() for point, _ in points], unit.heading)
-            set_heading(ax, title.text, sample.condition)
+            labels = [point.label() for point in named]
+            set_up_bar_axes(ax, labels, add_parameter(unit.heading, named))
+            set_heading(ax, title.text)
 
             fills = _choose_fills(ax, {key: drawn[key] for key in title_keys_first}, rest, metric)
-            footnote = _compose_footnote(breakdowns, keys, "Below each total", sample)
-            _draw_stacks(ax, stacks, breakdowns, fills, unit, footnote, grow=grow)
+            _add_legend(ax, fills, stacks)
+            set_footnote(ax, *notes, source=source)
+            _draw_stacks(ax, stacks, breakdowns, fills, unit, grow=grow)
     return ax
 
 
-def _select_parts(breakdowns: Mapping[str, Breakdown], by: By) -> list[str]:
-    """Return the keys of the largest parts of any design, in drawing order."""
+def _select_parts(breakdowns: Mapping[str, Breakdown]) -> list[str]:
+    """Return the keys of the largest parts of any design, the largest first."""
     largest_total = max(map(sum_parts, breakdowns.values()))
     shares: dict[str, float] = {}
     for breakdown in breakdowns.values():
@@ -164,11 +170,7 @@ def _select_parts(breakdowns: Mapping[str, Breakdown], by: By) -> list[str]:
         selected = ranked[:limit]
     if len(ranked) == len(selected) + 1 and len(ranked) <= limit:
         selected = ranked  # A single remaining part is better named than called "other".
-
-    if by != "stage":
-        return selected
-    order = [*wording.STAGES, *selected]
-    return sorted(selected, key=order.index)
+    return selected
 
 
 def _stack(
@@ -187,21 +189,9 @@ def _stack(
         length = sum(part.mean for part in group)
         is_rough = all(part.is_rough for part in group)
         label = unit.approximate(length, is_rough=is_rough)
-        number = f"~{unit.number(length)}" if is_rough else unit.number(length)
-        segments.append(_Segment(name=name, start=start, length=length, label=label, number=number))
+        segments.append(_Segment(name=name, start=start, length=length, label=label))
         start += length
     return segments
-
-
-def _compose_footnote(
-    breakdowns: Mapping[str, Breakdown], keys: Sequence[str], ci_place: str, sample: SampleText
-) -> str:
-    """Say where the confidence intervals are, explain "about" if it occurs, and add the sample."""
-    notes = [f"{ci_place}: 95 % CI."]
-    if any(_has_rough_value(breakdown, keys) for breakdown in breakdowns.values()):
-        notes.append(ROUGH_NOTE)
-    notes.append(sample.size)
-    return " ".join(notes).strip()
 
 
 def _has_rough_value(breakdown: Breakdown, keys: Sequence[str]) -> bool:
@@ -261,11 +251,10 @@ def _draw_stacks(
     breakdowns: Mapping[str, Breakdown],
     fills: Mapping[str, _Fill],
     unit: PanelUnit,
-    footnote: str,
     *,
     grow: bool,
 ) -> None:
-    """Draw a stacked bar for each design, and a legend if a segment has no room for its name."""
+    """Draw a stacked bar for each design, with the value of each segment and the total."""
     totals = {}
     for design, breakdown in breakdowns.items():
         total = breakdown.total
@@ -276,27 +265,20 @@ def _draw_stacks(
         max(text_width_px(total.label, ax, 1.2, "bold"), text_width_px(total.bounds, ax))
         for total in totals.values()
     ]
-    ax.set_xlim(0, fit_xlim_to_labels(ends, widths_px, ax))
-
-    segments = [*stack for stack in stacks.values()]
-    if not all(_fit_name(ax, segment, max_lines=1) for segment in segments):
-        drawn = {segment.name for segment in segments}
-        _add_legend(ax, {name: fill for name, fill in fills.items() if name in drawn})
-    set_footnote(ax, footnote)
-
     if grow:
         fit_rows(ax, _ROW_EMS)
     apply_layout(ax)
+    ax.set_xlim(0, fit_xlim_to_labels(ends, widths_px, ax))
 
     row_ems = ax.bbox.height / em_px(ax) / len(stacks)
-    bar_ems = min(_MAX_BAR_EMS, 0.8 * row_ems)
+    height = min(_MAX_BAR_EMS, max(row_ems - _GAP_EMS, row_ems / 2)) / row_ems
     for row, (design, stack) in enumerate(stacks.items()):
         for segment in stack:
             fill = fills[segment.name]
             ax.barh(
                 row,
                 segment.length,
-                bar_ems / row_ems,
+                height,
                 left=segment.start,
                 color=fill.colour,
                 hatch=fill.hatch,
@@ -304,14 +286,22 @@ def _draw_stacks(
                 linewidth=1,
                 gid=f"{segment.name}/{design}",
             )
-            _label_segment(ax, segment, row, fill, bar_ems)
+            if _fits(ax, segment.label, segment):
+                _label_segment(ax, segment, row, fill, is_named=len(stacks) <= _MAX_NAMED_BARS)
+
+        narrow = [segment for segment in stack if not _fits(ax, segment.label, segment)]
+        _label_below(ax, narrow, fills, y=row + height / 2)
         _label_total(ax, totals[design], row)
 
 
-def _add_legend(ax: Axes, fills: Mapping[str, _Fill]) -> None:
+def _add_legend(
+    ax: Axes, fills: Mapping[str, _Fill], stacks: Mapping[str, Sequence[_Segment]]
+) -> None:
+    drawn = {segment.name for stack in stacks.values() for segment in stack}
     handles = [
         Patch(facecolor=fill.colour, hatch=fill.hatch, edgecolor=WHITE, label=name)
         for name, fill in fills.items()
+        if name in drawn
     ]
     add_legend_below(ax, handles)
 
@@ -321,40 +311,44 @@ def _fits(ax: Axes, text: str, segment: _Segment, size: float = SMALL) -> bool:
     return bool(text_width_px(text, ax, size) + 1.5 * space_px(ax) < width_px)
 
 
-def _fit_name(ax: Axes, segment: _Segment, max_lines: int, size: float = SMALL) -> list[str]:
-    """Return the name of a segment in as few lines as fit into it; none if it does not fit."""
-    for columns in range(len(segment.name), 0, -1):
-        lines = wrap(segment.name, columns, break_long_words=False, break_on_hyphens=False)
-        if len(lines) <= max_lines and all(_fits(ax, line, segment, size) for line in lines):
-            return lines
-    return []
+def _label_segment(ax: Axes, segment: _Segment, row: int, fill: _Fill, *, is_named: bool) -> None:
+    """Write a segment's value into it, below its name if that fits on one line."""
+    lines = [segment.label]
+    if is_named and _fits(ax, segment.name, segment):
+        lines.insert(0, segment.name)
 
-
-def _label_segment(ax: Axes, segment: _Segment, row: int, fill: _Fill, bar_ems: float) -> None:
-    """Write a segment's name and value into it, or as much of that as fits."""
-    for size in (1.0, SMALL):
-        lines_in_bar = int(bar_ems / (1.25 * size))
-        name_lines = _fit_name(ax, segment, lines_in_bar - 1, size)  # The value takes one line.
-        values = [
-            text for text in (segment.label, segment.number) if _fits(ax, text, segment, size)
-        ]
-        if name_lines and values:
-            break
-    if not values:
-        return
-
+    is_large = all(_fits(ax, line, segment, size=1.0) for line in lines)
     background = {"facecolor": fill.colour, "linewidth": 0, "pad": 1} if fill.hatch else None
     ax.text(
         segment.start + segment.length / 2,
         row,
-        "\n".join([*name_lines, values[0]]),
+        "\n".join(lines),
         ha="center",
         va="center",
-        fontsize=size * em(ax),
+        fontsize="medium" if is_large else "small",
         color=text_colour(fill.colour),
         bbox=background,
         in_layout=False,
     )
+
+
+def _label_below(
+    ax: Axes, segments: Sequence[_Segment], fills: Mapping[str, _Fill], y: float
+) -> None:
+    """Write the values of narrow segments in a line below their bar, each after its colour."""
+    if not segments:
+        return
+
+    swatch_px = 1.1 * SMALL * em_px(ax)
+    widths_px = [swatch_px + text_width_px(each.label, ax) + 2 * space_px(ax) for each in segments]
+    per_px = ax.get_xlim()[1] / ax.bbox.width
+    x = min(segments[0].start, max(0.0, ax.get_xlim()[1] - sum(widths_px) * per_px))
+
+    style: dict[str, Any] = {"va": "top", "fontsize": "small", "in_layout": False}
+    for segment, width_px in zip(segments, widths_px, strict=True):
+        ax.text(x, y, "\N{BLACK SQUARE}", color=fills[segment.name].colour, **style)
+        ax.text(x + swatch_px * per_px, y, segment.label, color=INK, **style)
+        x += width_px * per_px
 
 
 def _label_total(ax: Axes, total: _Total, row: int) -> None:

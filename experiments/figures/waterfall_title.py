@@ -9,10 +9,9 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.figures.cause_names import PartNames, list_part_names
 from sengu.experiments.figures.labels import choose_title
-from sengu.experiments.figures.point_names import add_warning
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.formatting import format_percent
-from sengu.experiments.results.metrics import Metric
+from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
 lazy from sengu.experiments.estimate.analysis.breakdown import Breakdown
 
 _CONTRAST_FACTOR: Final = 2.0
@@ -27,12 +26,11 @@ class WaterfallTitle(NamedTuple):
 
 
 class _Draft(NamedTuple):
-    """A title around the names of some parts, and the designs that it names."""
+    """A title around the names of some parts."""
 
     opening: str
     keys: Sequence[str]
     ending: str = ""
-    designs: Sequence[str] = ()
 
 
 def sum_parts(breakdown: Breakdown) -> float:
@@ -59,23 +57,24 @@ def compose_waterfall_title(
         metric: the harm.
         by: the kind of the parts, "stage" or "cause".
         names: the causes in words.
-        fatal: the designs that leave users down when some host dies.
+        fatal: the designs that leave users down, which are contrasted only if there is no other.
     """
     first = next(design for design, breakdown in breakdowns.items() if breakdown.parts)
     if len(breakdowns) == 1:
         drafts = [_describe_largest_share(breakdowns[first], metric)]
     else:
+        largest = _describe_largest_share(breakdowns[first], metric, first)
         drafts = [
             *_describe_common_part(breakdowns, keys, metric),
             *_describe_contrast(breakdowns, keys, metric, fatal),
-            _describe_largest_share(breakdowns[first], metric, first),
+            largest,
+            _Draft(f"“{first}” suffers most from", largest.keys),
         ]
 
     titles = []
     for draft in drafts:
         for parts in list_part_names(draft.keys, names):
-            text = add_warning(f"{draft.opening} {parts}{draft.ending}", draft.designs, fatal)
-            titles.append(WaterfallTitle(text, draft.keys))
+            titles.append(WaterfallTitle(f"{draft.opening} {parts}{draft.ending}", draft.keys))
     titles.append(WaterfallTitle(f"{capitalise_first(metric.name)} by {by}"))
 
     by_text = {title.text: title for title in titles}
@@ -90,6 +89,8 @@ def _describe_largest_share(breakdown: Breakdown, metric: Metric, design: str = 
     ratio = sum(parts[key].mean for key in named) / sum_parts(breakdown)
 
     share = format_percent(ratio)
+    if metric == SPLIT_BRAIN_RISK:  # A second percentage would seem to contradict the bar's.
+        share = "Most" if ratio > 0.5 else "Much"
     if ratio > 0.99:
         share = "All" if len(named) == len(parts) else "Nearly all"
     if breakdown.total.needed or any(parts[key].is_rough for key in named):
@@ -122,7 +123,7 @@ def _attribute_share(share: str, metric: Metric, keys: Sequence[str], design: st
     verb = "are" if metric.is_count else "is"
     owner = f" of “{design}”" if design else ""
     opening = f"{share} of the {metric.name}{owner} {verb} due to"
-    return _Draft(opening=opening, keys=keys, designs=[design] if design else [])
+    return _Draft(opening=opening, keys=keys)
 
 
 def _describe_contrast(
@@ -149,7 +150,7 @@ def _describe_contrast(
 
     amount = f"more {metric.name}" if other == worse else metric.less
     opening = f"“{other}” has far {amount} from"
-    drafts = [_Draft(opening, [key], ending=f" than “{reference}”", designs=[other, reference])]
+    drafts = [_Draft(opening, [key], ending=f" than “{reference}”")]
     if len(breakdowns) == 2:
-        drafts.append(_Draft(opening, [key], designs=[other]))
+        drafts.append(_Draft(opening, [key]))
     return drafts

@@ -153,6 +153,8 @@ class HeadlineWriter:
         if gain and cost:
             text = f"{verdict}: {_compare(gain)}{self._name_scope(step, gain)}, but {cost.text}"
             return Headline(text, leader, step, [gain, *cost.reasons])
+        if cost is None and _list_deciding(step.costs):  # The figure does not show that metric.
+            return Headline(f"{verdict}, in a trade-off", leader, step)
         if gain:
             return Headline(f"{verdict}: {self._give_reason(step, gain)}", leader, step, [gain])
         if cost:

@@ -9,6 +9,7 @@ lazy from matplotlib.axes import Axes
 
 from sengu.experiments.estimate.analysis.whole_years import WholeYears
 from sengu.experiments.figures.ccdf import collect_downtime, plot_exceedance
+from sengu.experiments.figures.point_names import name_designs
 from sengu.experiments.figures.sample_text import describe_study
 from sengu.experiments.results.metrics import WORST_YEAR
 from sengu.experiments.results.statistics.quantiles import quantile
@@ -35,5 +36,5 @@ def plot_years(runs: pd.DataFrame, ax: Axes, seed: int | None = None, grow: bool
         replace(s, numbers={WORST_YEAR.number: quantile(figures.sample_downtime(s.point), 0.95)})
         for s in figures.summaries
     ]
-    downtime = collect_downtime(figures, summaries)
-    return plot_exceedance(downtime, ax, describe_study(summaries, seed), grow)
+    downtime = collect_downtime(figures, name_designs(summaries))
+    return plot_exceedance(downtime, ax, source=describe_study(summaries, seed), grow=grow)

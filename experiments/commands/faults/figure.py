@@ -1,12 +1,13 @@
 """The table of single faults as a figure, with a coloured cell for each harm."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 lazy from matplotlib.axes import Axes
 lazy from matplotlib.patches import Rectangle
 
-from sengu.experiments.figures.labels import choose_title, ensure_height, set_footnote, set_heading
+from sengu.experiments.figures.bars import fit_rows, name_rows
+from sengu.experiments.figures.labels import apply_layout, choose_title, set_footnote, set_heading
 from sengu.experiments.figures.palette import (
     AT_RISK,
     DEGRADED,
@@ -19,6 +20,7 @@ from sengu.experiments.figures.palette import (
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style
+from sengu.experiments.figures.text_size import wrap_text
 from sengu.experiments.outcomes.consequences import LONG_S
 from sengu.experiments.outcomes.fault_row import (
     NO_TIME,
@@ -30,16 +32,14 @@ from sengu.experiments.outcomes.fault_row import (
 )
 from sengu.experiments.outcomes.outcomes import FaultCase
 from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.phrases import abbreviate, pluralise
 from sengu.experiments.results.margins import MANY_WRITES
 from sengu.experiments.text.outcomes.headline import headline
-
-MAX_ROWS: Final = 40
-"""The maximum number of rows that are drawn. Less harmful faults appear only in the table."""
 
 LONGEST_NAME: Final = 48
 """The maximum length of a row label. A group with a longer name is labelled by its first fault."""
 
-ROW_EMS: Final = 1.6
+ROW_EMS: Final = 2.8
 """The height of a row, relative to the font size."""
 
 HEADS: Final = ("Downtime", "Split brain", "Lost writes", "Afterwards")
@@ -61,14 +61,17 @@ EMPTY_CELL: Final = TableCell("", WHITE)
 UNPROTECTED_CELL: Final = TableCell("unprotected", AT_RISK)
 
 
-def plot_faults(cases: Sequence[FaultCase], ax: Axes, *, design: str, grow: bool = False) -> Axes:
+def plot_faults(
+    cases: Sequence[FaultCase], ax: Axes, *, design: str, rows: int, grow: bool = False
+) -> Axes:
     """Draw a row for each harmful fault, with a cell for each consequence.
 
     Args:
         cases: the harmful rows, worst first. Faults with the same outcome share a row.
         ax: the axes to draw on, which are returned.
         design: the design's name, for the title.
-        grow: resize the figure to fit the rows.
+        rows: the maximum number of rows.
+        grow: enlarge the figure to fit the rows.
 
     Raises:
         NotDrawable: if no fault does harm.
@@ -76,38 +79,31 @@ def plot_faults(cases: Sequence[FaultCase], ax: Axes, *, design: str, grow: bool
     groups = _group_equal(cases)
     if not groups:
         raise NotDrawable(f"no fault of {design} does harm")
-    drawn = groups[:MAX_ROWS]
+    drawn = groups[:rows]
 
     with figure_style(em(ax)):
         _set_up_grid(ax, row_labels=[_label(group) for group in drawn])
+        titles = [headline(_select_worst(cases), subject) for subject in (design, "The design")]
+        set_heading(ax, choose_title(*titles, "The most harmful faults"))
+        notes = _list_notes(drawn, omitted_count=len(groups) - len(drawn))
+        set_footnote(ax, *notes, source=f"Design: {abbreviate(design, 80)}.")
+        if grow:
+            fit_rows(ax, ROW_EMS)
+        apply_layout(ax)
+
         for row, group in enumerate(drawn):
             for column, cell in enumerate(list_cells(group[0].outcome)):
                 _draw_cell(ax, row, column, cell)
-
-        summary = headline(_select_worst(cases), design)
-        title = choose_title(summary, "The harm of each fault")
-        subtitle = "" if title == summary else summary
-        set_heading(ax, title, subtitle)
-        set_footnote(ax, _footnote(drawn, omitted_count=len(groups) - len(drawn)))
-
-        if grow:
-            ensure_height(ax, ROW_EMS * len(drawn), exactly=True)
     return ax
 
 
 def _set_up_grid(ax: Axes, row_labels: Sequence[str]) -> None:
     """Make the axes a table in which each cell is a unit square, with the first row on top."""
+    name_rows(ax, row_labels)
     ax.set_xlim(0, len(HEADS))
-    ax.set_ylim(len(row_labels), 0)
-
-    row_centres = [row + 0.5 for row in range(len(row_labels))]
-    column_centres = [column + 0.5 for column in range(len(HEADS))]
-    ax.set_yticks(row_centres, row_labels)
-    ax.tick_params(length=0, labeltop=True, labelbottom=False)
-    ax.set_xticks(column_centres, HEADS, weight="bold")
-
-    for spine in ax.spines.values():
-        spine.set_visible(False)
+    ax.tick_params(length=0, labeltop=True, labelbottom=False, labelsize=em(ax))
+    ax.set_xticks([column + 0.5 for column in range(len(HEADS))], HEADS, weight="bold")
+    ax.spines[:].set_visible(False)
 
 
 def list_cells(outcome: FaultOutcome) -> tuple[TableCell, ...]:
@@ -161,16 +157,16 @@ def _recovery_cell(row: FaultRow) -> TableCell:
 
 
 def _draw_cell(ax: Axes, row: int, column: int, cell: TableCell) -> None:
-    box = Rectangle((column + 0.01, row + 0.04), 0.98, 0.92, facecolor=cell.colour, linewidth=0)
+    box = Rectangle((column + 0.01, row - 0.46), 0.98, 0.92, facecolor=cell.colour, linewidth=0)
     ax.add_patch(box)
     ax.text(
         column + 0.5,
-        row + 0.5,
-        cell.text,
+        row,
+        "\n".join(wrap_text(cell.text, ax.bbox.width / len(HEADS), ax)),
         ha="center",
         va="center",
         color=cell.foreground,
-        fontsize="small",
+        in_layout=False,
     )
 
 
@@ -206,10 +202,9 @@ def _label(group: Sequence[FaultCase]) -> str:
     return placement.qualify(name)
 
 
-def _footnote(drawn: Sequence[Sequence[FaultCase]], omitted_count: int) -> str:
-    note = "Each row shows the worst of several trials."
-    if any(UNPROTECTED_CELL in list_cells(group[0].outcome) for group in drawn):
-        note += " Unprotected: until an operator acts, the system may not survive another failure."
+def _list_notes(drawn: Sequence[Sequence[FaultCase]], omitted_count: int) -> Iterator[str]:
     if omitted_count:
-        note += f" {omitted_count} less harmful rows are omitted."
-    return note
+        yield f"Omitted: {pluralise(omitted_count, 'less harmful row')}."
+    yield "Each row shows the worst of several trials."
+    if any(UNPROTECTED_CELL in list_cells(group[0].outcome) for group in drawn):
+        yield "Unprotected: the system may not survive another failure."

@@ -11,9 +11,11 @@ from sengu.experiments.commands.incidents.stored_run import (
     load_run_config,
     resimulate,
 )
+from sengu.experiments.figures.labels import choose_title
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
 from sengu.experiments.figures.stored_study import StoredStudy
 from sengu.experiments.figures.timeline import MAX_ROWS, draw_timeline, harm_title
+from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.metrics import HARM
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.timeline.timeline import Timeline, build_timeline
@@ -65,7 +67,7 @@ def draw_incident(
 ) -> Axes:
     """Draw at most ``rows`` lanes of an incident, optionally only those of some ``kinds``.
 
-    With ``differs``, the subtitle says that the replay differs from the stored incident. Raises
+    With ``differs``, the footnote says that the replay differs from the stored incident. Raises
     NotDrawable if ``kinds`` is given and no published name changed.
     """
     intervals = drop_always_down_lanes(timeline.intervals, timeline.named)
@@ -75,14 +77,14 @@ def draw_incident(
             raise NotDrawable(f"no name changed in {incident['id']}")
     marks = timeline.marks[timeline.marks["lane"].isin(set(intervals["lane"]))]
     lanes = Timeline(intervals, marks, timeline.origin_s, timeline.named)
-    subtitle = f"Design: {incident['design']}. Failure profile: {incident['profile']}."
-    if differs:
-        subtitle += " Replayed with a different result."
-    title = format_incident_title(incident)
-    source = f"Incident {incident['id']}."
-    return draw_timeline(
-        lanes, target, title=title, subtitle=subtitle, rows=rows or MAX_ROWS, source=source
+    harm = harm_title(*(float(incident[metric.column]) for metric in HARM), brief=True)
+    title = choose_title(
+        format_incident_title(incident), f"{incident['cause']}: {harm}", capitalise_first(harm)
     )
+    source = f"Incident {incident['id']}."  # The id has the design and the profile.
+    if differs:
+        source += " Replayed with a different result."
+    return draw_timeline(lanes, target, title=title, rows=rows or MAX_ROWS, source=source)
 
 
 def drop_always_down_lanes(intervals: pd.DataFrame, named: tuple[str, ...] = ()) -> pd.DataFrame:

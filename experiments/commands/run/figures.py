@@ -32,8 +32,10 @@ from sengu.experiments.estimate.analysis.sweep.metrics import (
 from sengu.experiments.figures.alternatives import Alternatives, select_points
 from sengu.experiments.figures.captions import Captions
 from sengu.experiments.figures.cause_names import PartNames, name_causes, name_faults
+from sengu.experiments.figures.errors import NoRoom
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
 from sengu.experiments.figures.plot_options import PlotOptions
+from sengu.experiments.figures.point_names import NamedPoint, explain_signs
 from sengu.experiments.figures.stored_study import StoredStudy
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.estimates import NUMBERS
@@ -65,7 +67,7 @@ lazy from sengu.experiments.estimate.analysis.verdict import verdicts
 lazy from sengu.experiments.estimate.result import StudyResult
 lazy from sengu.experiments.figures.ccdf import collect_downtime, plot_exceedance
 lazy from sengu.experiments.figures.convergence import convergence_table, plot_convergence
-lazy from sengu.experiments.figures.curve import CurveText, plot_curve
+lazy from sengu.experiments.figures.curve import CurveText, name_as_rows, plot_curve
 lazy from sengu.experiments.figures.differences import plot_differences
 lazy from sengu.experiments.figures.distributions import (
     MAX_SHAPES,
@@ -74,7 +76,6 @@ lazy from sengu.experiments.figures.distributions import (
 )
 lazy from sengu.experiments.figures.dns_names import plot_name_states
 lazy from sengu.experiments.figures.heat import plot_heat
-lazy from sengu.experiments.figures.labels import summary_names
 lazy from sengu.experiments.figures.load import plot_loads
 lazy from sengu.experiments.figures.nines import plot_nines, require_panels
 lazy from sengu.experiments.figures.paired import plot_paired
@@ -87,7 +88,6 @@ lazy from sengu.experiments.results.sample import NEEDED
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
-from sengu.experiments.figures.sample_text import SampleText
 
 OF_CHOICES: Final = ("scorecard", "nines", "differences", "pareto", "ccdf")
 """The figures whose titles favour one of several designs, and so need `add_outages`."""
@@ -112,9 +112,13 @@ def draw_figure(kind: str, result: StudyResult, options: PlotOptions, target: Pl
         KeyError: for an unknown kind.
         NotDrawable: if the study lacks data that the figure needs; the message gives details.
     """
-    captions = Captions(title=options.title, x_label=options.x_label, headings=options.y_labels)
-    if kind != "curve":  # A curve adds its note to the subtitle.
-        captions = captions._replace(subtitle=options.subtitle, footnote=options.footnote)
+    captions = Captions(
+        title=options.title,
+        subtitle=" ".join(filter(None, (options.subtitle, options.note))),
+        footnote=options.footnote,
+        x_label=options.x_label,
+        headings=options.y_labels,
+    )
 
     study = StoredStudy(result, options)
     if kind in OF_WHOLE_YEARS:
@@ -145,11 +149,13 @@ def choose_default_figure(result: StudyResult, options: PlotOptions) -> tuple[st
     has_metrics = options.metric or result.context.metrics or options.by
     if has_metrics:
         return "curve" if points.names else "nines", options
-    if points.varies_distribution and (len(points.names) == 1 or not points.settings):
+
+    has_panel_texts = options.list_given().keys() & _PANEL_TEXTS
+    has_one_subject = len(points.names) == 1 or not points.settings
+    if points.varies_distribution and has_one_subject and not has_panel_texts:
         return "distributions", options
 
     columns = len(options.designs) or len(points.groups[0])
-    has_panel_texts = options.list_given().keys() & _PANEL_TEXTS
     if 1 < columns <= MAX_COLUMNS and not has_panel_texts:
         return "scorecard", options
     if len(points.settings) == len(points.names) == 2 and not has_panel_texts:
@@ -172,14 +178,17 @@ def _draw_scorecard(study: StoredStudy, target: PlotTarget) -> Axes:
 def _draw_nines(study: StoredStudy, target: PlotTarget) -> Axes:
     study, metrics = _choose_panels(study, default=[])
     shown = Alternatives(study, _select_finished(study), metrics)
+    return _draw_bars(shown, shown.named, target)
 
-    notes = define_metrics(shown.points, shown.metrics)
+
+def _draw_bars(shown: Alternatives, rows: Sequence[NamedPoint], target: PlotTarget) -> Axes:
     return plot_nines(
-        shown.named,
+        rows,
         target.axes(),
         shown.metrics,
         title=shown.title,
-        notes=[*notes, shown.footnote],
+        notes=define_metrics(shown.points, shown.metrics, brief=True),
+        source=shown.footnote,
         grow=target.is_resizable,
     )
 
@@ -213,12 +222,13 @@ def _draw_differences(study: StoredStudy, target: PlotTarget) -> Axes:
         raise NotDrawable("differences need two designs")
 
     by_harm = {harm: _rank_by_profile(study, harm) for harm in HARM}
+    shown = Alternatives(study, points)
     return plot_differences(
         by_harm[metric],
+        shown.named,
         target.axes(),
-        sample=SampleText(size=Alternatives(study, points).footnote),
-        caveat=" ".join(_describe_other_winners(by_harm[metric], by_harm.values())),
-        fatal=list(filter(points.leaves_users_down, designs)),
+        caveats=list(_describe_other_winners(by_harm[metric], by_harm.values())),
+        source=shown.footnote,
         grow=target.is_resizable,
     )
 
@@ -251,17 +261,14 @@ def _describe_other_winners(
 
 
 def _draw_ccdf(study: StoredStudy, target: PlotTarget) -> Axes:
-    downtime = collect_downtime(study.result.estimates, study.finished_summaries)
-    points = _select_finished(study)
-    fatal = [
-        name
-        for name, summary in zip(summary_names(points.summaries), points.summaries, strict=True)
-        if points.leaves_users_down(summary.design)
-    ]
-    downtime = downtime._replace(fatal=fatal)
-
-    sample = SampleText(size=Alternatives(study, points).footnote)
-    return plot_exceedance(downtime, target.axes(), sample, target.is_resizable)
+    shown = Alternatives(study, _select_finished(study))
+    return plot_exceedance(
+        collect_downtime(study.result.estimates, shown.named),
+        target.axes(),
+        note=explain_signs(shown.named),
+        source=shown.footnote,
+        grow=target.is_resizable,
+    )
 
 
 def _draw_distributions(study: StoredStudy, target: PlotTarget) -> Axes:
@@ -316,7 +323,7 @@ def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
         metric=metric,
         by=by,
         names=_name_parts(study, by),
-        sample=SampleText(size=shown.footnote),
+        source=shown.footnote,
         grow=target.is_resizable,
     )
 
@@ -338,24 +345,29 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
 
     # Points without a finished run keep their place on the axis.
     sweep = select_points(study, study.selected_summaries)
-    shown = Alternatives(study, sweep, _find_curve_metrics(study, sweep, metric_names))
+    metrics = _find_curve_metrics(study, sweep, metric_names)
+    if not metrics and not choice.y_labels:  # The user's headings are those of the usual panels.
+        metrics = _choose_varying(Alternatives(study, sweep), limit=2)
+    shown = Alternatives(study, sweep, metrics)
     record = shown.record or judge_sweep(sweep, shown.metrics)
-    metrics = shown.metrics
 
-    definitions = define_metrics(sweep, metrics, brief=True)
+    names = name_swept(study.document, parameters)
     text = CurveText(
         title=shown.title,
-        named_points=frozenset(),
-        subtitle=" ".join(part for part in (choice.subtitle, choice.note) if part),
-        names=name_swept(study.document, parameters),
-        definitions=definitions,
-        sample=shown.footnote,
-        footnote=choice.footnote,
+        names=names | {x_parameter: choice.x_label or names[x_parameter]},
+        signs=explain_signs(shown.named),
+        definitions=define_metrics(sweep, shown.metrics, brief=True),
+        source=shown.footnote,
         legend=choice.legend,
         x_ticks=choice.x_ticks,
         zero="0" if choice.y_labels else NONE_SEEN,  # The labels may not be English.
     )
-    return plot_curve(record, target.axes(), metrics, x_parameter, text)
+    try:
+        return plot_curve(record, target.axes(), shown.metrics, x_parameter, text)
+    except NoRoom:
+        rows = name_as_rows(record, shown.named, x_parameter, text)
+        captions = target.captions._replace(x_label="")
+        return _draw_bars(shown, rows, replace(target, captions=captions))
 
 
 def _choose_varying(shown: Alternatives, limit: int) -> list[Metric]:
@@ -451,9 +463,11 @@ def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
         target.axes(),
         metric,
         title=shown.title,
-        subtitle="",
         names=name_swept(study.document, parameters),
-        sample=shown.footnote,
+        signs=explain_signs(shown.named),
+        notes=define_metrics(points, [metric], brief=True),
+        source=shown.footnote,
+        grow=target.is_resizable,
     )
 
 
@@ -483,8 +497,6 @@ def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
         if any(hosts[better] <= hosts[summary.design] for better in better_designs):
             dominated.add(summary.point)
 
-    sample = study.sample
-    notes = [*define_metrics(shown.points, [metric]), shown.footnote]
     return plot_pareto(
         shown.named,
         hosts,
@@ -492,7 +504,9 @@ def _draw_pareto(study: StoredStudy, target: PlotTarget) -> Axes:
         dominated,
         title=shown.title,
         metric=metric,
-        sample=sample._replace(condition="", size=" ".join(notes)),
+        notes=define_metrics(shown.points, [metric], brief=True),
+        source=shown.footnote,
+        grow=target.is_resizable,
     )
 
 
@@ -511,8 +525,8 @@ def _draw_paired(study: StoredStudy, target: PlotTarget) -> Axes:
         raise NotDrawable(f"{' and '.join(names)} have no completed year in common")
 
     (verdict,) = verdicts(ranking)
-    fatal = list(filter(_select_finished(study).leaves_users_down, names))
-    return plot_paired(runs, target.axes(), verdict, first=names[0], seed=study.seed, fatal=fatal)
+    named = Alternatives(study, _select_finished(study)).named
+    return plot_paired(runs, target.axes(), verdict, named, first=names[0], seed=study.seed)
 
 
 def _draw_convergence(study: StoredStudy, target: PlotTarget) -> Axes:
@@ -573,7 +587,9 @@ def _draw_names(study: StoredStudy, target: PlotTarget) -> Axes:
 def _draw_load(study: StoredStudy, target: PlotTarget) -> Axes:
     columns = ["replication", "application", "backend", "requests", "share", "overloaded_s"]
     loads = study.table("loads", columns)
-    return plot_loads(loads, target.axes(), seed=study.seed, period=_get_period(study))
+    return plot_loads(
+        loads, target.axes(), seed=study.seed, period=_get_period(study), grow=target.is_resizable
+    )
 
 
 def _draw_tornado(study: StoredStudy, target: PlotTarget) -> Axes:
@@ -583,7 +599,7 @@ def _draw_tornado(study: StoredStudy, target: PlotTarget) -> Axes:
             table = effects_to_frame(load_effects(study.result))
     except ResultsError as error:
         raise NotDrawable(str(error)) from None
-    return plot_tornado(table, target.axes(), sample=study.sample, grow=target.is_resizable)
+    return plot_tornado(table, target.axes(), source=study.sample, grow=target.is_resizable)
 
 
 def _offer(*metrics: Metric, meaning: str = "the metric") -> Option:

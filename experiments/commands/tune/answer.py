@@ -393,7 +393,7 @@ class Tuning(Rows):
 
         axes = make_target(ax, size, subtitle, footnote, title).axes()
         options = [timeout.paths[0][-1] for timeout in self.time_outs]
-        plot_choices(self.choices, self._tried, axes, subtitle=values, options=options)
+        plot_choices(self.choices, self._tried, axes, source=values, options=options)
         return to_picture(axes, advice)
 
     def parts(self) -> Iterable[Table | str]:

@@ -29,7 +29,7 @@ def plot_choices(
     candidates: Sequence[Measured],
     ax: Axes,
     *,
-    subtitle: str,
+    source: str,
     options: Sequence[str],
 ) -> Axes:
     """Plot the trade-off between outage length and needless failovers, and return the axes.
@@ -38,16 +38,14 @@ def plot_choices(
         choices: the named candidates, including the current values.
         candidates: all other candidates, drawn as small dots.
         ax: the axes to draw on.
-        subtitle: the values that the title is about.
+        source: the values that the title is about, for the footnote.
         options: the name of each timeout.
     """
     named = {candidate.values for candidate in choices.values()}
     others = [candidate for candidate in candidates if candidate.values not in named]
     tried = [candidate.values for candidate in (*choices.values(), *others)]
     varies = [len(set(column)) > 1 for column in zip(*tried, strict=True)]
-    footnote = "Lower left is better. Dots: rough estimates of other candidates."
-    if any(varies):
-        footnote += f" Grey labels: {' / '.join(compress(options, varies))}."
+    key = f"Grey labels: {' / '.join(compress(options, varies))}." if any(varies) else ""
 
     with figure_style(em(ax)):
         ax.set_xscale("log")
@@ -66,8 +64,8 @@ def plot_choices(
         ax.set_ylabel("Needless failovers a year")
         unit.set_ticks(ax.xaxis)
         ax.grid(True)
-        set_heading(ax, _compose_title(choices, unit), subtitle)
-        set_footnote(ax, footnote)
+        set_heading(ax, _compose_title(choices, unit))
+        set_footnote(ax, "Lower left is better.", key, "Dots: other candidates.", source=source)
         apply_layout(ax)
         _label_points(ax, choices, unit)
         _label_values(ax, [*choices.values(), *others], varies)

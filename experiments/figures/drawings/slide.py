@@ -21,12 +21,14 @@ from sengu.experiments.figures.labels import (
     SECONDARY_TEXT,
     add_legend_below,
     apply_layout,
+    choose_title,
     set_footnote,
     set_heading,
 )
 from sengu.experiments.figures.palette import BASELINE, GREEN, INK, MUTED, PALE, WHITE
 from sengu.experiments.figures.size import em, figure_dpi
 from sengu.experiments.figures.style import PALETTE, figure_style
+from sengu.experiments.phrases import abbreviate
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -65,7 +67,7 @@ class _Canvas(NamedTuple):
         self.ax.text(x, y, text, fontsize=size * self.zoom, **defaults | style)
 
 
-def plot_drawing(drawing: Drawing, ax: Axes, *, title: str, subtitle: str = "") -> Axes:
+def plot_drawing(drawing: Drawing, ax: Axes, *, title: str, name: str) -> Axes:
     """Draw the sites, hosts, programs and arrows of a design before any fault; return ``ax``."""
     scene = build_initial_scene(drawing)
     arrows = list(build_arrows(drawing, scene))
@@ -76,10 +78,13 @@ def plot_drawing(drawing: Drawing, ax: Axes, *, title: str, subtitle: str = "") 
     ]
     with figure_style(em(ax)):
         ax.set_axis_off()
-        set_heading(ax, title, subtitle)
+        heading = choose_title(title, abbreviate(name))
+        set_heading(ax, heading)
         if handles:
             add_legend_below(ax, handles)
-        set_footnote(ax, "Dashed hosts are assumed." if drawing.assumed else "")
+        note = "Dashed hosts are assumed." if drawing.assumed else ""
+        other_name = abbreviate(title if heading != title else name, 100)
+        set_footnote(ax, note, source="" if title == name else other_name)
 
         canvas = _fit_canvas(ax, drawing)
         _draw_sites(canvas, drawing)

@@ -62,7 +62,7 @@ def test_the_title_and_the_label_count_the_same_lost_writes() -> None:
 
 
 def test_an_untitled_design_is_shown_by_its_name() -> None:
-    """If this fails, a figure has a generated subtitle such as "web, shop in redis"."""
+    """If this fails, a figure has a generated name such as "web, shop in redis"."""
     document = {
         "hosts": {"a": "east"},
         "redis": {"shop": ["a"]},

@@ -20,7 +20,7 @@ from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.spec_json import parse_point_name
 from sengu.sim.clock import YEAR_S
-from tests.support.figure_texts import read_headings
+from tests.support.figure_texts import read_footnote, read_headings
 from tests.support.given_sweeps import compare_points, title_of_sweep
 from tests.support.given_years import given_years
 
@@ -207,14 +207,15 @@ def test_a_curve_has_one_line_per_value_of_the_second_parameter(pings: sengu.Res
     assert ax.get_ylabel() == "Detection time, seconds"
     lines = [line for line in ax.lines if line.get_gid() == "curve"]
     assert [line.get_label() for line in lines] == [
-        f"mysqlfailover ping wait: {value}" for value in ("1s (hypothetical)", "3s (current)")
+        f"mysqlfailover ping wait: {value}" for value in ("1s*", "3s (current)")
     ]
     assert lines[1].get_xydata().tolist() == slow[["pings", "estimate"]].to_numpy().tolist()
     bars = [[*line.get_ydata()] for line in ax.lines if line.get_gid() == "interval"]
     assert bars[3:] == slow[["low", "high"]].to_numpy().tolist()
     turned = pings.figure("curve", metric="pages_per_year,downtime", by="ping-wait").figure
     left, right = turned.axes
-    assert left.get_xlabel() == right.get_xlabel() == "mysqlfailover ping wait\n* hypothetical"
+    assert left.get_xlabel() == right.get_xlabel() == "mysqlfailover ping wait"
+    assert read_footnote(turned).startswith("* Hypothetical.")
     assert left.get_position().x1 < right.get_position().x0
 
 
@@ -223,6 +224,14 @@ def test_own_axes_get_the_same_panels(pings: sengu.Results) -> None:
     headings = read_headings(pings.figure("curve").figure)
     assert all(headings)
     assert read_headings(pings.figure("curve", ax=new_figure()[1]).figure) == headings
+
+
+def test_headings_of_a_translation_keep_the_usual_panels(pings: sengu.Results) -> None:
+    """If this fails, a translated heading stands above another metric, or is refused."""
+    usual = read_headings(pings.figure("nines").figure)
+    headings = [f"panel {number}" for number in range(len(usual))]
+    assert read_headings(pings.figure(ylabel=headings).figure) == headings
+    assert len(pings.figure("curve").figure.axes) <= 2 < len(usual)
 
 
 def test_title_and_axis_labels_can_be_replaced(pings: sengu.Results) -> None:

@@ -71,7 +71,7 @@ def test_the_default_figure_has_each_distribution_beside_its_years(sweep, tmp_pa
 def test_a_sweep_of_the_shape_has_the_same_figure():
     """The shapes would be drawn as a flat curve."""
     figure = sengu.sweep(ALONE, CRASHES, {f"{MTBF}.shape": [0.6, 3]}, workers=1).figure().figure
-    assert {"early failure Weibull, shape 0.6", "wear-out Weibull, shape 3"} <= {
+    assert {"early failures Weibull, shape 0.6", "wear-out Weibull, shape 3"} <= {
         *read_texts(figure)
     }
     require_readable(figure)

@@ -1,5 +1,6 @@
 """The data, positions and texts of each figure, drawn from small tables."""
 
+import re
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 
@@ -30,7 +31,6 @@ from sengu.experiments.figures.panels import split_into_panels
 from sengu.experiments.figures.pareto import build_design_points, plot_pareto
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget, new_figure
 from sengu.experiments.figures.point_names import name_designs
-from sengu.experiments.figures.sample_text import SampleText
 from sengu.experiments.figures.size import em, parse_size
 from sengu.experiments.figures.style import figure_style
 from sengu.experiments.figures.tornado import plot_tornado
@@ -43,7 +43,13 @@ from sengu.experiments.results.statistics.interval import KNOWN_LONGEST, Interva
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.tables import table_from_rows
 from sengu.experiments.study.spec_json import parse_point_name
-from tests.support.figure_texts import read_headings, require_readable
+from tests.support.figure_texts import (
+    read_footnote,
+    read_headings,
+    read_texts,
+    require_readable,
+    require_slide,
+)
 from tests.support.given_sweeps import given_sweep
 from tests.support.given_years import plot_years
 from tests.support.parameters import slow_unless
@@ -87,10 +93,12 @@ def draw_pareto(
     hosts: dict[str, int],
     ax: Axes,
     beaten: frozenset[tuple[str, str]],
+    grow: bool = False,
 ) -> Axes:
     """Draw the trade-off between some designs."""
-    sample = SampleText(size="seed 7")
-    return plot_pareto(name_designs(summaries), hosts, ax, beaten, title="Title", sample=sample)
+    return plot_pareto(
+        name_designs(summaries), hosts, ax, beaten, title="Title", source="seed 7", grow=grow
+    )
 
 
 def difference(estimate: float, low: float, high: float, events: int = 40) -> Interval:
@@ -208,8 +216,8 @@ def drawn(draw: Callable[[Axes], Axes], size: str = "slide") -> Drawn:
 
 FIGURES: dict[str, Callable[[Axes], Axes]] = {
     "ccdf": lambda ax: plot_years(make_runs("deck", [float(m) for m in range(100)]), ax, seed=7),
-    "tornado": lambda ax: plot_tornado(sensitivity(), ax, sample=SampleText(size="seed 7")),
-    "heat": lambda ax: plot_heat(sweep(), ax, DOWNTIME, title="Downtime falls", sample="seed 7"),
+    "tornado": lambda ax: plot_tornado(sensitivity(), ax, source="seed 7"),
+    "heat": lambda ax: plot_heat(sweep(), ax, DOWNTIME, title="Downtime falls", source="seed 7"),
     "pareto": lambda ax: draw_pareto(
         metrics(
             *make_harm_summaries("a", 10, 100),
@@ -232,6 +240,7 @@ FIGURES: dict[str, Callable[[Axes], Axes]] = {
         pd.concat([make_runs("a", [3.0, 0.5, 10.0, 0.0]), make_runs("b", [1.0, 0.5, 70.0, 4.0])]),
         ax,
         verdict(15.5, -9.0, 40.0, events=3),
+        name_designs(metrics(*make_harm_summaries("a", 3, 0), *make_harm_summaries("b", 19, 0))),
         first="a",
         seed=7,
     ),
@@ -266,7 +275,7 @@ LARGE: dict[str, Callable[[Axes, int], Axes]] = {
     "pareto": lambda ax, number: draw_pareto(
         metrics(*(row for index, name in enumerate(names(number))
                   for row in make_harm_summaries(name, 10.0 * 2**index, 100.0 / 2**index))),
-        dict.fromkeys(names(number), 3), ax, dominated(),
+        dict.fromkeys(names(number), 3), ax, dominated(), grow=True,
     ),
 }  # fmt: skip
 """Figures with a given number of designs, which may grow."""
@@ -289,7 +298,7 @@ def test_figure_is_labelled_and_nothing_overlaps(name: str, size: str) -> None:
     assert plot.title
     assert any("seed 7" in text for text in plot.words)
     assert plot.ax.get_ylabel()
-    require_readable(plot.figure, size)
+    require_slide(plot.figure, size)
     assert size != "slide" or not any(patch.get_hatch() for patch in plot.ax.patches)
 
 
@@ -299,10 +308,9 @@ def test_faults_of_hosts_with_long_names_fit(size: str) -> None:
     hosts = [f"ip-10-0-{n}-7.eu-central-1.compute.internal" for n in range(12)]
     worst_first = [FaultCase(host_failure(host, 300.0 - n)) for n, host in enumerate(hosts)]
     design = "postgresql-behind-haproxy-in-three-zones"
-    plot = drawn(lambda ax: plot_faults(worst_first, ax, design=design, grow=True), size)
-    assert plot.title == "The harm of each fault"
+    plot = drawn(lambda ax: plot_faults(worst_first, ax, design=design, rows=12, grow=True), size)
     assert any(design in text for text in plot.words)
-    require_readable(plot.figure, size)
+    require_slide(plot.figure, size)
 
 
 @pytest.mark.slow
@@ -399,7 +407,7 @@ def test_a_parameter_matters_most_only_if_that_is_significant(
     assert drawn(lambda ax: plot_tornado(noisy, ax)).title.startswith("No parameter has")
 
 
-def test_pareto_fits_its_axes_and_labels_only_what_differs() -> None:
+def test_pareto_fits_its_axes_and_omits_equal_host_counts() -> None:
     """If this fails, close designs huddle on logarithmic axes, each with the same host count."""
 
     def plot_designs(*minutes: float) -> Axes:
@@ -410,7 +418,7 @@ def test_pareto_fits_its_axes_and_labels_only_what_differs() -> None:
 
     close = plot_designs(22, 23)
     assert (close.get_xscale(), close.get_yscale()) == ("linear", "linear")
-    assert {"a\ndowntime 22 min", "b\ndowntime 23 min"} <= {text.get_text() for text in close.texts}
+    assert {"a\n22 min; 30 s", "b\n23 min; 30 s"} <= {text.get_text() for text in close.texts}
     assert plot_designs(2, 23).get_xscale() == "log"
     assert plot_designs(0, 2, 23).get_xticklabels()[-1].get_text() == "none"
 
@@ -420,7 +428,7 @@ def test_pareto_draws_intervals_and_marks_what_was_never_seen() -> None:
     table = metrics(*make_harm_summaries("good", 10, 100), *make_harm_summaries("calm", 40, 0))
     hosts = {"good": 3, "calm": 5}
     plot = drawn(lambda ax: draw_pareto(table, hosts, ax, dominated("calm")))
-    assert "good, 3 hosts\ndowntime 10 min\nsplit brain 1.7 min" in plot.words
+    assert "good, 3 hosts\n10 min; 1.7 min" in plot.words
     assert [
         trade.is_dominated
         for trade in build_design_points(name_designs(table), hosts, dominated("calm"))
@@ -434,7 +442,7 @@ def test_pareto_draws_intervals_and_marks_what_was_never_seen() -> None:
     assert not {"calm/split_brain", "clipped"} & {*crosses}
     ticks = {label.get_text(): label.get_position()[1] for label in plot.ax.get_yticklabels()}
     assert crosses["calm"][1] == [ticks["0"]] == [min(ticks.values())]
-    assert "calm, 5 hosts\ndowntime 40 min\nsplit brain none seen" in plot.words
+    assert "calm, 5 hosts\n40 min; none seen" in plot.words
     wide = metrics(*make_harm_summaries("good", 10, 100), *make_harm_summaries("calm", 40, 0)[:1],
                    ("calm", SPLIT_BRAIN.number, 5.0, 1.0, 1e6, 3))  # fmt: skip
     assert "clipped" in drawn(lambda ax: draw_pareto(wide, hosts, ax, dominated())).lines()
@@ -580,7 +588,7 @@ def draw_panels(target: PlotTarget, title: str) -> Figure:
     with figure_style(em(ax)):
         for panel, heading in zip(split_into_panels(ax, 2), ("Downtime", "Risk"), strict=True):
             panel.set(xlabel="quorum", ylabel=heading)
-        set_heading(ax, title, "A condition that is wider than one panel is, even on a slide")
+        set_heading(ax, title)
         set_footnote(ax, "A note that is wider than one panel is, even on a slide. " * 2)
     return ax.get_figure(root=True)  # type: ignore[return-value]
 
@@ -589,7 +597,10 @@ def draw_panels(target: PlotTarget, title: str) -> Figure:
 def test_panels_have_headings_and_a_title_of_twelve_words_has_one_line(size: str) -> None:
     """If this fails, a title wraps, or a long note pushes the second panel aside."""
     title = "Quorum 3 cuts the split-brain risk, but it stops the automatic failover"
-    captions = Captions(headings=("", "Our own heading"))
+    captions = Captions(
+        subtitle="A condition that is wider than one panel is, even on a slide",
+        headings=("", "Our own heading"),
+    )
     figure = draw_panels(PlotTarget(parse_size(size), captions=captions), title)
     require_readable(figure, size)
     left, right = figure.axes
@@ -626,7 +637,7 @@ def test_the_curve_is_the_share_of_years_with_more_downtime() -> None:
 
 
 def test_percentiles_are_marked_only_with_enough_years() -> None:
-    """If this fails, a p99 is drawn from ten years, or a zero median on a log axis."""
+    """If this fails, a p99 is drawn from ten years."""
     _, ax = new_figure()
     plot_years(make_runs("deck", [0.0] * 600 + [5.0] * 400), ax)
     markers = {
@@ -634,6 +645,7 @@ def test_percentiles_are_marked_only_with_enough_years() -> None:
         for line in ax.get_lines()
         if line.get_marker() in "os^"
     }
+    assert markers.pop("o") == pytest.approx((0.0, 0.5))
     assert set(markers) == {"s", "^"}
     assert markers["s"] == pytest.approx((5.0, 0.05))
     _, few = new_figure()
@@ -641,30 +653,26 @@ def test_percentiles_are_marked_only_with_enough_years() -> None:
     assert [line.get_marker() for line in few.get_lines() if line.get_marker() in "os^"] == ["o"]
 
 
-def test_years_without_downtime_are_stated_in_the_legend() -> None:
-    """If this fails, the years that a log axis cannot show are silently dropped."""
-    _, ax = new_figure()
+def test_each_line_has_its_name_and_its_bad_year() -> None:
+    """If this fails, a reader cannot tell the lines apart, or misses one without any downtime."""
+    figure, ax = new_figure()
     runs = pd.concat(
         [make_runs("weak", [float(m) for m in range(100)]), make_runs("calm", [0.0] * 100)]
     )
     plot_years(runs, ax)
-    legend = ax.get_legend()
-    assert legend is not None
-    weak, calm = (" ".join(text.get_text().split()) for text in legend.get_texts())
-    assert weak.startswith("weak: p95 94 min (95 % CI 89 to 99 min)")
-    assert calm.endswith("no downtime in 100 % of the years")
+    assert {"weak p95: 94 min", "calm p95: 0 min"} <= set(read_texts(figure))
+    assert [line.get_ydata()[0] for line in ax.get_legend_handles_labels()[0]] == [0.99, 0.0]
     title = " ".join(ax.get_title("left").split())
     assert title == "1 year in 20 has over 94 min down with weak, 0 min with calm"
 
 
 def test_failed_runs_are_not_years_without_downtime() -> None:
     """If this fails, a crash of the simulator would make the design look better."""
-    _, ax = new_figure()
+    figure, ax = new_figure()
     failed = make_runs("deck", [0.0] * 50).assign(status="failed", replication=range(50, 100))
     plot_years(pd.concat([make_runs("deck", [3.0] * 50), failed]), ax)
-    legend = ax.get_legend()
-    assert legend is not None
-    assert legend.get_texts()[0].get_text().startswith("deck: p95 3 min")
+    assert {"median: 3 min", "p95: 3 min"} <= set(read_texts(figure))
+    assert ax.get_lines()[0].get_ydata()[0] == 1
 
 
 def test_shares_are_written_in_per_cent() -> None:
@@ -676,3 +684,34 @@ def test_shares_are_written_in_per_cent() -> None:
     written = [tick.get_text() for tick in ticks if tick.get_text()]
     assert "40 %" in written
     assert all(text.endswith(" %") for text in written)
+
+
+@pytest.mark.parametrize("size", SIZES)
+def test_a_footnote_omits_its_last_explanations_and_never_its_source(size: str) -> None:
+    """If this fails, a footnote has three lines, or loses its caution."""
+    ax = PlotTarget(parse_size(size)).axes()
+    legend = [f"Mark {number} has a meaning of its own." for number in range(9)]
+    with figure_style(em(ax)):
+        set_heading(ax, "Title")
+        set_footnote(ax, *legend, source="The caution.")
+    require_slide(ax.figure, size)
+    footnote = read_footnote(ax.figure)
+    assert footnote.startswith(" ".join(legend[:3])) and footnote.endswith("own. The caution.")
+
+
+@pytest.mark.parametrize(
+    ("title", "expected"),
+    [
+        (
+            f"Choose “{'a-long-name-' * 9}7”: downtime falls",
+            r"Choose “a-long.*….*name-7”: downtime falls",
+        ),
+        (f"Keep the quorum at 2: {'with 3, less of a risk; ' * 6}", "Keep the quorum at 2"),
+    ],
+)
+def test_a_generated_title_has_one_line(title: str, expected: str) -> None:
+    """If this fails, a long name or reason wraps a title, or costs it the decision."""
+    ax = PlotTarget().axes()
+    with figure_style(em(ax)):
+        set_heading(ax, title)
+    assert re.fullmatch(expected, ax.get_title("left"))

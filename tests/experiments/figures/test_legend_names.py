@@ -25,4 +25,5 @@ def test_a_name_may_begin_with_an_underscore(results, kind):
     """If this fails, matplotlib would take the design's label for a private one, and omit it."""
     ax = Figure(figsize=(4, 4)).subplots()
     results.figure(kind, ax=ax)
-    assert any(text.get_text().startswith("_slow") for text in ax.get_legend().get_texts())
+    labels = ax.texts if kind == "ccdf" else ax.get_legend().get_texts()
+    assert any(text.get_text().lstrip("2 ").startswith("_slow") for text in labels)

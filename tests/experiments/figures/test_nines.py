@@ -10,7 +10,6 @@ from matplotlib.figure import Figure
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.analysis.sweep.judging import judge_sweep
 from sengu.experiments.figures import palette
-from sengu.experiments.figures.choice_title import Title
 from sengu.experiments.figures.nines import plot_nines
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
 from sengu.experiments.figures.point_names import (
@@ -22,8 +21,8 @@ from sengu.experiments.figures.size import parse_size
 from sengu.experiments.results.metrics import DOWNTIME, PAGES, SPLIT_BRAIN_RISK, WRITES_LOST, Metric
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
-from tests.support.figure_texts import read_headings, read_texts, require_readable
-from tests.support.given_sweeps import GivenEstimates, given_sweep, list_sentences, title_of_sweep
+from tests.support.figure_texts import read_footnote, read_headings, read_texts, require_readable
+from tests.support.given_sweeps import GivenEstimates, given_sweep, title_of_sweep
 
 PANELS = (DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST)
 
@@ -43,7 +42,7 @@ def draw(
 ) -> Figure:
     """Draw the points on a new figure."""
     ax = PlotTarget(parse_size(size)).axes()
-    plot_nines(points, ax, metrics, title="Title", subtitle="Condition", grow=True)
+    plot_nines(points, ax, metrics, title="Title", grow=True)
     return ax.get_figure(root=True)  # type: ignore[return-value]
 
 
@@ -97,7 +96,8 @@ def test_a_sweep_marks_its_current_point_and_one_that_stays_down() -> None:
     means = {DOWNTIME: [40.0, 38.0, 27.0]}
     sweep = given_sweep(names, means, staying_down=names[2:], current={"quorum": "2"})
     figure = draw(name_points(sweep), [DOWNTIME])
-    assert {"quorum", "1", "2 (current)", "3 (still down after 30 min)"} <= set(read_texts(figure))
+    assert {"quorum", "1", "2 (current)", "3†"} <= set(read_texts(figure))
+    assert read_footnote(figure).startswith("† Users stay down when a host dies.")
     assert read_colours(figure) == [[palette.DOWN, palette.BASELINE, palette.DOWN]]
 
     all_down = given_sweep(names, means, staying_down=names)
@@ -150,7 +150,7 @@ def test_long_names_and_bounds_fit(count: int, size: str) -> None:
     require_readable(draw(name_designs(summarise(means)), size=size), size)
 
 
-def title_of(*profiles: Means, metrics: Sequence[Metric] = ()) -> Title:
+def title_of(*profiles: Means, metrics: Sequence[Metric] = PANELS) -> str:
     """Return the title for some designs under each of some profiles."""
     groups = [summarise(means, f"p{number}") for number, means in enumerate(profiles)]
     summaries = [*group for group in groups]
@@ -158,82 +158,58 @@ def title_of(*profiles: Means, metrics: Sequence[Metric] = ()) -> Title:
 
 
 @pytest.mark.parametrize(
-    ("means", "title", "subtitle"),
+    ("means", "title"),
     [
-        ({"a": (106, 0.5, 9)}, "“a” is down 106 min a year", ""),
+        ({"a": (106, 0.5, 9)}, "“a” is down 106 min a year"),
         (
             {"a": (100, 0.5, 9), "b": (60, 0.5, 9)},
-            "Choose “b”: it cuts downtime from 100 to 60 min a year",
-            "With “b” instead of “a”.\nCost: none found by the simulation.",
+            "Choose “b”: downtime falls from 100 to 60 min a year",
         ),
         (
             {"a": (22, 0.2, 45_000), "b": (19, 0.38, 6000)},
-            "Prefer “b”, in a trade-off: it cuts lost writes, but raises split-brain risk",
-            "Gain of “b” instead of “a”: lost writes from 45,000 to 6,000 a year; downtime from 22 "
-            "to 19 min a year.\nCost: split-brain risk from 20 to 38 %.",
+            "Choose “b”: fewer lost writes, but more split-brain risk",
         ),
-        (
-            {"a": (100, 0.5, 9), "b": (102, 0.5, 9)},
-            "Prefer “a”; no design is clearly better",
-            "",
-        ),
+        ({"a": (100, 0.5, 9), "b": (102, 0.5, 9)}, "Keep “a”: no design is clearly better"),
         (
             {"a": (100, 0.01, 9), "b": (60, 0.5, 9), "c": (61, 0.5, 9)},
-            "Prefer “b”, in a trade-off: it cuts downtime, but raises split-brain risk",
-            "Gain of “b” instead of “a”: downtime from 100 to 60 min a year.\n"
-            "Cost: split-brain risk from 1 to 50 %.",
+            "Choose “b”: less downtime, but more split-brain risk",
         ),
         (
             {"a": (100, 0.5, 9), "b": (30, 0.5, 9), "c": (60, 0.5, 9)},
-            "Choose “b”: it cuts downtime from 100 to 30 min a year",
-            "With “b” instead of “a”.\nCost: none found by the simulation.",
+            "Choose “b”: downtime falls from 100 to 30 min a year",
         ),
         (
             {"a": (100, 0.5, 9), "b": (60, 0.5, 9), "c": (61, 0.5, 9)},
-            "Prefer “b”, in a tie with “c”: it cuts downtime from 100 to 60 min a year",
-            "With “b” instead of “a”.\nCost: none found by the simulation.",
+            "Choose “b”: downtime falls from 100 to 60 min a year",
         ),
         (
             {"a": (60, 0.5, 9), "b": (100, 0.5, 9), "c": (80, 0.5, 9)},
-            "Choose “a”, since “c” raises downtime from 60 to 80 min a year",
-            "Gain of “c” instead of “a”: none found.",
+            "Keep “a”: with “c”, downtime rises from 60 to 80 min a year",
         ),
     ],
 )
-def test_a_title_is_one_claim_that_the_figure_shows(
-    means: Means, title: str, subtitle: str
-) -> None:
+def test_a_title_is_one_claim_that_the_figure_shows(means: Means, title: str) -> None:
     """If this fails, a title calls a design best by chance, or hides one side of a trade-off."""
-    assert title_of(means)[:2] == (title, subtitle)
+    assert title_of(means) == title
     first, *others = means.items()
-    assert title_of(dict([first, *reversed(others)]))[:2] == (title, subtitle)
+    assert title_of(dict([first, *reversed(others)])) == title
 
 
-def test_a_drawback_that_is_not_drawn_is_in_the_subtitle() -> None:
+def test_a_drawback_that_is_not_drawn_is_in_the_title() -> None:
     """If this fails, a figure of the downtime alone sells a design that loses more writes."""
     title = title_of({"a": (100, 0.5, 9), "b": (60, 0.5, 900)}, metrics=[DOWNTIME])
-    assert title.text == "Prefer “b”, in a trade-off"
-    assert title.subtitle.endswith("Cost: lost writes from 9 to 900 a year.")
+    assert title == "Choose “b”, in a trade-off"
 
 
 def test_a_claim_holds_under_every_profile() -> None:
     """If this fails, a title names the winner of one profile, which loses under the other."""
     first = {"a": (100, 0.5, 9), "b": (60, 0.5, 9)}
     second = {"a": (40, 0.5, 9), "b": (90, 0.5, 9)}
-    assert title_of(first, first).text == "Choose “b” under every profile: it cuts downtime"
-    assert title_of(first, second) == Title(
-        "The choice depends on the profile", "Under p0, “b” leads. Under p1, “a” leads."
-    )
+    assert title_of(first, first) == "Choose “b”: less downtime under every profile"
+    assert title_of(first, second) == "The best design depends on the profile"
 
 
-def test_a_longer_failover_is_a_cost_in_the_text_and_the_title() -> None:
+def test_a_lost_failover_is_a_cost_in_the_title() -> None:
     """If this fails, a comparison recommends a design without saying that it never fails over."""
     points = given_sweep(["a", "b"], {DOWNTIME: [100, 60]}, staying_down=["b"])
-    cost = "Cost: users still down after 30 min if host a is lost."
-    assert {cost, "Worse: outage per failover from 7 s to over 30 min."} <= {
-        *list_sentences(points)
-    }
-
-    title = title_of_sweep(points)
-    assert title.text.startswith("Choose “b” (which can leave users down): it cuts downtime")
-    assert title.subtitle.endswith(cost)
+    assert title_of_sweep(points, [DOWNTIME]) == "Choose “b”: less downtime, but no failover"

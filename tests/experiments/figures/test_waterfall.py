@@ -26,7 +26,13 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
-from tests.support.figure_texts import read_headings, read_texts, read_title, require_readable
+from tests.support.figure_texts import (
+    read_headings,
+    read_texts,
+    read_title,
+    require_readable,
+    require_slide,
+)
 
 STAGES = {
     "auto": {"elect": 3.0, "detect": 6.0, "repair": 1.0},
@@ -200,7 +206,14 @@ def test_long_names_fit(count: int, size: str) -> None:
         }
         for n in range(count)
     }
-    require_readable(draw(designs, size=size), size)
+    require_slide(draw(designs, size=size), size)
+
+
+def test_a_narrow_part_has_its_value_below_the_bar() -> None:
+    """If this fails, a part has a colour but no number."""
+    designs = {"a": {"crash": 900.0, "flap": 70.0}, "b": {"crash": 3.0, "flap": 2.0, "kill": 1.5}}
+    values = ["900 min", "70 min", "3 min", "2 min", "1.5 min"]
+    require_slide(draw(designs, by="cause"), values=values)
 
 
 def test_nothing_overlaps_in_a_panel_of_the_users_figure() -> None:

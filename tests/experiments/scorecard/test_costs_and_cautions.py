@@ -134,8 +134,8 @@ def test_a_hypothetical_value_is_marked_wherever_it_is_shown(orders):
     assert "(hypothetical)" in render_text(orders.details())
     for kind, mark in {
         "scorecard": "no such option",
-        "nines": "hypothetical)",
-        "heat": "(hypothetical)",
+        "nines": "shuffled*",
+        "heat": "shuffled*",
         "curve": "shuffled*",
     }.items():
         assert mark in read_all(orders.figure(kind)), kind

@@ -146,7 +146,7 @@ def test_differences_have_only_their_own_bounds(sweep: Any) -> None:
     ax = Figure().add_subplot()
     assert sweep.figure("differences", ax=ax, title="Ours").figure is ax.figure
     assert ax.get_title("left") == "Ours"
-    (line,) = (line for line in ax.lines if line.get_gid() == f"{row['design']}/interval")
+    (line,) = (line for line in ax.lines if str(line.get_gid()).endswith("/interval"))
     assert [*line.get_xdata()] == [row["difference_low"], row["difference_high"]]  # type: ignore[misc]
 
 

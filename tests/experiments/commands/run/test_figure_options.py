@@ -182,6 +182,6 @@ def test_pareto_draws_the_risk(study: Any) -> None:
 
 def test_the_command_compare_draws_downtime_and_risk(study: Any) -> None:
     """If this fails, ``compare --figure`` omits a harm that the default figure has."""
-    headings = read_headings(study.compare()._draw().figure)
-    assert headings[:3] == ["Downtime a year", "Split-brain risk", "Lost writes a year"]
-    assert headings == read_headings(study.compare().figure().figure)
+    texts = read_texts(study.compare()._draw().figure)
+    assert {"Downtime", "Split-brain risk", "Lost writes"} <= set(texts)
+    assert texts == read_texts(study.compare().figure().figure)

@@ -3,7 +3,7 @@
 import pytest
 
 import sengu
-from tests.support.figure_texts import read_texts, read_title, require_slide
+from tests.support.figure_texts import read_footnote, read_texts, read_title, require_slide
 
 PROFILE = "two-regions"
 BASKET = """
@@ -17,7 +17,6 @@ applications:
   shop: {instances: [shop1, shop2], stores: {basket: consul}}
 """
 QUORUM = "sentinel.basket.quorum"
-WARNING = "can leave users down"
 
 pytestmark = pytest.mark.slow
 
@@ -39,8 +38,10 @@ def test_three_designs_count_from_today() -> None:
     assert "1 more site" in read_texts(comparison.figure().figure)
 
     for kind in ("differences", "ccdf", "waterfall"):
-        title = read_title(comparison.figure(kind).figure)
-        assert ("quorum 3" in title) == (WARNING in title), title
+        figure = comparison.figure(kind).figure
+        title = read_title(figure)
+        assert ("quorum 3" in title) == ("quorum 3†" in title), title
+        assert read_footnote(figure).startswith("† Users stay down")
 
 
 @pytest.mark.parametrize(
