@@ -82,7 +82,7 @@ def complete_trials(columns: Mapping[str, DesignTrials], *, with_rows: bool = Tr
     cases = _complete_rows(designs) if with_rows else []
     return FaultTrials(
         outages=_measure_outages(columns),
-        losses=_judge_losses(columns, designs),
+        losses=judge_losses(columns),
         incidents=tuple(_read_row(case, columns, designs) for case in cases),
     )
 
@@ -163,10 +163,9 @@ def _read_row(
     return IncidentRow(label, case.row.fault.name, case.placement.name, incidents, is_failover)
 
 
-def _judge_losses(
-    columns: Mapping[str, DesignTrials], designs: Sequence[DesignTrials]
-) -> dict[str, Losses]:
+def judge_losses(columns: Mapping[str, DesignTrials]) -> dict[str, Losses]:
     """Judge each loss in the placements that all designs share, so that none wins by omission."""
+    designs = list(dict.fromkeys(columns.values()))
     fatal: dict[DesignTrials, list[str]] = {design: [] for design in designs}
     survived: dict[DesignTrials, list[str]] = {design: [] for design in designs}
     for row in match_rows(designs):

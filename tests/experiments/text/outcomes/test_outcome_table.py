@@ -7,9 +7,9 @@ import pytest
 import sengu
 from sengu.experiments.assessment.verdict.outcome_wording import format_trial_share
 from sengu.experiments.assessment.verdict.verdict import design_verdict
-from sengu.experiments.commands.compare.single_faults import read_losses
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.outcomes.placements import INITIAL
+from sengu.experiments.scorecard.trials import judge_losses
 from sengu.experiments.text.outcomes import outcome_table
 from sengu.experiments.text.outcomes.outcome_rows import DesignTrials
 from sengu.experiments.text.outcomes.outcome_table import tabulate_outcomes
@@ -41,6 +41,11 @@ def tabulate(*verdicts, design=TWO, profile=HOST_CRASHES, **options):
         for number, verdict in enumerate(verdicts, 1)
     }
     return tabulate_outcomes(columns, **options)
+
+
+def read_losses(verdict, design):
+    trials = DesignTrials(build_evaluator(design, HOST_CRASHES), verdict.survival)
+    return judge_losses({"design": trials})["design"]
 
 
 def read(*verdicts, **options):
@@ -311,7 +316,7 @@ def test_the_table_and_a_comparison_name_the_same_losses(design, lost, fatal, la
 
     assert read(verdict, design=design) == {label: ("down",)}
     assert verdict.fatal.hosts + verdict.fatal.sites == fatal.split()
-    assert read_losses(verdict.survival).fatal == fatal.split()
+    assert sorted(read_losses(verdict, design).fatal) == lost.split()
 
 
 @pytest.mark.parametrize(
@@ -337,4 +342,4 @@ def test_survives_means_that_no_trial_was_slow_or_fatal(trials, predicate):
     verdict = judge({"down a": trials}, design=guarded)
 
     assert verdict.text == f"The design {predicate}"
-    assert ("a" in read_losses(verdict.survival).survived) is verdict.is_sound
+    assert ("a" in read_losses(verdict, guarded).survived) is verdict.is_sound
