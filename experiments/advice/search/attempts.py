@@ -18,13 +18,17 @@ from sengu.experiments.assessment.candidates.first_failover import (
 
 
 def run_pass(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
-    """Return the steps after one pass; None if it changes nothing."""
+    """Return the steps after one pass; None if a further pass would change nothing."""
     fewer_steps = drop_doubtful_step(search, steps)
     if fewer_steps is not None:
         return fewer_steps
 
-    attempts = _list_attempts(search, steps)
-    return confirm_first(search, start=steps, attempts=attempts) or None
+    vetoed = len(search.history.disproven)
+    if confirmed := confirm_first(search, start=steps, attempts=_list_attempts(search, steps)):
+        return confirmed
+
+    # After a veto, another change can win its race.
+    return steps if len(search.history.disproven) > vetoed else None
 
 
 def _improve(search: StepSearch, steps: PlanSteps, *, start: PlanSteps) -> PlanSteps:

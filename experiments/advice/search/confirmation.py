@@ -6,6 +6,7 @@ from sengu.experiments.advice.search.dropping import measure_marginal_gain_s
 from sengu.experiments.advice.search.forward_pass import StepSearch
 from sengu.experiments.advice.search.race import MIN_GAIN_S
 from sengu.experiments.advice.steps.step import PlanStep, PlanSteps, get_settings, list_new_steps
+from sengu.experiments.advice.steps.vetoes import Veto
 from sengu.experiments.assessment.differences.annual_effect import (
     AnnualEffect,
     price_hosts_s,
@@ -39,12 +40,16 @@ def confirm_first(
 
     ``is_site_judged`` says that annual estimates have already shown that a new site pays.
     """
+    previous: PlanSteps = ()
     for steps in attempts:
         settings = get_settings(steps)
         if not steps or settings == get_settings(start):
             continue
 
         year = estimate_effect(search.evaluator, settings).after
+        _veto_harmful_step(search, rejected=previous, shorter=steps)
+        previous = steps
+
         effect = AnnualEffect(before=search.sample.year, after=year)
         new_steps = list_new_steps(steps, earlier=start)
         if not is_worth_making(new_steps, effect, search.history.original_s):
@@ -57,6 +62,23 @@ def confirm_first(
             return (*start, steps[-1]._replace(annual_cost=effect.cost))
         return steps
     return ()
+
+
+def _veto_harmful_step(search: StepSearch, *, rejected: PlanSteps, shorter: PlanSteps) -> None:
+    """Veto the one step that a rejected attempt has more, if their years show that it does harm.
+
+    The samples miss that harm, so the step would otherwise win each race against a sound one.
+    """
+    further = [step for step in list_new_steps(rejected, earlier=shorter) if not step.is_required]
+    added = [step for step in list_new_steps(shorter, earlier=rejected) if not step.is_required]
+    if len(further) != 1 or added:
+        return
+
+    without = estimate_effect(search.evaluator, get_settings(shorter)).after
+    with_step = estimate_effect(search.evaluator, get_settings(rejected)).after
+    effect = AnnualEffect(before=without, after=with_step)
+    if effect.worse and effect.net_gain_s <= -MIN_GAIN_S:
+        search.history.reject(Veto(further[0].remedy.change, objection="harmful"))
 
 
 def _pays_for_site(
