@@ -5,13 +5,15 @@ and the printed steps read nothing else about a supervisor.
 """
 
 from dataclasses import dataclass, replace
-from typing import Literal, Self
+from typing import TYPE_CHECKING, Literal, Self
 
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.spec.errors import Mark
 from sengu.experiments.spec.gap import Gap
 from sengu.models.base.spec.assumed import RESTART_DELAY
-lazy from sengu.models.base.spec.base import BootPolicy
+
+if TYPE_CHECKING:
+    from sengu.models.base.spec.base import BootPolicy
 
 Syntax = Literal["unit", "compose", "deploy", "docker run", "ansible", "pod"]
 """Where a policy is written: ``Restart=``, Compose's ``restart`` or ``deploy.restart_policy``,

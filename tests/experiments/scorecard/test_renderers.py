@@ -69,7 +69,7 @@ def check_renderers(results):
 
     cells = [*row["cells"] for row in scorecard["rows"]]
     assert list(results.scorecard.frame["text"]) == [cell["text"] for cell in cells]
-    shown = list_words(" ".join(texts))
+    shown = list_words(" ".join([*texts, *(row["section"] for row in scorecard["rows"])]))
     assert all(number in shown for number in re.findall(r"\b\d[\d,.]*\b", headline))
 
 
