@@ -13,5 +13,6 @@ stored_specs.py    continues a study after a release has extended a shipped desi
 spec_json.py       the study's inputs; serialization.py: its designs and profiles
 chunk_files.py     the finished chunks of an unfinished study
 stored_years.py    the tables and summaries of a complete study
+saved_years.py     those in a directory that may lose them; study_directory.py: refers to it
 version_check.py   whether this version reproduces stored results
 """

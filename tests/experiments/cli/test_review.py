@@ -151,7 +151,7 @@ def test_the_title_names_each_advantage(text: str) -> None:
         front.count("design downtime a year in a bad year (1 in 20) split-brain risk lost writes")
         == 1
     )
-    assert "deck-redis move-sentinels: yes deck-redis-never-moved move-sentinels: no" in front
+    assert "deck-redis deck-redis-never-moved no move-sentinels" in front
     assert any(attrs.get("class") == "best" for _, attrs in read(text).elements)
     assert "Downtime in good and bad years" in front and "Where it comes from" in front
     assert "Single faults One fault of 30" in front and "What breaks in “deck-redis" in front
