@@ -70,7 +70,7 @@ def test_every_output_shows_the_same_estimate(design, profile, years):
         frame = results.frame.set_index("design")
         summary = results.summary().frame.set_index(["design", "metric"])
         text = " ".join(str(results).split())
-        figure = results.figure().figure
+        figure = results.figure("pareto").figure
         faults = results.breakdown("fault").groupby("design").sum(numeric_only=True)
         difference = results.differences().set_index("metric").loc[DOWNTIME.number, "difference"]
 
