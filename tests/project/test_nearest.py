@@ -19,7 +19,7 @@ from tests.support.paths import ROOT
         ("experiments/commands/overview/answer.py", "tests/experiments/cli/test_overview.py"),
         (
             "experiments/commands/sweep/answer.py",
-            "tests/experiments/estimate/test_sweep_agreement.py",
+            "tests/experiments/estimate/test_sweep_rules.py",
         ),
         ("experiments/config_files/programs/sentinel/reader.py", "tests/experiments/config_files"),
     ],

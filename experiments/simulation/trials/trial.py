@@ -8,7 +8,7 @@ even if the design states when its Sentinels were started.
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from functools import cache
-from typing import Final
+from typing import Final, NamedTuple
 
 from sengu.experiments.cache.keys import hash_design
 from sengu.experiments.cache.memoize import cached
@@ -16,6 +16,7 @@ from sengu.experiments.simulation.recording.driven_world import RunConfig, build
 from sengu.experiments.simulation.recording.recorder import Recorder
 from sengu.experiments.simulation.trials.fault_script import FaultCommand, parse_fault
 from sengu.experiments.simulation.world.building import build_world
+from sengu.experiments.simulation.world.misled_clients import list_misled_clients
 from sengu.experiments.simulation.world.service_state import AvailabilityClass
 from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.catalogue import load_profile
@@ -196,11 +197,24 @@ def no_faults() -> ProfileSpec:
     return load_profile("no-faults")[1]
 
 
+class InitialState(NamedTuple):
+    """What a design's world shows before any fault; see `list_misled_clients`."""
+
+    targets: TargetNames
+    misled_clients: tuple[tuple[str, str], ...]
+
+
 @cache_per_design
 @cached(hash_design, is_cheap=True)
+def inspect_design(design: DesignSpec) -> InitialState:
+    """Build a design's world once, for all questions about its initial state."""
+    world = build_world(design, no_faults(), Kernel(), traced=False)
+    return InitialState(world.targets.names, list_misled_clients(world))
+
+
 def list_targets(design: DesignSpec) -> TargetNames:
     """Return the possible fault targets of a design."""
-    return build_world(design, no_faults(), Kernel(), traced=False).targets.names
+    return inspect_design(design).targets
 
 
 def settle_time_ns(design: DesignSpec, command: FaultCommand) -> int:

@@ -136,7 +136,7 @@ def test_pandas_style_attributes_give_a_hint(results: sengu.Results, name: str, 
 def test_figure_accepts_one_design_as_a_string(results: sengu.Results) -> None:
     """If this fails, the name would be iterated letter by letter: no design 'd'."""
     assert results.figure("ccdf", designs="deck-redis")
-    with pytest.raises(ValueError, match="by: expected one of stage, cause"):
+    with pytest.raises(ValueError, match="by: expected one of cause, fault, stage"):
         results.figure("waterfall", by="causes")
     with pytest.raises(ValueError, match="did you mean 'ccdf'"):
         results.figure("cdf")
