@@ -8,7 +8,7 @@ from sengu.experiments.scorecard import colours
 from sengu.experiments.scorecard.grid import Cell, Column, Grid
 
 _CELL: Final = "text-align: left; vertical-align: top; padding: 0.3em 0.6em; border: 0;"
-_SMALL: Final = "display: block; font-size: 0.8em; font-weight: 400;"
+_SMALL: Final = "display: block; font-size: 0.86em; font-weight: 400;"
 _PRINTED: Final = "print-color-adjust: exact; -webkit-print-color-adjust: exact;"
 
 
@@ -40,7 +40,7 @@ def _style_column(column: Column) -> str:
 def _list_rows(grid: Grid) -> Iterator[str]:
     for section in grid.sections:
         if section.heading:
-            style = f"{_CELL} color: {colours.NOTES}; font-size: 0.8em; padding-top: 0.9em"
+            style = f"{_CELL} color: {colours.NOTES}; font-size: max(0.8em, 12px)"
             blank = f'<td style="{_CELL}"></td>' * len(grid.columns)
             yield f'<th scope="row" style="{style}">{escape(section.heading)}</th>{blank}'
 

@@ -420,7 +420,8 @@ def test_an_editing_session_in_the_browser(server: Server, tmp_path: Path) -> No
         assert "Per year, under " in tab.find("text('#year th')")
         tab.drag("[data-host=w]", "[data-site=fra]")
         tab.wait("yaml().includes('w: fra') && document.body.dataset.phase == 'year'", 60)
-        assert "trade-off" in tab.find("text('[data-fault=\"down fra\"]')")
+        site_loss = tab.find("text('[data-fault=\"down fra\"]')")
+        assert "2 masters" in site_loss and site_loss.endswith(" lost"), "fatal on both sides"
         for box in ("summary", "comparison"):
             assert tab.find(f"(box => box.scrollHeight <= box.clientHeight)({box})"), "clipped"
         shown = tab.find("faults()")
