@@ -1,4 +1,4 @@
-"""What the single faults of a comparison or a sweep have shown, as plain values that a study saves.
+"""The results of the single faults of a comparison or a sweep, as plain values that a study saves.
 
 ``experiments/scorecard`` runs the trials. The decision and the tables read only these records.
 """

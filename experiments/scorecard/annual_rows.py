@@ -119,7 +119,10 @@ def write_range(value: Interval, amounts: AmountFormat) -> str:
 
 def _mark(choice: Choice, option: Option, metric: Metric) -> Mark:
     step = choice.steps.get(option.name)
-    for change in step.changes if step else ():
+    if step is None:
+        return ""
+
+    for change in step.changes:
         if change.metric == metric and change.is_harm:
             return "worse" if change.is_rise else "better"
     return ""

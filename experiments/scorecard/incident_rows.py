@@ -118,7 +118,11 @@ def list_cases(rows: Sequence[Row]) -> Iterator[Case]:
             continue
 
         yield Case(row, INITIAL)
-        for placement in row.cells[0].trials if row.cells[0] else ():
+        reference = row.cells[0]
+        if reference is None:
+            continue
+
+        for placement in reference.trials:
             if placement != INITIAL and not placement.is_temporary:
                 yield Case(row, placement)
 

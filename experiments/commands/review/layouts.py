@@ -1,4 +1,4 @@
-"""Where the hosts and programs of a design are, in words and as drawings."""
+"""The layout of a design's hosts and programs, in words and as drawings."""
 
 from collections.abc import Mapping, Sequence
 from typing import Final

@@ -16,14 +16,14 @@ if TYPE_CHECKING:
     from sengu.models.base.spec.base import BootPolicy
 
 Syntax = Literal["unit", "compose", "deploy", "docker run", "ansible", "pod"]
-"""Where a policy is written: ``Restart=``, Compose's ``restart`` or ``deploy.restart_policy``,
+"""The source of a policy: ``Restart=``, Compose's ``restart`` or ``deploy.restart_policy``,
 ``--restart``, the module ``docker_container``, or a manifest.
 """
 
 
 @dataclass(frozen=True)
 class Supervision:
-    """What the supervisor of one program does.
+    """The supervision settings of one program.
 
     Attributes:
         program: the executable, such as ``redis-server``.
