@@ -301,7 +301,9 @@ def _slot_names(cls: type) -> list[str]:
     names = []
     for base in cls.__mro__:
         slots = vars(base).get("__slots__", ())
-        for name in [slots] if isinstance(slots, str) else slots:
+        if isinstance(slots, str):
+            slots = [slots]
+        for name in slots:
             if not name.startswith("__"):
                 names.append(name)
             elif not name.endswith("__"):  # Python mangles a private name.
