@@ -37,6 +37,7 @@ from sengu.experiments.estimate.annual.harm import (
 )
 from sengu.experiments.estimate.annual.incidents import Incident, NotIntegrable
 from sengu.experiments.estimate.annual.joint import JointStrata
+from sengu.experiments.estimate.annual.lasting import is_unattended
 from sengu.experiments.estimate.annual.model import HIDDEN_STATE_ERROR, AnnualModel, pool_rates
 from sengu.experiments.estimate.annual.overlaps import Overlaps
 from sengu.experiments.estimate.annual.second_faults import SecondFaults
@@ -192,7 +193,7 @@ class Integration:
         self.sources = sources
         self._runner = BatchRunner(map_over)
         self._runner.sources = sources
-        self._is_unattended = profile.people is None
+        self._is_unattended = is_unattended(design, profile)
         self._representatives = _choose_representatives(design, sources)
         self._setup = Setup(design, profile, seed)
         self.unweighted: frozenset[str] = frozenset()
@@ -360,14 +361,21 @@ class Integration:
         levels = _TOLERANCES * _levels(model, effort)
         shares = dict(zip(self._strata(), model.occupancy.tolist(), strict=True))
         whole = self._weigh_whole_states(model)
-        if self._overlaps and self._overlaps.covers(whole):
-            steps = self._overlaps.explore(levels, is_unattended=self._is_unattended)
-            if not steps:
-                return model
-        else:
-            self._overlaps = self._plan_overlaps(shares, whole, levels)
-            steps = self._overlaps.explore(levels, is_unattended=self._is_unattended)
-        self._runner.run(steps)
+        overlaps = self._overlaps
+        if not (overlaps and overlaps.covers(whole)):
+            overlaps = self._plan_overlaps(shares, whole, levels)
+
+        size = overlaps.size
+        self._runner.run(overlaps.explore(levels))
+        if self._is_unattended:
+            # This search adds no precision, so it must not spend the budget of the other samples.
+            spent = self.cost
+            self._runner.run(overlaps.search_lasting(levels))
+            self._runner.cost = spent
+
+        if overlaps is self._overlaps and overlaps.size == size:
+            return model
+        self._overlaps = overlaps
         return self._solve()
 
     def _weigh_whole_states(self, model: AnnualModel) -> dict[Stratum, float]:

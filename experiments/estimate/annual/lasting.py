@@ -14,6 +14,8 @@ from sengu.experiments.estimate.annual.harm import DOWN, LASTING, SPLIT, Floats,
 from sengu.experiments.estimate.annual.sampling import Injection, PointSequence, select_injection
 from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
+from sengu.experiments.spec.profile import ProfileSpec
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_S
 
 LIFE_S: Final = SERVICE_LIFE_YEARS * YEAR_S
@@ -24,6 +26,11 @@ class Sequel(NamedTuple):
 
     delay_s: float
     injection: Injection
+
+
+def is_unattended(design: DesignSpec, profile: ProfileSpec) -> bool:
+    """Return whether no operator would end an outage."""
+    return profile.people is None or not (design.operator is None or design.operator.on_call)
 
 
 def draw_sequels(sources: Sequence[IncidentSource], nonce: int) -> tuple[Sequel, ...]:

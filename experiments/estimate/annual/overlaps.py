@@ -194,20 +194,23 @@ class Overlaps:
         uncovered = sum(share for stratum, share in strata.items() if not self._strata.get(stratum))
         return uncovered <= _MAX_UNCOVERED
 
-    def explore(self, levels: Floats, *, is_unattended: bool) -> list[Steps]:
-        """Return the first work on the samples that could matter beside these headline harms.
-
-        Without operators, even the briefest pair could leave a lasting outage.
-        """
+    def explore(self, levels: Floats) -> list[Steps]:
+        """Return the first work on the samples that could matter beside these headline harms."""
         steps = []
         for cell in self.cells:
             share = (cell.worst_harms / levels[:LONG]).max()
             sizes = [size for min_share, size in _FIRST_SIZES if share > min_share]
-            if is_unattended and cell.per_year * MEAN_AGE_S > levels[DOWN]:
-                sizes.append(_UNATTENDED_SIZE)
             if sizes and not cell.pairs:
                 steps.append(cell.refine(max(*sizes, self._min_sizes.get(cell.key, 0))))
         return steps
+
+    def search_lasting(self, levels: Floats) -> list[Steps]:
+        """Return more work for a design without operators, where any pair could leave an outage."""
+        return [
+            cell.refine(max(_UNATTENDED_SIZE, self._min_sizes.get(cell.key, 0)))
+            for cell in self.cells
+            if len(cell.pairs) < _UNATTENDED_SIZE and cell.per_year * MEAN_AGE_S > levels[DOWN]
+        ]
 
     def to_sample(self, stores: tuple[str, ...]) -> OverlapSample:
         """Return the pairs as arrays, cell by cell."""

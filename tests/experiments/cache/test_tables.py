@@ -77,7 +77,7 @@ def test_other_options_give_their_own_table(sweep, options):
 def test_another_precision_gives_its_own_table(sweep, monkeypatch):
     """A rough table would be printed as a precise one."""
     rough = sweep()
-    monkeypatch.setattr(estimator, "FULL", SMALL._replace(error_share=0.05, max_events=30_000))
+    monkeypatch.setattr(estimator, "FULL", SMALL._replace(error_share=0.05, max_events=8000))
     warm = sweep()
 
     assert warm != rough

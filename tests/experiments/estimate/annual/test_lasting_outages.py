@@ -80,6 +80,14 @@ def test_a_rare_one_counts_for_the_rest_of_the_service_life(lasts, lasts_s):
 
 
 @pytest.mark.usefixtures("small_effort")
+def test_so_does_one_for_which_nobody_is_paged():
+    """A design with `on-call: no` would seem to be as safe as one with an operator."""
+    design = {**make_group("pqr"), "operator": {"on-call": False}}
+    year = estimate(design, {**crash("pqr", "10s"), "people": {"crew": 1}})
+    assert year.mean_of(DOWNTIME) > compute_share(compute_pairs_per_year(10)) * YEAR_S
+
+
+@pytest.mark.usefixtures("small_effort")
 def test_so_does_one_that_needs_three_faults():
     """Three faults at once would be too brief to sample, although each ends the group for good."""
     year = estimate(make_group("pqrs"), crash("pqrs", "2h"))
