@@ -43,6 +43,9 @@ _FIRST_SIZES: Final = ((0.005, 4), (0.3, 8), (3.0, 16))
 _UNATTENDED_SIZE: Final = 8
 """Heuristic: the least first size of a sample whose pairs could leave a lasting outage."""
 
+_MIN_LASTING_SHARE: Final = 0.02
+"""Heuristic: pairs get that size if their lasting outages could add this share to the downtime."""
+
 _MAJOR_OF_HARM: Final = 0.3
 _MAJOR_OF_PAIRS: Final = 0.1
 """Heuristic: a second cause has its own sample if its worst case exceeds both these shares: of an
@@ -206,10 +209,11 @@ class Overlaps:
 
     def search_lasting(self, levels: Floats) -> list[Steps]:
         """Return more work for a design without operators, where any pair could leave an outage."""
+        min_per_year = _MIN_LASTING_SHARE * levels[DOWN] / MEAN_AGE_S
         return [
             cell.refine(max(_UNATTENDED_SIZE, self._min_sizes.get(cell.key, 0)))
             for cell in self.cells
-            if len(cell.pairs) < _UNATTENDED_SIZE and cell.per_year * MEAN_AGE_S > levels[DOWN]
+            if len(cell.pairs) < _UNATTENDED_SIZE and cell.per_year > min_per_year
         ]
 
     def to_sample(self, stores: tuple[str, ...]) -> OverlapSample:
