@@ -3,6 +3,7 @@
 annual_tables.py     `estimate_study`, the source of all annual estimates; start there
 annual_study.py      `estimate_year`: the same for one design
 annual_goal.py       enlarges the sample until it reaches a precision or a decision
+lasting_outages.py   the outages after overlapping faults, for which whole years allow
 result.py            `StudyResult`; context.py: what an answer needs beyond the tables
 fault_trials.py      the saved single faults; failover_outages.py: of a master's loss
 swept_parts.py       the stores that a sweep touches

@@ -14,6 +14,7 @@ from sengu.experiments.estimate.annual.sources import IncidentSource, list_sourc
 from sengu.experiments.estimate.annual_tables import TableMaps, estimate_study
 from sengu.experiments.estimate.context import StudyContext
 from sengu.experiments.estimate.frequent_faults import refuse_frequent_faults
+from sengu.experiments.estimate.lasting_outages import find_lasting_outages
 from sengu.experiments.estimate.result import PlannedYears
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
@@ -74,4 +75,5 @@ def _simulate_years(study: Study, on_progress: OnProgress) -> StoredYears:
         on_progress(sum(chunks) / study.runs)
 
     refuse_frequent_faults(study)
-    return run_study(study, Execution(on_error="raise", finished=count))
+    execution = Execution(on_error="raise", finished=count, find_lasting=find_lasting_outages)
+    return run_study(study, execution)

@@ -31,6 +31,7 @@ from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.statistics.rates import proportion
 from sengu.experiments.results.unseen_overlaps import (
+    NO_LASTING_OUTAGES,
     FaultClass,
     UnseenOverlaps,
     count_fault_classes,
@@ -94,6 +95,7 @@ class Sample:
         overlapping: the harms of the incidents with several faults, by column; shape (runs,).
         episodes_s: the longest split brain of each incident that had one, by the incident's cause;
             empty in a study that did not record them.
+        lasting: the outages that overlapping faults can leave; whoever knows them sets this first.
     """
 
     def __init__(
@@ -122,6 +124,7 @@ class Sample:
         self.failovers = failovers or Counter()
         self.overlapping = overlapping or {}
         self.episodes_s = episodes_s or {}
+        self.lasting = NO_LASTING_OUTAGES
 
     @property
     def runs(self) -> int:
@@ -178,7 +181,8 @@ class Sample:
     def unseen_overlaps(self) -> UnseenOverlaps:
         """The allowance for pairs of faults that the runs may have missed."""
         _, fault_s = self.outages.tally("failover_fault_s")
-        return UnseenOverlaps(self.faults, float(self.years.sum()), self.failovers, fault_s)
+        years = float(self.years.sum())
+        return UnseenOverlaps(self.faults, years, self.failovers, fault_s, self.lasting)
 
     def per_year(self, column: str) -> Floats:
         """Return a column scaled to a year; shape (runs,)."""

@@ -6,10 +6,13 @@ occurs, and so how much harm such pairs could do.
 
 Each pair of targets is judged alone: a hundred harmless overlaps of web hosts say nothing about an
 overlap of the two database hosts.
+
+The years cannot show whether an overlap would leave an outage that outlasts its faults. That is
+measured beforehand, as `LastingOutages`.
 """
 
 from collections import Counter
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 from math import hypot, inf
@@ -20,13 +23,14 @@ from numpy.typing import NDArray
 lazy import pyarrow as pa
 lazy from pyarrow import compute
 
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, Metric
 from sengu.experiments.results.statistics.coincidence import p_three_or_more
 from sengu.experiments.results.statistics.interval import (
     UNDERSAMPLED_CAUSES,
     UNSEEN_OVERLAPS,
     Interval,
 )
-from sengu.experiments.results.statistics.unknown_rates import OverlapHarm
+from sengu.experiments.results.statistics.unknown_rates import NO_OVERLAPS, OverlapHarm
 from sengu.sim.clock import YEAR_S
 
 Floats = NDArray[np.float64]
@@ -56,6 +60,24 @@ class FaultClass(NamedTuple):
     stale_s: float
     writes_missed: float
     cause: str = ""
+
+
+class LastingOutages(NamedTuple):
+    """The outages that overlapping faults leave for good in a design without operators.
+
+    Attributes:
+        per_year: how many begin in a year.
+        downtime_s, split_brain_s: their harm in an average year.
+        causes: the causes of each kind of overlap, with its share of that harm.
+    """
+
+    per_year: float = 0.0
+    downtime_s: float = 0.0
+    split_brain_s: float = 0.0
+    causes: Sequence[tuple[Sequence[str], float]] = ()
+
+
+NO_LASTING_OUTAGES: Final = LastingOutages()
 
 
 def count_fault_classes(incidents: Any) -> Counter[FaultClass]:
@@ -117,6 +139,9 @@ class UnseenOverlaps:
 
     ``faults`` counts the faults of those ``years``. ``failovers`` counts the incidents with a
     failover by cause, and ``failover_fault_s`` is the total duration of their faults.
+
+    Attributes:
+        lasting: the lasting outages, if the years are too few to show them.
     """
 
     def __init__(
@@ -125,9 +150,11 @@ class UnseenOverlaps:
         years: float,
         failovers: Mapping[str, int],
         failover_fault_s: float,
+        lasting: LastingOutages = NO_LASTING_OUTAGES,
     ) -> None:
         self._years = years
         self._total_s = years * YEAR_S
+        self.lasting = lasting if lasting.per_year * years < _ENOUGH_PAIRS else NO_LASTING_OUTAGES
 
         classes = sorted(faults)
         self._names = sorted({*failovers, *(fault.cause for fault in classes)})
@@ -149,12 +176,14 @@ class UnseenOverlaps:
         with_masters = self._meet_failovers(self._lasts_s, harms=self._with_master_s)
         pairs = self._allow_for_pairs(self._pairs)
         triples = self._allow_for_triples(_bound(self._triples_s, self._pairs.typical))
-        return self._choose_largest(with_masters, pairs, triples, unit=60)
+        passing = self._choose_largest(with_masters, pairs, triples, unit=60)
+        return self._allow_for_lasting(passing, self.lasting.downtime_s / 60)
 
     @cached_property
     def split_brain_s(self) -> OverlapHarm:
         """The possible annual split brain from a stale replica's promotion to its fault's end."""
-        return self._choose_largest(self._meet_failovers(self._stale_s, harms=self._stale_s / 2))
+        stale = self._choose_largest(self._meet_failovers(self._stale_s, harms=self._stale_s / 2))
+        return self._allow_for_lasting(stale, self.lasting.split_brain_s)
 
     @cached_property
     def writes_lost(self) -> OverlapHarm:
@@ -163,8 +192,8 @@ class UnseenOverlaps:
         returning = self._meet_failovers(self._with_master_s, harms=self._backlogs)
         return self._choose_largest(stale, returning)
 
-    def count_outages(self, longer_than_s: float) -> OverlapHarm:
-        """Return how many overlaps a year could be outages of more than this length."""
+    def bound_missed_periods(self, longer_than_s: float, periods_a_year: int) -> OverlapHarm:
+        """Return the share of the periods in which an overlap could be so long an outage."""
         is_long = (self._with_master_s > longer_than_s).astype(np.float64)
         with_masters = self._meet_failovers(self._lasts_s, harms=is_long)
 
@@ -179,7 +208,8 @@ class UnseenOverlaps:
         # Three equal faults overlap for a third of their length, and a typical pair for two thirds.
         long_triples = self._triples_s / max(longer_than_s, self._pairs.typical / 2, 1.0)
         triples = self._allow_for_triples(_bound(long_triples, typical=1.0))
-        return self._choose_largest(with_masters, pairs, triples)
+        passing = self._choose_largest(with_masters, pairs, triples, unit=periods_a_year)
+        return self._allow_for_lasting(passing, self.lasting.downtime_s / YEAR_S)
 
     def widen_downtime(self, minutes: Interval) -> Interval:
         """Allow for `downtime_minutes` in an annual mean."""
@@ -192,6 +222,31 @@ class UnseenOverlaps:
     def widen_lost_writes(self, writes: Interval) -> Interval:
         """Allow for `writes_lost` in an annual mean."""
         return _widen(writes, self.writes_lost.unseen)
+
+    def widen_share(self, share: Interval, metric: Metric) -> Interval:
+        """Allow for lasting outages in the share of the periods with much of a harm.
+
+        The share's own interval allows for a missed event, but not for one that fills years.
+        """
+        return _widen(share, self._bound_lasting_share(metric), largest=1.0)
+
+    def widen_percentile(self, downtime: Interval, p: float) -> Interval:
+        """Remove the upper bound of a percentile if lasting outages could reach it."""
+        is_reached = self._bound_lasting_share(DOWNTIME) > 1 - p
+        return replace(downtime, high=None) if is_reached else downtime
+
+    def _bound_lasting_share(self, metric: Metric) -> float:
+        seconds = {DOWNTIME: self.lasting.downtime_s, SPLIT_BRAIN: self.lasting.split_brain_s}
+        return self._allow_for_lasting(NO_OVERLAPS, seconds.get(metric, 0.0) / YEAR_S).unseen
+
+    def _allow_for_lasting(self, other: OverlapHarm, annual: float) -> OverlapHarm:
+        """Return the allowance for lasting outages of this harm, unless ``other`` is more."""
+        if not self.lasting.per_year:
+            return other
+
+        unseen = _bound(annual * self._years, annual / self.lasting.per_year) / self._years
+        causes = {tuple(causes): share for causes, share in self.lasting.causes}
+        return OverlapHarm(unseen=unseen, causes=causes) if unseen > other.unseen else other
 
     def _choose_largest(self, *allowances: _Allowance, unit: float = 1.0) -> OverlapHarm:
         """Return the largest allowance, for one year and in multiples of ``unit``."""

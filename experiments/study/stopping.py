@@ -23,6 +23,8 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.sample import Sample, read_sample
 from sengu.experiments.results.schema import RENAMED
+from sengu.experiments.results.summary import Point
+from sengu.experiments.results.unseen_overlaps import NO_LASTING_OUTAGES, LastingOutages
 from sengu.experiments.study.chunk_files import ChunkFiles
 from sengu.experiments.study.decision import Decision, Goal, goal_from_json
 from sengu.experiments.study.plan import Chunk, Study
@@ -143,8 +145,11 @@ class InterimChecks:
     The retained columns and sums take about 160 bytes per run.
     """
 
-    def __init__(self, study: Study, files: ChunkFiles, goal: Goal) -> None:
+    def __init__(
+        self, study: Study, files: ChunkFiles, goal: Goal, lasting: Mapping[Point, LastingOutages]
+    ) -> None:
         self.files, self.goal = files, goal
+        self.lasting = lasting
         self.points = study.points
         self.names = [(point.design_name, point.profile_name) for point in study.points]
         self.samples: list[list[Sample]] = [[] for _ in study.points]
@@ -169,6 +174,9 @@ class InterimChecks:
         self.samples = [[Sample.concatenate(pieces)] for pieces in self.samples]
         self.years = years
         samples = [sample for (sample,) in self.samples]
+        for name, sample in zip(self.names, samples, strict=True):
+            sample.lasting = self.lasting.get(name, NO_LASTING_OUTAGES)
+
         needed = self._required_growth(samples)
         reaches = (
             # Raise the distance so that it implies the years that the rare causes need.

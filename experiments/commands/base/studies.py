@@ -30,6 +30,7 @@ from sengu.experiments.estimate.analysis.loads import read_balances
 from sengu.experiments.estimate.context import StudyContext, save_context
 from sengu.experiments.estimate.fault_trials import FaultTrials
 from sengu.experiments.estimate.frequent_faults import list_excessive_faults, refuse_frequent_faults
+from sengu.experiments.estimate.lasting_outages import find_lasting_outages
 from sengu.experiments.estimate.result import PlannedYears, StudyResult
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.study.chunk_files import count_saved_runs
@@ -94,6 +95,7 @@ def build_execution(
         on_error=options.on_error,
         dask=dask,
         max_time_s=None if max_time is None else to_seconds(read_duration("max_time", max_time)),
+        find_lasting=find_lasting_outages,
     )
 
 
@@ -343,7 +345,7 @@ def _simulate_on_demand(study: Study, home: StudyDirectory | None, **options: An
 
     A saved study keeps them if this same source made it, and it is still in a writable directory.
     """
-    execution = Execution(**options)
+    execution = Execution(**options, find_lasting=find_lasting_outages)
     directory = None if home is None else home.find()
     if directory is not None and is_unfinished(directory):
         refuse_frequent_faults(study)

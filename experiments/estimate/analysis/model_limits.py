@@ -10,10 +10,17 @@ lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
 def describe_lasting_outages(year: YearlyTotal) -> str:
     """Say how often overlapping faults leave an outage that nothing repairs; else return ""."""
     years = year.distribution
-    if not isinstance(years, DrawnYears) or years.model.lasting_per_year <= 0:
+    if not isinstance(years, DrawnYears):
+        return ""
+    return describe_lasting_rate(years.model.lasting_per_year)
+
+
+def describe_lasting_rate(per_year: float) -> str:
+    """Say how often a lasting outage begins; "" if none does."""
+    if per_year <= 0:
         return ""
 
-    every = short_number(1 / years.model.lasting_per_year)
+    every = short_number(1 / per_year)
     return (
         f"Once in {every} years, overlapping faults leave an outage or a split brain that nobody "
         "repairs. It counts until a later fault or the service life ends it."

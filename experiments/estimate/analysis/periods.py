@@ -4,7 +4,7 @@ A run has only totals, so periods are built from its incidents. An incident that
 is divided in proportion to its time in each.
 """
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any, Final, NamedTuple
 
 import numpy as np
@@ -12,6 +12,7 @@ from numpy.typing import NDArray
 lazy import pandas as pd
 
 from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, SPLIT_BRAIN, WRITES_LOST
+from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.shares import share_of_periods
 from sengu.sim.clock import YEAR_S
 lazy from sengu.experiments.estimate.annual.harm import Floats
@@ -143,11 +144,15 @@ def count_bad_periods(
 
 
 def exceedance_probabilities(
-    periods: pd.DataFrame, column: str, more_than: float, period: str
+    periods: pd.DataFrame,
+    column: str,
+    more_than: float,
+    period: str,
+    widen: Callable[[Point, Interval], Interval] = lambda point, share: share,
 ) -> pd.DataFrame:
     """Return the probability that a period's value in ``column`` exceeds ``more_than``.
 
-    ``periods`` is the result of `split_by_period`.
+    ``periods`` is the result of `split_by_period`. ``widen`` allows for what they may lack.
 
     Columns: design, profile, chance, low and high (its 95 % CI), seen (periods over the limit) and
     periods (all of them).
@@ -155,5 +160,6 @@ def exceedance_probabilities(
     rows = []
     for (design, profile), bad in count_bad_periods(periods, column, more_than, period):
         share = share_of_periods(bad.counts, bad.periods_per_run, period=period)
+        share = widen((design, profile), share)
         rows.append((design, profile, share.estimate, share.low, share.high, share.events, share.n))
     return pd.DataFrame(rows, columns=[*CHANCE_COLUMNS])

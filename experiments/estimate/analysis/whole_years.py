@@ -11,6 +11,7 @@ lazy import pandas as pd
 from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
 from sengu.experiments.estimate.analysis.fault_costs import FaultCost, measure_fault_costs
 from sengu.experiments.estimate.analysis.first_year import describe_first_years
+from sengu.experiments.estimate.analysis.model_limits import describe_lasting_rate
 from sengu.experiments.estimate.analysis.paired_comparison import (
     PAIRED_BY,
     RANKED,
@@ -190,7 +191,12 @@ class WholeYears(AnnualEstimates):
         if metric == DOWNTIME and downtime_column(periods) != column:
             warnings.warn(NOT_STORED, stacklevel=user_stacklevel())
             column = downtime_column(periods)
-        return exceedance_probabilities(periods, column, more_than, period)
+
+        def widen(point: Point, share: Interval) -> Interval:
+            overlaps = self._by_point[point].unseen_overlaps
+            return overlaps.widen_share(share, metric) if overlaps else share
+
+        return exceedance_probabilities(periods, column, more_than, period, widen)
 
     def measure_stuck_shares(self) -> dict[Point, float]:
         stuck_s = sum_stages(self.stored.directory, ["stuck"], by=("design", "profile"))
@@ -209,6 +215,12 @@ class WholeYears(AnnualEstimates):
     def describe_method(self) -> Iterable[str]:
         if self.fallback:
             yield f"These figures come from whole years, because {self.fallback}."
+
+        for summary in self.summaries:
+            overlaps = summary.unseen_overlaps
+            if overlaps and (note := describe_lasting_rate(overlaps.lasting.per_year)):
+                yield note if len(self.summaries) == 1 else f"{summary.design}: {note}"
+                break
 
         means = (mean for summary in self.summaries for mean in summary.numbers.values())
         if any(mean.allows_for_unseen_overlaps for mean in means):

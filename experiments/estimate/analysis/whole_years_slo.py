@@ -45,7 +45,6 @@ from sengu.experiments.results.statistics.shares import estimate_runs_needed, sh
 from sengu.experiments.results.statistics.unknown_rates import (
     NO_OVERLAPS,
     OverlapHarm,
-    RateUncertainty,
     add_rate_uncertainty,
     most_uncertain_cause,
 )
@@ -135,7 +134,10 @@ def evaluate_slo(
     for point, bad in misses[per].items():
         design, profile = point
         bad_years = misses["year"].get(point)
-        answer, years_needed = _decide(bad, at_most, per, has_rare_causes=not too_few.get(point))
+        summary = by_point.get(point)
+        answer, years_needed = _decide(
+            bad, summary, at_most, per, has_rare_causes=not too_few.get(point)
+        )
         verdict = Promise(
             design=design,
             profile=profile,
@@ -151,23 +153,37 @@ def evaluate_slo(
             per=per,
         )
 
-        summary = by_point.get(point)
+        verdict = verdict.with_missed(verdict.missed.with_bounds(_estimate_missed(bad, summary)))
         if summary is not None and summary.unknown is not None:
             overlaps = _measure_overlaps(summary, incidents, error_budget_s(per, share), per)
-            verdict = _apply_rate_uncertainty(verdict, bad, summary.unknown, overlaps)
+            verdict = _apply_rate_uncertainty(verdict, bad, summary, overlaps)
         verdicts.append(verdict)
     return verdicts
 
 
+def _estimate_missed(
+    bad: BadPeriodCounts, summary: DesignSummary | None, confidence: float = 0.95
+) -> Interval:
+    """Return the share of missed periods, with the allowance for lasting outages."""
+    missed = share_of_periods(bad.counts, bad.periods_per_run, confidence)
+    overlaps = summary and summary.unseen_overlaps
+    return overlaps.widen_share(missed, DOWNTIME) if overlaps else missed
+
+
 def _decide(
-    bad: BadPeriodCounts, at_most: float, per: str, *, has_rare_causes: bool
+    bad: BadPeriodCounts,
+    summary: DesignSummary | None,
+    at_most: float,
+    per: str,
+    *,
+    has_rare_causes: bool,
 ) -> tuple[SloAnswer, int | None]:
     """Return whether the SLO is met, and the years needed if that is undecided.
 
     ``has_rare_causes`` says whether the sample includes the rare causes. Without them the answer is
     never "yes", because one such fault might affect any number of months.
     """
-    missed = share_of_periods(bad.counts, bad.periods_per_run, VERDICT_CONFIDENCE)
+    missed = _estimate_missed(bad, summary, VERDICT_CONFIDENCE)
     answer = judge_slo(missed, at_most)
     if answer == "yes" and not has_rare_causes:
         return "not sure yet", None
@@ -175,7 +191,7 @@ def _decide(
         return answer, None
 
     runs = estimate_runs_needed(bad.counts, bad.periods_per_run, at_most, VERDICT_CONFIDENCE)
-    if runs is None:
+    if runs is None or missed.allows_for_unseen_overlaps:
         return "not sure yet", None
 
     # Round up to one significant digit.
@@ -193,17 +209,16 @@ def _measure_overlaps(
 
     is_own = (incidents["design"] == summary.design) & (incidents["profile"] == summary.profile)
     faults = incidents["faults"][is_own & (incidents[DOWNTIME.column] > budget_s)]
-    outages = summary.unseen_overlaps.count_outages(longer_than_s=budget_s)
-    return outages._replace(
-        share=float((faults > 1).sum() / max(1, faults.size)),
-        unseen=outages.unseen / PERIODS_A_YEAR[per],
-    )
+    missed = summary.unseen_overlaps.bound_missed_periods(budget_s, PERIODS_A_YEAR[per])
+    return missed._replace(share=float((faults > 1).sum() / max(1, faults.size)))
 
 
 def _apply_rate_uncertainty(
-    verdict: Promise, bad: BadPeriodCounts, uncertainty: RateUncertainty, overlaps: OverlapHarm
+    verdict: Promise, bad: BadPeriodCounts, summary: DesignSummary, overlaps: OverlapHarm
 ) -> Promise:
     """Widen a verdict's interval for uncertain failure rates; its answer may become undecided."""
+    uncertainty = summary.unknown
+    assert uncertainty is not None
     periods = verdict.missed.periods
     by_cause = {cause: proportion(times, periods) for cause, times in verdict.causes.items()}
     # Without a miss, any cause could be behind the ones that the upper bound allows for.
@@ -216,7 +231,7 @@ def _apply_rate_uncertainty(
     uncertainty = replace(uncertainty, unmet=tuple(rare_causes))
 
     def estimate_missed(confidence: float) -> Interval:
-        missed = share_of_periods(bad.counts, bad.periods_per_run, confidence)
+        missed = _estimate_missed(bad, summary, confidence)
         return add_rate_uncertainty(missed, by_cause, uncertainty, overlaps)
 
     printed = estimate_missed(0.95)

@@ -15,6 +15,7 @@ from sengu.experiments.estimate.annual.lasting import LIFE_S, Sequel, draw_seque
 from sengu.experiments.estimate.annual.sampling import Injection
 from sengu.experiments.estimate.annual.setup import Setup
 from sengu.experiments.estimate.annual.sources import IncidentSource
+from sengu.experiments.estimate.decisions.recommendation import recommend
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.sim.clock import YEAR_S
 from tests.experiments.estimate.annual.small_cases import ALONE, estimate, fault, profile
@@ -79,6 +80,13 @@ def test_a_rare_one_counts_for_the_rest_of_the_service_life(lasts, lasts_s):
     assert estimate_slo(("design", "profile"), year, 0.99, share / 3, "month").answer == "no"
 
 
+def test_the_first_one_does_not_end_the_search():
+    """Pairs that spare the master would seem small beside those that hit it, and half be lost."""
+    year = estimate(make_group("pqr"), crash("pqr", "1h"), rough=True)
+    share = compute_share(compute_pairs_per_year(3600 + REJOIN_S))
+    assert year.mean_of(DOWNTIME) == pytest.approx(share * YEAR_S, rel=0.1)
+
+
 @pytest.mark.usefixtures("small_effort")
 def test_so_does_one_for_which_nobody_is_paged():
     """A design with `on-call: no` would seem to be as safe as one with an operator."""
@@ -97,6 +105,77 @@ def test_so_does_one_that_needs_three_faults():
     downtime = year.interval_of(DOWNTIME)
     assert downtime.estimate == pytest.approx(exact_s, rel=0.5)
     assert downtime.low < exact_s < downtime.high
+
+
+def idle(host):
+    yield host.timeout(1)
+
+
+def daily(host):
+    """It never comes to rest."""
+    while True:
+        yield host.timeout(86_400)
+        host.log("report")
+
+
+def make_forced(by):
+    """The group, with something else for which the annual model does not apply."""
+    if callable(by):
+        return sengu.design({**make_group("pqr"), "scripts": {by.__name__: "w"}}, scripts=[by])
+    if by == "years":
+        return make_group("pqr")
+    return {
+        **make_group("pqr"),
+        "hosts": [*"pqrwab"],
+        "redis": {"jobs": {"master": "a", "replicas": ["b"]}},
+        "operator": {"swaps": {"every": "365d", "stores": ["jobs"], "takes": "1s"}},
+    }
+
+
+@pytest.mark.parametrize("by", ["swaps", idle, daily, "years"])
+def test_whole_years_allow_for_one_that_they_missed(by, tmp_path):
+    """A group that is down for five days a year would read 3 min, also in a saved study."""
+    options = {"years": 10} if by == "years" else {}
+    sengu.run(make_forced(by), crash("pqr", "1h"), out=tmp_path, workers=1, **options)
+    results = sengu.open_study(tmp_path)
+
+    share = compute_share(compute_pairs_per_year(3600 + REJOIN_S))
+    assert results.downtime.estimate < 10
+    assert results.downtime.is_undersampled
+    assert share * YEAR_S < 60 * results.downtime.high < 3 * share * YEAR_S
+    assert "nobody repairs" in " ".join(str(results).split())
+    assert results.exceeds("1d")["high"].item() > share
+
+    [verdict] = results._stored.estimates.check_slo(0.999, at_most=0.01)
+    assert verdict.answer == "not sure yet"
+    assert verdict.missed.high > share > 0.01
+
+
+@pytest.mark.parametrize(("at_most", "answer"), [(0.03, "not sure yet"), (0.05, "yes")])
+def test_an_slo_is_met_only_if_it_has_room_for_them(at_most, answer):
+    """Thirty years without a missed month would prove an SLO, or no number of years could."""
+    results = sengu.run(make_group("pqr"), crash("pqr", "1h"), years=30, workers=1)
+    [verdict] = results._stored.estimates.check_slo(0.999, at_most=at_most)
+    assert verdict.answer == answer
+
+
+def test_a_comparison_allows_for_them():
+    """Three members would beat one server by two hours a year, although they lose five days."""
+    alone = {"hosts": [*"pqrw"], "redis": {"shop": "p"}}
+    alone["applications"] = make_group("pqr")["applications"]
+    designs = [
+        sengu.Design.of(make_group("pqr")).named("group"),
+        sengu.Design.of(alone).named("one"),
+    ]
+    results = sengu.compare(designs, crash("pqr", "1h"), years=20, workers=1)
+
+    estimates = results._stored.estimates
+    group, one = (summary.point for summary in estimates.summaries)
+    difference = estimates.difference(DOWNTIME, group, one)
+    share = compute_share(compute_pairs_per_year(3600 + REJOIN_S))
+    assert difference.estimate < 0 < share * YEAR_S < 60 * difference.high
+    assert recommend(estimates, [group, one]).design != "group"
+    assert not results.downtime["one"].is_undersampled
 
 
 @pytest.mark.parametrize(
