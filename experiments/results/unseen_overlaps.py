@@ -22,6 +22,7 @@ import numpy as np
 from numpy.typing import NDArray
 lazy import pyarrow as pa
 lazy from pyarrow import compute
+lazy from scipy.special import gammaincinv
 
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, Metric
 from sengu.experiments.results.statistics.coincidence import p_three_or_more
@@ -43,7 +44,7 @@ _MISSED: Final = 3.69
 """The upper 97.5 % bound of a Poisson mean after no event."""
 
 _MARGIN: Final = 2.0
-"""Heuristic: the possible harm is itself an estimate, and may be low by this factor."""
+"""Heuristic: the possible harm is itself an estimate, and may be low by at least this factor."""
 
 _MATERIAL: Final = 0.25
 """Heuristic: an interval is widened if the pairs could add this share of its upper bound."""
@@ -121,10 +122,10 @@ class _Overlaps(NamedTuple):
         """The mean harm of one overlap, weighted by that harm."""
         return float(self.squares.sum() / (self.harm.sum() or 1.0))
 
-    def bound_rare(self) -> float:
+    def bound_rare(self, margin: float) -> float:
         """Return the harm of the rare groups that the whole sample may lack."""
         rare = _Overlaps(harm=self.harm[self.is_rare], squares=self.squares[self.is_rare])
-        return _bound(float(rare.harm.sum()), rare.typical)
+        return _bound(float(rare.harm.sum()), rare.typical, margin)
 
 
 class _Allowance(NamedTuple):
@@ -175,7 +176,7 @@ class UnseenOverlaps:
         """The possible annual outage while a fault and a master's, or any two or three, last."""
         with_masters = self._meet_failovers(self._lasts_s, harms=self._with_master_s)
         pairs = self._allow_for_pairs(self._pairs)
-        triples = self._allow_for_triples(_bound(self._triples_s, self._pairs.typical))
+        triples = self._allow_for_triples(self._triples_s, self._pairs.typical)
         passing = self._choose_largest(with_masters, pairs, triples, unit=60)
         return self._allow_for_lasting(passing, self.lasting.downtime_s / 60)
 
@@ -207,7 +208,7 @@ class UnseenOverlaps:
 
         # Three equal faults overlap for a third of their length, and a typical pair for two thirds.
         long_triples = self._triples_s / max(longer_than_s, self._pairs.typical / 2, 1.0)
-        triples = self._allow_for_triples(_bound(long_triples, typical=1.0))
+        triples = self._allow_for_triples(long_triples, typical=1.0)
         passing = self._choose_largest(with_masters, pairs, triples, unit=periods_a_year)
         return self._allow_for_lasting(passing, self.lasting.downtime_s / YEAR_S)
 
@@ -270,7 +271,14 @@ class UnseenOverlaps:
         squares = self._tabulate(overlaps * harms**2)
         groups = _Overlaps(harm=harm.sum(axis=1), squares=squares.sum(axis=1))
         weights = np.outer(harm[groups.is_rare].sum(axis=0), self._failovers)
-        return _Allowance(groups.bound_rare(), weights)
+
+        faults = self._count_effective(windows_s * harms * groups.is_rare[self._targets])
+        margin = _find_margin(faults) * _find_margin(self._failovers.sum())
+        return _Allowance(groups.bound_rare(margin), weights)
+
+    def _count_effective(self, weights: Floats) -> float:
+        """Return the effective number of faults in a sum with these weights by class (Kish)."""
+        return float((self._counts @ weights) ** 2 / (self._counts @ weights**2 or 1.0))
 
     @cached_property
     def _pairs(self) -> _Overlaps:
@@ -299,7 +307,10 @@ class UnseenOverlaps:
 
     def _allow_for_pairs(self, pairs: _Overlaps) -> _Allowance:
         weights = self._active_s.T @ pairs.is_rare @ self._active_s
-        return _Allowance(pairs.bound_rare(), weights)
+
+        partners_s = (pairs.is_rare | pairs.is_rare.T) @ self._active_s.sum(axis=1)
+        faults = self._count_effective(self._lasts_s * partners_s[self._targets])
+        return _Allowance(pairs.bound_rare(_find_margin(faults / 2) ** 2), weights)
 
     @cached_property
     def _triples_s(self) -> float:
@@ -307,7 +318,9 @@ class UnseenOverlaps:
         p_active = np.minimum(1.0, self._active_s.sum(axis=1) / self._total_s)
         return self._total_s * p_three_or_more(p_active)
 
-    def _allow_for_triples(self, harm: float) -> _Allowance:
+    def _allow_for_triples(self, possible: float, typical: float) -> _Allowance:
+        margin = _find_margin(self._count_effective(self._lasts_s) / 3) ** 3
+        harm = _bound(possible, typical, margin)
         active_s = self._active_s.sum(axis=0)
         return _Allowance(harm, np.einsum("i,j,k", active_s, active_s, active_s))
 
@@ -321,6 +334,14 @@ def _widen(mean: Interval, unseen: float, largest: float = inf) -> Interval:
     return replace(mean, high=high, thin=True).mark(f"{UNDERSAMPLED_CAUSES}, and {UNSEEN_OVERLAPS}")
 
 
-def _bound(possible: float, typical: float) -> float:
-    """Return the harm that a sample may lack: all that is ``possible``, or a few events of it."""
-    return min(_MARGIN * possible, _MISSED * typical)
+def _find_margin(count: float) -> float:
+    """Return the factor by which a Poisson mean may exceed this count, at 97.5 %."""
+    return float(gammaincinv(count + 1, 0.975) / count) if count else 1.0
+
+
+def _bound(possible: float, typical: float, margin: float = _MARGIN) -> float:
+    """Return the harm that a sample may lack: all that is ``possible``, or a few events of it.
+
+    ``possible`` comes from the same sample, and may be low by the factor ``margin``.
+    """
+    return min(max(_MARGIN, margin) * possible, _MISSED * typical)

@@ -2,6 +2,7 @@
 
 from collections import Counter
 
+import numpy as np
 import pyarrow as pa
 import pytest
 
@@ -43,6 +44,28 @@ def test_the_bound_reaches_a_pair_of_any_length(per_year: float, lasts_s: float)
     """Two servers with short faults would seem never to be down together."""
     exact = compute_minutes(per_year, lasts_s, at_once=2)
     assert exact < bound_minutes(count_faults(["a", "b"], per_year, lasts_s)) < 3 * exact
+
+
+@pytest.mark.parametrize("mean_count", [10, 25, 50])
+def test_the_bound_allows_for_a_sample_with_few_or_short_faults(mean_count: int) -> None:
+    """With 25 faults of each kind, one bound in six would lie below the true mean."""
+    generator = np.random.default_rng(0)
+    overlaps_s = mean_count**2 * HOUR_S**2 / (YEARS * YEAR_S) / YEARS
+
+    def draw_faults(target: str) -> Counter[FaultClass]:
+        durations_s = generator.exponential(HOUR_S, generator.poisson(mean_count))
+        return Counter(FaultClass(target, each, each, writes_missed=each) for each in durations_s)
+
+    covers_downtime = []
+    covers_writes = []
+    for _ in range(300):
+        pair = UnseenOverlaps(draw_faults("a") + draw_faults("b"), YEARS, {}, failover_fault_s=0.0)
+        covers_downtime.append(60 * pair.downtime_minutes.unseen > overlaps_s)
+
+        failovers = {"crash": generator.poisson(mean_count)}
+        stale = UnseenOverlaps(draw_faults("a"), YEARS, failovers, failover_fault_s=0.0)
+        covers_writes.append(stale.writes_lost.unseen > overlaps_s)
+    assert min(np.mean(covers_downtime), np.mean(covers_writes)) > 0.9
 
 
 def test_harmless_pairs_do_not_hide_a_rare_one() -> None:
