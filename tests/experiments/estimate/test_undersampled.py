@@ -160,7 +160,7 @@ def test_whole_years_without_a_stale_promotion_give_only_a_bound():
     results = sengu.run(VIP, STALE, years=100, seed=11, workers=1)
     assert results.writes_lost.is_undersampled
     assert results.writes_lost.high > 11_771
-    assert "at most 14,000 (undersampled)" in str(results)
+    assert "at most 13,000 (undersampled)" in str(results)
     assert "0.56" not in str(results)
     assert results.frame["writes_lost_per_year_undersampled"].all()
     assert not results.downtime.is_undersampled
@@ -169,7 +169,7 @@ def test_whole_years_without_a_stale_promotion_give_only_a_bound():
     assert point["metrics"]["writes_lost_per_year"]["undersampled"]
 
     texts = [text.get_text() for ax in results.figure("nines").figure.axes for text in ax.texts]
-    assert "at most 14,000" in texts
+    assert "at most 13,000" in texts
 
 
 @pytest.mark.slow
