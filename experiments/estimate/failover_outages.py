@@ -63,6 +63,15 @@ class FailoverOutages(NamedTuple):
         """Return the outage per failover of a point, in seconds."""
         return quantile(self.seconds[point], 0.5, period="trial")
 
+    def subtract_endless(self, first: str, second: str) -> Interval | None:
+        """Return the least difference if exactly one of two points outlasts its trials."""
+        if (first in self.seconds) == (second in self.seconds):
+            return None
+
+        gap_s = self._median_s(first) - self._median_s(second)
+        low, high = (None, gap_s) if first in self.seconds else (gap_s, None)
+        return Interval(gap_s, low, high, "censored at the end of the trials", n=0, events=None)
+
     def subtract(self, first: str, second: str) -> Interval:
         """Return the paired difference of two points' medians.
 

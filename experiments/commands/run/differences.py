@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 lazy import pandas as pd
 
 from sengu.experiments.api.arguments import read_choice
+from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_OUTAGE
 from sengu.experiments.results.metrics import Metric
 from sengu.experiments.results.statistics.interval import Interval
 lazy from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
@@ -59,19 +60,32 @@ def list_differences(
             continue
 
         for metric in metrics:
-            change = points.compare(metric, reference, summary)
-            if change is None:
+            if change := points.compare(metric, reference, summary):
+                excess = change.difference
+                if metric in confidences:
+                    pair = summary.point, reference.point
+                    level = confidences[metric]
+                    excess = points.estimates.difference(metric, *pair, level) or excess
+                is_significant = change.has_reliable_means and excess.is_significant
+            elif gap := _subtract_endless(points, metric, summary.design, reference.design):
+                excess = gap
+                is_significant = gap.is_significant
+            else:
                 continue
 
-            excess = change.difference
-            if metric in confidences:
-                pair = summary.point, reference.point
-                excess = points.estimates.difference(metric, *pair, confidences[metric]) or excess
-            is_significant = change.has_reliable_means and excess.is_significant
             differences.append(
                 Difference(summary.point, reference.design, metric, excess, is_significant)
             )
     return differences
+
+
+def _subtract_endless(
+    points: SweptPoints, metric: Metric, design: str, reference: str
+) -> Interval | None:
+    """Return the difference in the outage per failover if one design does not recover."""
+    if metric != FAILOVER_OUTAGE or points.outages is None:
+        return None
+    return points.outages.subtract_endless(design, reference)
 
 
 def tabulate_differences(differences: Sequence[Difference]) -> pd.DataFrame:

@@ -1,6 +1,7 @@
 """One command gives the tables and the figure of a sweep or a comparison."""
 
 import json
+import math
 import re
 from contextlib import nullcontext
 from dataclasses import replace
@@ -159,6 +160,11 @@ def test_a_value_that_prevents_the_failover_is_shown() -> None:
     assert re.match(r"Keep the quorum at 2: with 3, .*no failover\.", sweep.conclusion)
     assert read_row(sweep.scorecard, "Redis master's host (a) dies")[1] == "worse down"
     assert "over 30 min" in render_text(sweep.details())
+
+    [row] = sweep.differences().query("metric == 'failover_outage_s'").itertuples()
+    assert row.significant
+    assert 1700 < row.difference_low < 1800
+    assert math.isnan(row.difference_high)
 
 
 @pytest.mark.parametrize("profiles", [["power.yaml"], ["power.yaml", "often.yaml"]])
