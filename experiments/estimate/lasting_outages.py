@@ -31,7 +31,8 @@ def find_lasting_outages(study: Study) -> dict[Point, LastingOutages]:
         if not is_unattended(point.design, point.profile):
             continue
 
-        with suppress(NotIntegrable):
+        # A ValueError means that the profile targets a script or a swap that the model omits.
+        with suppress(NotIntegrable, ValueError):
             model = _build_model(point.design, point.profile, study.seed)
             if model.lasting_per_year > 0:
                 found[point.design_name, point.profile_name] = _read_outages(model, life_s)
