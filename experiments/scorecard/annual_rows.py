@@ -16,6 +16,7 @@ from sengu.experiments.estimate.conclusion.record import Choice, Conclusion, Opt
 from sengu.experiments.estimate.fault_trials import Mark
 from sengu.experiments.phrases import capitalise_first, pluralise
 from sengu.experiments.results.amounts import AmountFormat
+from sengu.experiments.results.formatting import format_availability
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     FAILOVERS_FALSE,
@@ -134,8 +135,10 @@ def build_slo_row(options: Sequence[Option], verdicts: Sequence[Promise]) -> Row
     cells = []
     for option in options:
         if verdict := by_point.get(option.summary.point):
-            remark = f"missed in {verdict.rate}"
-            cells.append(Cell(option.name, _SLO_ANSWERS[verdict.answer], [remark]))
+            remarks = [f"missed in {verdict.rate}"]
+            if verdict.availability is not None:
+                remarks.append(f"mean {format_availability(verdict.availability)}")
+            cells.append(Cell(option.name, _SLO_ANSWERS[verdict.answer], remarks))
         else:
             cells.append(Cell(option.name, "not checked"))
 

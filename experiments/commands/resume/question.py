@@ -30,6 +30,7 @@ def resume(
     max_time: str | None = None,
     slo: Share | None = None,
     at_most: Share = 0.01,
+    per: str = "month",
     long_split_brain: str | None = None,
 ) -> Results:
     """Resume an interrupted study, or show a finished one again.
@@ -45,13 +46,13 @@ def resume(
         dask: as for :func:`run`.
         scripts: the unchanged code of the study's scripts, as for :func:`design`.
         max_time: more time for a study that stopped at its time limit.
-        slo, at_most: as for :func:`run`.
+        slo, at_most, per: as for :func:`run`.
         long_split_brain: as for :func:`run`; by default the value that the study was run with.
 
     Raises StudyRefused if there is no study, its scripts' code is missing, or this version of sengu
     gives different results; StudyError if it cannot be finished.
     """
-    target = read_slo(slo, at_most)
+    target = read_slo(slo, at_most, per)
     execution = build_execution(workers, dask, max_time)
     long_split_brain_s = read_threshold_override(long_split_brain)
     with use_code(load_scripts(scripts)):

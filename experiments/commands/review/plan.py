@@ -195,6 +195,8 @@ def _format_slo_options(slo: SloRequest | None) -> list[str]:
     words = ["--slo", f"{100 * slo.share:.10g}%"]
     if slo.at_most != AT_MOST:
         words += ["--at-most", f"{100 * slo.at_most:.10g}%"]
+    if slo.per != "month":
+        words += ["--per", slo.per]
     return words
 
 

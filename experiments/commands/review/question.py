@@ -66,6 +66,7 @@ def review(
     dask: str | None = None,
     slo: Share | None = None,
     at_most: Share = 0.01,
+    per: str = "month",
     max_time: str | None = None,
     horizon: str | None = None,
     settings: Sequence[str] = (),
@@ -97,7 +98,7 @@ def review(
         no_fixes: skip the search for changes, which takes most of the time.
     """
     _require_html(choose_output(out, DEFAULT_PAGE))
-    slo_request = read_slo(slo, at_most)
+    slo_request = read_slo(slo, at_most, per)
     execution = build_execution(workers, dask, max_time)
     request = StudyRequest(years, seed, horizon, settings, long_split_brain=long_split_brain)
     request = replace(request, decide=decide, worth=worth, max_years=max_years).choose_method()

@@ -8,10 +8,11 @@ lazy import pandas as pd
 lazy from rich import box
 lazy from rich.table import Table
 
-from sengu.experiments.api.arguments import ArgumentError, ArgumentTypeError
+from sengu.experiments.api.arguments import ArgumentError, ArgumentTypeError, read_choice
 from sengu.experiments.commands.run.data_frames import SweptValues, add_swept_columns
 from sengu.experiments.display.rendering import Renderable
 from sengu.experiments.estimate.analysis.promise import (
+    PERIODS_A_YEAR,
     Promise,
     error_budget_s,
     format_exact_percent,
@@ -23,18 +24,21 @@ EXIT_UNDECIDED: Final = 3
 
 
 class SloRequest(NamedTuple):
-    """A requested availability SLO, and the share of months that may miss it."""
+    """A requested availability SLO, its period, and the share of periods that may miss it."""
 
     share: float
     at_most: float
+    per: str = "month"
 
 
-def read_slo(promise: float | None, at_most: float) -> SloRequest | None:
-    """Return the requested SLO, if any; raises ArgumentError for a share outside (0, 1)."""
-    if promise is None:
+def read_slo(share: float | None, at_most: float, per: str) -> SloRequest | None:
+    """Return the requested SLO, if any; raises ArgumentError for an invalid share or period."""
+    period = read_choice("per", per, list(PERIODS_A_YEAR))
+    if share is None:
         return None
-    require_shares(promise, at_most)
-    return SloRequest(promise, at_most)
+
+    require_shares(share, at_most)
+    return SloRequest(share, at_most, period)
 
 
 def require_shares(promise: float, at_most: float) -> None:

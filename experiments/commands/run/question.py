@@ -46,6 +46,7 @@ def run(
     max_time: str | None = None,
     slo: Share | None = None,
     at_most: Share = 0.01,
+    per: str = "month",
     settings: Sequence[str] = (),
     long_split_brain: str = "60s",
     fresh_start: bool = False,
@@ -68,13 +69,14 @@ def run(
         decide, worth: run until it is clear which design has less downtime, split-brain or
             writes-lost; differences below this share count as a tie.
         dask: the address of a Dask scheduler, or ``"local"`` to start one on this machine.
-        slo, at_most: a monthly SLO such as 0.9995, and the share of months that may miss it.
+        slo, at_most, per: an SLO such as 0.9995; the share of periods that may miss it; and its
+            period, month or year.
         long_split_brain: the duration above which a split brain counts towards split-brain risk.
         fresh_start: start every year from the initial state, instead of in ten-year service lives.
 
     Raises SpecError for an invalid file, ValueError for another invalid argument, or StudyError.
     """
-    target = read_slo(slo, at_most)
+    target = read_slo(slo, at_most, per)
     execution = build_execution(workers, dask, max_time)
     request = StudyRequest(
         years=years,

@@ -15,7 +15,7 @@ lazy from sengu.experiments.study.plan import Study
 
 def describe_site_losses(slo: SloRequest, study: Study, execution: Execution) -> Iterator[str]:
     """Yield a warning for each site loss that causes a lasting outage, however rare it is."""
-    budget = format_elapsed(error_budget_s("month", slo.share))
+    budget = format_elapsed(error_budget_s(slo.per, slo.share))
     designs = {point.design_name: point.design for point in study.points}
     for name, design in designs.items():
         site_losses = [

@@ -36,8 +36,6 @@ class EstimatedSlo(Promise):
     @property
     def text(self) -> str:
         """The frequency of misses and the verdict, in words."""
-        target = format_exact_percent(self.share)
-        heading = f"{target} a {self.per} with {self.design} under {self.profile}"
 
         budget = format_elapsed(error_budget_s(self.per, self.share))
         misses = f"{self.rate} has more than {budget} of downtime"
@@ -55,8 +53,8 @@ class EstimatedSlo(Promise):
                 doubt = f"depends on the rate of {self.to_count}"
             verdict = f"not sure yet; whether that is at most {limit} {doubt}"
 
-        outlook = f"Expect a missed {self.per} {self.credit}."
-        return f"{heading}: {misses}. Verdict: {verdict}. {outlook}{self.planned}"
+        outlook = f"Expect a missed {self.per} {self.credit}.{self._mean_sentence}"
+        return f"{self._heading}: {misses}. Verdict: {verdict}. {outlook}{self.planned}"
 
     @property
     def rate(self) -> str:
@@ -131,6 +129,7 @@ def estimate_slo(
         too_few="",
         at_most=at_most,
         per=per,
+        availability=year.availability,
         answer=answer,
         to_count=uncertain_cause,
         planned=describe_planned(planned),

@@ -13,7 +13,12 @@ from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.estimate.analysis.periods import PERIODS, BadPeriodCounts
 from sengu.experiments.phrases import capitalise_first, pluralise
-from sengu.experiments.results.formatting import format_elapsed, format_range, short_number
+from sengu.experiments.results.formatting import (
+    format_availability,
+    format_elapsed,
+    format_range,
+    short_number,
+)
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.shares import share_of_periods
 from sengu.experiments.results.wording import CAUSES
@@ -82,6 +87,7 @@ class Promise(NamedTuple):
         planned: a sentence on whether the profile's planned work counts, if it has any.
         note: a sentence on the downtime that an old study did not record, if any.
         per: the period of the SLO, month or year; ``causes`` and ``at_most`` refer to it.
+        availability: the mean availability, if it is known.
     """
 
     design: str
@@ -98,6 +104,7 @@ class Promise(NamedTuple):
     planned: str = ""
     note: str = ""
     per: str = "month"
+    availability: float | None = None
 
     @property
     def missed(self) -> Broken:
@@ -136,13 +143,13 @@ class Promise(NamedTuple):
 
     def to_json(self) -> dict[str, object]:
         """Return the verdict as plain data, including its text."""
-        return {**self.to_row(), "per": self.per, "causes": self.causes, "text": self.text}
+        period = {"per": self.per, "availability": self.availability}
+        return {**self.to_row(), **period, "causes": self.causes, "text": self.text}
 
     @property
     def text(self) -> str:
         """The verdict and the frequency of misses, in words."""
-        target = format_exact_percent(self.share)
-        verdict = f"{target} with {self.design} under {self.profile}: {self._describe_answer()}."
+        verdict = f"{self._heading}: {self._describe_answer()}."
 
         if not self.missed.high:
             outlook = f", because nothing fails under {self.profile}"
@@ -157,7 +164,23 @@ class Promise(NamedTuple):
             annual = f" As an annual SLO, it is met in {_count_met_years(self.years)}."
 
         notes = f"{self.planned} {self.note}".rstrip()
-        return f"{verdict} {misses}{annual}{notes}"
+        return f"{verdict} {misses}{annual}{self._mean_sentence}{notes}"
+
+    @property
+    def _heading(self) -> str:
+        target = format_exact_percent(self.share)
+        return f"{target} a {self.per} with {self.design} under {self.profile}"
+
+    @property
+    def _mean_sentence(self) -> str:
+        """The mean availability after a space, and why it may exceed an SLO that is not met."""
+        if self.availability is None:
+            return ""
+
+        mean = f" The mean availability is {format_availability(self.availability)}"
+        if self.answer != "yes" and self.availability >= self.share:
+            return f"{mean}, but the SLO judges each {self.per} alone."
+        return f"{mean}."
 
     @property
     def rate(self) -> str:

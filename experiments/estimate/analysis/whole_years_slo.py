@@ -38,7 +38,7 @@ from sengu.experiments.estimate.analysis.promise import (
     judge_slo,
 )
 from sengu.experiments.results.aftermath import read_attributed_incidents
-from sengu.experiments.results.metrics import DOWNTIME
+from sengu.experiments.results.metrics import AVAILABILITY, DOWNTIME
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.rates import proportion
 from sengu.experiments.results.statistics.shares import estimate_runs_needed, share_of_periods
@@ -154,6 +154,8 @@ def evaluate_slo(
         )
 
         verdict = verdict.with_missed(verdict.missed.with_bounds(_estimate_missed(bad, summary)))
+        if summary and summary.runs and not summary.is_undersampled(DOWNTIME):
+            verdict = verdict._replace(availability=summary.numbers[AVAILABILITY].estimate)
         if summary is not None and summary.unknown is not None:
             overlaps = _measure_overlaps(summary, incidents, error_budget_s(per, share), per)
             verdict = _apply_rate_uncertainty(verdict, bad, summary, overlaps)
