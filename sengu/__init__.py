@@ -41,6 +41,7 @@ lazy from sengu.experiments.api.designs import (
     profile,
     profiles,
 )
+lazy from sengu.experiments.commands.assess.assessment import Assessment
 lazy from sengu.experiments.commands.board.answer import Board
 lazy from sengu.experiments.commands.board.question import board
 lazy from sengu.experiments.commands.check.question import check
@@ -55,7 +56,6 @@ lazy from sengu.experiments.commands.incidents.stored_run import NotReproduced
 lazy from sengu.experiments.commands.inject.answer import Trials
 lazy from sengu.experiments.commands.inject.question import inject
 lazy from sengu.experiments.commands.learn.question import learn
-lazy from sengu.experiments.commands.overview.assessment import Assessment
 lazy from sengu.experiments.commands.overview.question import assess
 lazy from sengu.experiments.commands.plan.answer import Plan
 lazy from sengu.experiments.commands.plan.question import plan

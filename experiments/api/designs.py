@@ -90,7 +90,8 @@ _PROFILE_HINTS: Final = {
 }
 
 
-@unlisted("cache_key", "error_at", "kind", "model", "of", "whole", "word", "written")
+@unlisted("is_addressable")
+@unlisted("cache_key", "error_at", "kind", "model", "of", "overrides", "whole", "word", "written")
 class Loaded[M: StrictModel](Exclusive):
     """A loaded design or profile: its document, and the overrides applied to it.
 
@@ -189,6 +190,11 @@ class Loaded[M: StrictModel](Exclusive):
         return self.written.assumptions
 
     @property
+    def overrides(self) -> list[str]:
+        """The overrides that the user made, as ``--set`` takes them."""
+        return list(self._overrides)
+
+    @property
     def text(self) -> str:
         """The YAML that was read, without later changes."""
         return self._document.text
@@ -204,7 +210,7 @@ class Loaded[M: StrictModel](Exclusive):
         return Path(self.word) if self._document.folder and is_path(self.word) else None
 
     @property
-    def _is_addressable(self) -> bool:
+    def is_addressable(self) -> bool:
         """Whether a command line can select the document, unlike a dict, a string or a pipe."""
         if self._document.is_shipped:
             return True
@@ -304,11 +310,11 @@ class Design(Loaded[DesignSpec]):
         """
         codes = (script.code for script in self.spec.scripts.values())
         files = [code.file for code in codes if code]
-        if not self._is_addressable or not all(Path(file).is_file() for file in files):
+        if not self.is_addressable or not all(Path(file).is_file() for file in files):
             return None
 
         arguments = [self.word]
-        for change in self._changes:
+        for change in self.overrides:
             arguments += ["--set", change]
         return [*arguments, *format_script_args(files)]
 
@@ -330,11 +336,11 @@ class Design(Loaded[DesignSpec]):
     def short_yaml(self) -> str:
         """The YAML that was read, with the changes made by `set`; comments and order are kept."""
         text = self.text if self._document.has_lines else format_document(self._document.root())
-        return apply_settings(text, self._changes) if self._changes else text
+        return apply_settings(text, self.overrides) if self.overrides else text
 
     @property
-    def _changes(self) -> list[str]:
-        """The overrides that the user made."""
+    def overrides(self) -> list[str]:
+        """The overrides that the user made; sengu's own pin the scripts."""
         return [change for change in self._overrides if change not in self._script_pins]
 
     @property
@@ -415,13 +421,19 @@ def draft_document(deployment: Deployment, name: str, label: str) -> Document:
 def list_arguments(design: Design, profile: Profile) -> tuple[str, ...]:
     """Return the command-line arguments that select both; none if one is a dict or a string."""
     arguments = design.command_arguments()
-    if arguments is None or not profile._is_addressable:
+    if arguments is None or not profile.is_addressable:
         return ()
     source, *options = arguments
-    words = [source, "--profile", profile.word, *options]
-    for setting in profile._overrides:
+    flag, word, *changes = list_profile_arguments(profile)
+    return source, flag, word, *options, *changes
+
+
+def list_profile_arguments(profile: Profile) -> list[str]:
+    """Return the command-line options that select a profile, with its changes."""
+    words = ["--profile", profile.word]
+    for setting in profile.overrides:
         words += ["--set", f"profile.{setting}"]
-    return tuple(words)
+    return words
 
 
 def describe_assumptions(design: Design) -> str:
@@ -431,7 +443,7 @@ def describe_assumptions(design: Design) -> str:
 
 def get_display_title(design: Design) -> str:
     """Return the title in a design's file, with any later changes; without one, its name."""
-    return design.name if _is_untitled(design) else _append_changes(design.title, design._changes)
+    return design.name if _is_untitled(design) else _append_changes(design.title, design.overrides)
 
 
 def list_titles(designs: Mapping[str, Design]) -> dict[str, str]:
@@ -439,7 +451,7 @@ def list_titles(designs: Mapping[str, Design]) -> dict[str, str]:
     return {
         name: design.title
         for name, design in designs.items()
-        if name == design._document.name and not (_is_untitled(design) or design._changes)
+        if name == design._document.name and not (_is_untitled(design) or design.overrides)
     }
 
 
@@ -450,7 +462,7 @@ def caption_design(design: Design, settings: Sequence[str]) -> str:
     if _is_untitled(retitled):
         return _append_changes(design.name, settings)
 
-    changes = [*design._changes, *settings]
+    changes = [*design.overrides, *settings]
     if not changes:
         return ""
 

@@ -20,7 +20,7 @@ from sengu.experiments.display.progress import emit, show_annual_progress
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.models.base.local_shell import quote
 lazy from sengu.experiments.api.designs import Design, parse_design
-lazy from sengu.experiments.assessment.assess import assess_design
+lazy from sengu.experiments.assessment.assess import assess_causes
 lazy from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 lazy from sengu.experiments.commands.base.default_outputs import require_own_file
 lazy from sengu.experiments.commands.base.planning import StudyRequest, build_study
@@ -242,7 +242,7 @@ def _print_findings(design: Design, year: YearlyTotal | None, workers: int) -> N
         evaluator = FixEvaluator(
             design, map_over, outcomes, profile=profile, reporter=ProgressDisplay()
         )
-        findings = assess_design(evaluator, lambda _: year, verified=0).findings
+        findings = assess_causes(evaluator, year, verified=0).findings
 
     emit("", *format_brief_findings(findings[:_FINDINGS_SHOWN], design.spec))
 

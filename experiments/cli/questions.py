@@ -12,6 +12,7 @@ from typing import Annotated, Any, Final, get_args
 
 import typer
 
+from sengu.experiments.api.answer import ExitStatus
 from sengu.experiments.api.argument_types import Output, Role
 from sengu.experiments.cli.advanced_options import add_engine_option, add_execution_options
 from sengu.experiments.cli.cache_option import add_cache_option
@@ -104,7 +105,8 @@ def register(app: typer.Typer, questions: Iterable[Question]) -> None:
 
 def _build_command(question: Question) -> Callable[..., None]:
     """Build the function that typer calls, with a parameter for each argument of the question."""
-    subject, *options = arguments = question.arguments
+    arguments = [argument for argument in question.arguments if argument.name != "as_json"]
+    subject, *options = arguments
 
     def command(*, context: typer.Context, as_json: bool = False, **raw: Any) -> None:
         passed = [option for option in options if is_given(context, option.name)]
@@ -120,6 +122,8 @@ def _build_command(question: Question) -> Callable[..., None]:
             option.name: None for option in options if option.type.is_optional
         }
         values |= {option.name: raw[option.name] for option in passed}
+        if question.without_name:
+            values["as_json"] = as_json
         paths = [*outputs.values(), *_list_own_outputs(question, values)]
         with (
             _guard_files(outputs),
@@ -135,10 +139,10 @@ def _build_command(question: Question) -> Callable[..., None]:
                 views = (view.attribute for view in question.prints if raw[view.attribute])
                 if as_json:
                     show_json(add_provenance(answer.json(), provenance))
-                else:
+                elif not question.without_name:  # That command prints its answer as it goes.
                     _print_answer(answer, next(views, "printed"), printed)
                 _write_files(answer, outputs)
-        code, reasons = answer.ending
+        code, reasons = ExitStatus() if answer is None else answer.ending
         if code or not as_json:
             for line in reasons:
                 print_note(line)

@@ -54,7 +54,7 @@ class Renderable(Exclusive, ABC):
         """Return the tables, and the paragraphs between them."""
 
     def __str__(self) -> str:
-        return render_text(self._reword_parts())
+        return render_text(self._reword_parts(), width())
 
     def _repr_html_(self) -> str | None:
         return "\n".join(map(_render_part, self._reword_parts()))

@@ -15,7 +15,7 @@ from sengu.experiments.estimate.annual_tables import TableMaps, estimate_study
 from sengu.experiments.estimate.context import StudyContext
 from sengu.experiments.estimate.frequent_faults import refuse_frequent_faults
 from sengu.experiments.estimate.lasting_outages import find_lasting_outages
-from sengu.experiments.estimate.result import PlannedYears
+from sengu.experiments.estimate.result import PlannedYears, StudyResult
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.spec.profile import ProfileSpec
@@ -57,8 +57,20 @@ def estimate_year(
         min_levels=min_levels,
         sources=[sources],
     )
+    return read_only_total(result, sources)
+
+
+def read_only_total(
+    result: StudyResult, sources: list[IncidentSource] | None = None
+) -> YearlyTotal:
+    """Return the estimate of a study of one point, from the model or from its whole years."""
     if result.estimates.totals:
-        return result.estimates.totals[point.design_name, point.profile_name]
+        (total,) = result.estimates.totals.values()
+        return total
+
+    if sources is None:
+        (point,) = result.points
+        sources = list_sources(point.design, point.profile)
     return read_total(result.simulate_years(), sources)
 
 

@@ -28,7 +28,7 @@ from sengu.experiments.results.metrics import (
     Metric,
 )
 from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.results.wording import is_informative
+from sengu.experiments.results.wording import cause_label, is_informative
 from sengu.experiments.scorecard.grid import Cell, Row
 
 MAX_FURTHER: Final = 2
@@ -112,7 +112,7 @@ def _build_cell(choice: Choice, option: Option, amounts: AmountFormat) -> Cell:
 
 def write_range(value: Interval, amounts: AmountFormat) -> str:
     """Write the range of a mean under uncertain rates: ``2.2 to 130 min``."""
-    high = amounts.round(value.high or 0.0)
+    high = amounts.round(float(f"{value.high or 0.0:.2g}"))  # A third digit would be noise.
     if is_informative(value.low, value.high):
         return f"{amounts.round(value.low or 0.0).number} to {high}"
     return f"up to {high}"
@@ -136,6 +136,8 @@ def build_slo_row(options: Sequence[Option], verdicts: Sequence[Promise]) -> Row
     for option in options:
         if verdict := by_point.get(option.summary.point):
             remarks = [f"missed in {verdict.rate}"]
+            if verdict.to_count:
+                remarks.append(f"depends on the rate of {cause_label(verdict.to_count)}")
             if verdict.availability is not None:
                 remarks.append(f"mean {format_availability(verdict.availability)}")
             cells.append(Cell(option.name, _SLO_ANSWERS[verdict.answer], remarks))
@@ -148,11 +150,12 @@ def build_slo_row(options: Sequence[Option], verdicts: Sequence[Promise]) -> Row
 
 def build_needs_row(choice: Choice) -> Row | None:
     """Return the hardware that each option needs or saves; None if all need the same."""
-    cells = []
-    for option in choice.options:
-        step = choice.steps.get(option.name)
-        cells.append(Cell(option.name, ", ".join(_list_needs(step)) if step else ""))
-    return Row("Needs", cells) if any(cell.text for cell in cells) else None
+    needs = {name: ", ".join(_list_needs(step)) for name, step in choice.steps.items()}
+    if not any(needs.values()):
+        return None
+
+    texts = {name: text or "no purchase" for name, text in needs.items()}
+    return Row("Needs", [Cell(each.name, texts.get(each.name, "")) for each in choice.options])
 
 
 def _list_needs(step: Step) -> Iterator[str]:

@@ -42,6 +42,7 @@ class ScorecardBuilder:
         asked: the metrics that the user named; each gets a row.
         decided: the metric of ``--decide``.
         slo: the verdicts on an SLO, if the user named one.
+        proposal: the decision for the last point, if it is made already: "Make 3 changes".
     """
 
     points: SweptPoints
@@ -49,6 +50,7 @@ class ScorecardBuilder:
     asked: Sequence[Metric] = ()
     decided: Metric | None = None
     slo: Sequence[Promise] = ()
+    proposal: str = ""
 
     @classmethod
     def of(
@@ -89,6 +91,7 @@ class ScorecardBuilder:
             grid=Grid(subject, [self._build_column(option) for option in options], sections),
             legend=self._write_legend(),
             source=" ".join([self._describe_inputs(), *footnotes[:1]]),
+            inputs=self._describe_inputs(),
             cautions=warnings,
             cause=cause,
         )
@@ -119,7 +122,7 @@ class ScorecardBuilder:
         writer = HeadlineWriter(
             self.points, self.conclusion, self.names, shown, may_add=True, incidents=rows
         )
-        return writer.write()
+        return writer.propose(self.proposal) if self.proposal else writer.write()
 
     @cached_property
     def metrics(self) -> list[Metric]:

@@ -78,6 +78,14 @@ class HeadlineWriter:
             return self._describe_shortfall()
         return self._describe_staying()
 
+    def propose(self, verdict: str) -> Headline:
+        """Return the headline of a decision for the last option."""
+        last = self._main.options[-1]
+        headline = self._justify(verdict, last)
+        if headline.text == verdict:
+            return headline._replace(text=f"{verdict} against single faults; the year is tied")
+        return headline
+
     # The cases
 
     def _describe_design(self) -> Headline:
@@ -147,7 +155,11 @@ class HeadlineWriter:
         else:
             verb = "Change" if step.start.is_current else "Set"
             verdict = f"{verb} {self.names.assign(leader, 'to', _list_changed(step))}"
+        return self._justify(verdict, leader)
 
+    def _justify(self, verdict: str, leader: Option) -> Headline:
+        """Add the main gain and the main cost of an option to the decision for it."""
+        step = self._main.steps[leader.name]
         gain = self._select(_list_deciding(step.gains))
         cost = self._find_cost(step)
         if gain and cost:

@@ -9,6 +9,7 @@ from sengu.experiments.scorecard.grid import Cell, Column, Grid
 
 _CELL: Final = "text-align: left; vertical-align: top; padding: 0.3em 0.6em; border: 0;"
 _SMALL: Final = "display: block; font-size: 0.86em; font-weight: 400;"
+_BOUNDS: Final = "font-size: 0.86em; color: inherit; white-space: nowrap;"
 _PRINTED: Final = "print-color-adjust: exact; -webkit-print-color-adjust: exact;"
 
 
@@ -62,11 +63,13 @@ def _render_cell(cell: Cell, scale: float) -> str:
     colour = colours.MARKS[cell.mark]
     if cell.mark:
         text = f'<b style="color: {colour}" title="{cell.mark}">{text}</b>'
+    if cell.bounds:
+        text += f' <small style="{_BOUNDS}">({escape(cell.bounds)})</small>'
     if cell.value:
         width = f"width: {100 * cell.value / scale:.0f}%; min-width: 1px; height: 0.5em"
-        text += f'<div style="{width}; background: {colour}"></div>'
+        text += f'<div class="bar" style="{width}; background: {colour}"></div>'
 
-    notes = [*cell.remarks, *([f"({cell.bounds})"] if cell.bounds else [])]
+    notes = list(cell.remarks)
     if cell.rate_bounds:
         notes.append(f"other rates: {cell.rate_bounds}")
     return f'<td style="{_CELL}">{text}{_render_notes(notes)}</td>'

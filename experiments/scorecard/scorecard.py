@@ -14,7 +14,7 @@ from sengu.experiments.scorecard.table import format_grid
 from sengu.models.base.unlisted import unlisted
 
 
-@unlisted("conclude", "grid", "legend", "source")
+@unlisted("conclude", "grid", "inputs", "legend", "source")
 @dataclass(frozen=True, eq=False, repr=False)
 class Scorecard(Renderable):
     """What each design, or each value of a sweep, changes in one incident and in an average year.
@@ -22,8 +22,8 @@ class Scorecard(Renderable):
     The terminal, Jupyter, JSON, the figure and the review page show the same rows and headline.
 
     Attributes:
-        legend, source: the two lines of a figure's footnote; the second names the design, the
-            profile and the main caution.
+        legend, source: the two lines of a figure's footnote; the second has the ``inputs``, which
+            are the design and the profile, and the main caution.
         headline: the decision and its main reason.
         cautions: the reasons not to rely on it, one sentence each, the most important first.
         cause: a sentence on the fault that explains most of the annual difference; may be empty.
@@ -33,6 +33,7 @@ class Scorecard(Renderable):
     grid: Grid
     legend: Sequence[str]
     source: str
+    inputs: str = ""
     cautions: Sequence[str] = ()
     cause: str = ""
 

@@ -184,7 +184,7 @@ def _simulate_study(
 ) -> StudyResult:
     if study.estimator == "annual" and directory is None:
         context = complete_context(context, study, execution)
-        return load_estimates(_plan_years(study, execution), context, execution)
+        return load_estimates(plan_years(study, execution), context, execution)
 
     if directory is not None and _is_for_model(study, directory, force=force):
         begin_model_study(study, directory, context, force=force)
@@ -246,7 +246,7 @@ def finish_model_study(directory: Path, context: StudyContext, execution: Execut
     context = complete_context(context, study, execution)
     save_context(directory, context)
 
-    result = load_estimates(_plan_years(study, execution, directory), context, execution)
+    result = load_estimates(plan_years(study, execution, directory), context, execution)
     if is_unfinished(directory):
         finish_without_years(directory, result.stopping)
     return result
@@ -262,14 +262,15 @@ def open_years(directory: Path, execution: Execution | None = None) -> StoredYea
     if not is_model_study(directory):
         return _open_saved_years(directory, execution)
     study = study_from_document(read_document(directory), directory)
-    return _plan_years(study, execution, directory)
+    return plan_years(study, execution, directory)
 
 
 def _open_saved_years(directory: Path, execution: Execution) -> SavedYears:
     return SavedYears(directory, require_complete(directory), _defer_years(execution, home=None))
 
 
-def _plan_years(study: Study, execution: Execution, directory: Path | None = None) -> PlannedYears:
+def plan_years(study: Study, execution: Execution, directory: Path | None = None) -> PlannedYears:
+    """Return the whole years of a study of the annual model, to be simulated on first use."""
     home = None if directory is None else StudyDirectory(directory)
     return PlannedYears(study, _defer_years(execution, home), home)
 

@@ -8,12 +8,12 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any, Final
 
-from sengu.experiments.advice.advise import estimate_in_full, plan_changes
-from sengu.experiments.advice.plan import Plan
 from sengu.experiments.api.designs import Design, Profile
-from sengu.experiments.assessment.assess import DesignAssessment, assess_design
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.findings.finding import SHOWN
+from sengu.experiments.commands.assess.assessment import Assessment
+from sengu.experiments.commands.assess.computation import advise_in_full, explain_year, judge_faults
+from sengu.experiments.commands.assess.request import AssessmentRequest
 from sengu.experiments.commands.base.prices import read_prices
 from sengu.experiments.commands.board.edits import apply_edit
 from sengu.experiments.commands.board.playback import record_playback
@@ -32,7 +32,6 @@ from sengu.experiments.commands.board.year import (
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.review.question import review
 from sengu.experiments.display.stages import ProgressDisplay
-from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual.sources import list_sources
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
@@ -41,7 +40,6 @@ from sengu.experiments.simulation.trials.quiet_minute import splits_without_faul
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.site_kinds import KINDS
-from sengu.experiments.text.advice.before_after import BeforeAfter
 from sengu.experiments.text.design_differences import list_differences
 from sengu.experiments.text.outcomes.source_table import list_share_rows
 from sengu.models.assembly.design.design import DesignSpec
@@ -134,49 +132,47 @@ def _handle_faults(board: BoardState, body: Body, send: Send) -> None:
     FaultTable(designs, send).simulate(map_over, simulator.seeds, profile)
 
 
-def _assess(board: BoardState, body: Body) -> tuple[FixEvaluator, DesignAssessment]:
+def _assess(board: BoardState, body: Body) -> Assessment:
     """Assess the active design; its table and its annual estimate are usually in the cache."""
     design = board.design(body["text"])
-    profile = _build_profile(board, body, design)
+    profile = Profile.of(board.select_profile(design), _read_rate_settings(body))
     map_over = board.simulator.make_mapper(body["sent"])
 
-    def estimate(evaluator: FixEvaluator) -> YearlyTotal | None:
-        if splits_without_faults(design.spec):
-            return None
-        *_, year = board.simulator.estimate_year(design.spec, profile)
-        return year
-
-    faults = list_faults_in_order(design.spec, profile)
+    faults = list_faults_in_order(design.spec, profile.spec)
     outcomes = survey_with(map_over, design.spec, faults, board.simulator.seeds)
     evaluator = FixEvaluator(
-        design, map_over, outcomes, profile=profile, reporter=ProgressDisplay()
+        design, map_over, outcomes, profile=profile.spec, reporter=ProgressDisplay()
     )
-    return evaluator, assess_design(evaluator, estimate)
+    assessment = judge_faults(AssessmentRequest(design=design, profile=profile), evaluator)
+
+    year = None
+    if not splits_without_faults(design.spec):
+        *_, year = board.simulator.estimate_year(design.spec, profile.spec)
+    return explain_year(assessment, year)
 
 
 def _handle_findings(board: BoardState, body: Body, send: Send) -> None:
     """Send the verdict, the sources and the first findings, as `sengu FILE` prints them."""
-    _, (verdict, findings, year) = _assess(board, body)
+    assessment = _assess(board, body)
+    findings = assessment.findings[:SHOWN]
+    year = assessment.year
     send(
         {
-            "verdict": verdict.summary,
-            "sources": list_share_rows(year, findings[:SHOWN]) if year else [],
-            "findings": [serialise_finding(each, is_rated=bool(year)) for each in findings[:SHOWN]],
+            "verdict": assessment.verdict.summary,
+            "sources": list_share_rows(year, findings) if year else [],
+            "findings": [serialise_finding(each, is_rated=bool(year)) for each in findings],
         }
     )
 
 
 def _handle_steps(board: BoardState, body: Body, send: Send) -> None:
     """Search for the steps of `sengu FILE`, and send each draft."""
-    evaluator, (verdict, findings, year) = _assess(board, body)
 
-    def send_draft(plan: Plan) -> None:
-        send(serialise_plan(replace(plan, effect=None)))  # Its figures would change again.
+    def send_draft(draft: Assessment) -> None:
+        send(serialise_plan(replace(draft.plan, effect=None)))  # Its figures would change again.
 
-    plan = plan_changes(evaluator, findings, year, send_draft, with_details=False)
-    plan = estimate_in_full(evaluator, plan)
-    outlook = BeforeAfter(evaluator, verdict, findings).summarise(plan)
-    send(serialise_plan(plan, outlook))
+    assessment = advise_in_full(_assess(board, body), send_draft)
+    send(serialise_plan(assessment.plan, assessment.outlook))
 
 
 def _handle_year(board: BoardState, body: Body, send: Send) -> None:

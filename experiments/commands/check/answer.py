@@ -30,7 +30,7 @@ from sengu.experiments.config_files.inputs.reports import (
     format_github_annotation,
 )
 from sengu.experiments.display.progress import is_command_line
-from sengu.experiments.display.rendering import WIDTH, Verbatim, width
+from sengu.experiments.display.rendering import Verbatim, width
 from sengu.experiments.display.terminal import print_to_stderr
 from sengu.experiments.spec.contents import is_stream
 from sengu.experiments.spec.errors import SpecError
@@ -211,7 +211,7 @@ def _check_design_object(
 def describe_deployment(deployment: Deployment) -> Iterator[str]:
     """Yield the paragraph "Read as: ... Guessed: ...", if the files describe a system."""
     if deployment.configs and (text := str(summarise(deployment))):
-        columns = max(width() if is_command_line() else WIDTH, 40)
+        columns = max(width(), 40)
         lines = textwrap.wrap(
             printable(text), columns, break_on_hyphens=False, break_long_words=False
         )
@@ -220,7 +220,7 @@ def describe_deployment(deployment: Deployment) -> Iterator[str]:
 
 def describe_findings(findings: Findings, deployment: Deployment) -> Iterator[str]:
     """Yield the findings in configuration files, then a line with their count and the files."""
-    columns = width() if is_command_line() else WIDTH
+    columns = width()
     yield from (Verbatim(f"{as_text(finding, columns)}\n") for finding in findings)
     programs_by_file: dict[str, dict[str, None]] = {}
     for config in deployment.configs:  # One file may configure several programs.

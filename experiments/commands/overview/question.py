@@ -7,22 +7,30 @@ from sengu.experiments.api.argument_types import Output, Share
 from sengu.experiments.commands.base.question import question
 lazy from sengu.experiments.api.arguments import as_list
 lazy from sengu.experiments.api.design_types import DesignLike, ProfileLike
+lazy from sengu.experiments.commands.assess.assessment import Assessment
+lazy from sengu.experiments.commands.assess.computation import assess_design
+lazy from sengu.experiments.commands.assess.request import AssessmentRequest
 lazy from sengu.experiments.commands.base.design_input import DesignInput
-lazy from sengu.experiments.commands.overview.answer import Printed, report_on
-lazy from sengu.experiments.commands.overview.assessment import Assessment
-lazy from sengu.experiments.commands.overview.simulation import FirstLook
+lazy from sengu.experiments.commands.overview.answer import report_on
+lazy from sengu.experiments.commands.run.promises import read_slo
+lazy from sengu.experiments.spec.draft_location import DRAFT_NAME
 
 
 @question(
     examples=(
         "sengu my-design.yaml",
         "sengu my-design.yaml my-profile.yaml",
-        "sengu my-design.yaml --save improved.yaml",
+        "sengu my-design.yaml --save improved.yaml --figure plan.png",
         "sengu my-design.yaml --slo 99.99% --json",
         "sengu patroni.yml haproxy.cfg",
     ),
-    outputs={"out": Output.FILE, "save": Output.FILE},
-    typed={"out": "--out FILE", "save": "--save FILE", "everything": "--all"},
+    outputs={"out": Output.FILE, "save": Output.FILE, "figure": Output.PICTURE},
+    typed={
+        "out": "--out FILE",
+        "save": "--save FILE",
+        "figure": "--figure FILE",
+        "everything": "--all",
+    },
     without_name=True,
 )
 def look(
@@ -37,9 +45,12 @@ def look(
     everything: bool = False,
     no_fixes: bool = False,
     save: Path | None = None,
+    figure: Path | None = None,
     slo: Share | None = None,
     at_most: Share = 0.01,
-) -> Printed:
+    per: str = "month",
+    as_json: bool = False,
+) -> Assessment | None:
     """Check and simulate a design or configuration files, on one screen.
 
     Prints errors, the annual figures, three findings, changes that help, and a
@@ -56,6 +67,8 @@ def look(
         no_fixes: skip the search for changes, which takes most of the time.
         save: write the design with the recommended changes, and their warnings as comments.
             An existing file is replaced.
+        figure: draw the scorecard of today, the steps that need no purchase, and all steps:
+            .png, .svg or .pdf.
     """
     return report_on(
         files,
@@ -66,11 +79,12 @@ def look(
         out=out,
         profile=profile,
         workers=workers,
-        everything=everything,
+        everything=everything and not as_json,
         no_fixes=no_fixes,
         save=save,
-        slo=slo,
-        at_most=at_most,
+        figure=figure,
+        slo=None if slo is None else read_slo(slo, at_most, per),
+        as_json=as_json,
     )
 
 
@@ -85,6 +99,9 @@ def assess(
     places: Mapping[str, Sequence[str]] | None = None,
     workers: int = 0,
     no_fixes: bool = False,
+    slo: Share | None = None,
+    at_most: Share = 0.01,
+    per: str = "month",
 ) -> Assessment:
     """Return what ``sengu FILE`` prints: errors, annual figures, findings, faults and steps.
 
@@ -94,8 +111,12 @@ def assess(
         sites, versions, clients, places: as for :func:`check`.
         workers: the number of processes; 0 means one per processor.
         no_fixes: skip the search for steps, which takes most of the time.
+        slo, at_most, per: as for :func:`run`; the scorecard then shows which steps meet it.
 
     Raises SpecError for an invalid design, and ValueError for any other invalid argument.
     """
-    loaded = DesignInput.of(as_list(design), sites, versions, (), clients, places=places).design
-    return FirstLook(loaded.require_service(), "", (), profile, workers).assess(no_fixes=no_fixes)
+    target = read_slo(slo, at_most, per)
+    loaded = DesignInput.of(as_list(design), sites, versions, (), clients, places=places)
+    subject = loaded.design if loaded.deployment is None else loaded.design.named(DRAFT_NAME)
+    request = AssessmentRequest.of(subject, profile, workers, no_fixes=no_fixes, slo=target)
+    return assess_design(request)

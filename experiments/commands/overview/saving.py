@@ -1,11 +1,14 @@
-"""``sengu FILE --save``: its preconditions, and the comments in the saved design."""
+"""``sengu FILE --save``: its preconditions, and the saved design with its comments."""
 
 from collections.abc import Iterator
 from pathlib import Path
 from textwrap import TextWrapper
 from typing import Final
 
-from sengu.experiments.api.arguments import ArgumentError
+from sengu.experiments.api.arguments import ArgumentError, report_write_errors
+from sengu.experiments.api.designs import Design
+from sengu.experiments.commands.base.edited_file import save_design
+from sengu.experiments.commands.base.saving import list_saved_settings
 lazy from sengu.experiments.advice.plan import Plan
 lazy from sengu.experiments.text.advice.proposals import describe_steps
 
@@ -26,6 +29,20 @@ def protect_draft(save: Path | None, *drafts: Path) -> None:
     """Raise ArgumentError if the changed design would replace a draft."""
     if save is not None and any(save.resolve() == draft.resolve() for draft in drafts):
         raise ArgumentError("save", f"{save} is the draft of these files; choose another file")
+
+
+def save_steps(plan: Plan, design: Design, path: Path) -> str:
+    """Write the design with all steps, if there are any; return a sentence that says so."""
+    settings = list_saved_settings(plan, design)
+    comments = tuple(list_warning_comments(plan))
+    if not settings:
+        return f"There is no step to apply, so {path} was not written."
+
+    with report_write_errors("save", path):
+        is_replaced = save_design(design, settings, path, comments)
+
+    text = f"Saved {path}" + (" (replaced the existing file)" if is_replaced else "")
+    return f"{text}; read the warnings at its end." if comments else f"{text}."
 
 
 def list_warning_comments(plan: Plan) -> Iterator[str]:

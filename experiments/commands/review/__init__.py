@@ -1,12 +1,14 @@
 """`sengu review`: a self-contained HTML page for a design review.
 
 plan          the studies that a page needs, and the command that reproduces it
+inputs        the arguments of that command which select the designs and profiles
 review        runs them, and collects findings, scenes and fixes
-sheet         the first sheet of one design: the decision, the SLO, and what gets worse
-year_table    its annual figures, now and with the changes
+sheet         the first sheet of one design: the decision, and what gets worse
+sheet_scorecard  its scorecard, with the costs and the notes
+included      the saved sweeps and comparisons of ``--include``
 step_table    the steps, with their gain and their price
 gains         the steps after which a year is estimated, and the figures that change
-verdict       the state of one design, and the verdict on an SLO
+verdict       the state of one design, and the target of an SLO
 choice        of several designs, the headline and the remarks of their scorecard
 annual_figures  the cells of the annual tables
 design_table  the table of several designs

@@ -111,18 +111,22 @@ def build_cost(year: YearlyTotal, hosts: int, prices: Prices) -> tuple[float, He
     return total, HeadlineNumber("cost a year", prices.format_cell(total), interval=breakdown)
 
 
-def describe_yearly_cost(year: YearlyTotal, hosts: int, prices: Prices) -> tuple[str, str] | None:
-    """Return the annual cost of downtime and hosts, and its parts; None without prices."""
+def describe_yearly_cost(downtime: Interval, hosts: int, prices: Prices) -> tuple[str, str] | None:
+    """Return the annual cost of some minutes of downtime and of hosts, and its parts.
+
+    Returns None without prices.
+    """
+    downtime_cost = downtime.scaled(prices.minute)
+    hosts_cost = hosts * prices.host
+
     parts = []
     if prices.minute:
-        downtime_cost = year.interval_of(DOWNTIME).scaled(prices.minute / 60)
         estimate, interval = downtime_cost.text_parts(prices.format_cell, brief=True)
         suffix = f" ({interval})" if interval else ""
         parts.append(f"{estimate} for downtime{suffix}")
     if prices.host:
-        parts.append(f"{prices.format(hosts * prices.host)} for hosts")
+        parts.append(f"{prices.format(hosts_cost)} for hosts")
     if not parts:
         return None
 
-    _, total = build_cost(year, hosts, prices)
-    return total.estimate, join_words(parts)
+    return prices.format_cell(downtime_cost.estimate + hosts_cost), join_words(parts)

@@ -56,7 +56,7 @@ class Page(Answer):
         if review.plan.is_profile_guessed:
             yield from describe_profile_guess(review.specs.values())
         else:
-            design = review.designs[review.subject].spec
+            design = review.specs[review.subject]
             for name, profile in review.profiles.items():
                 yield from describe_profile_mismatch(design, name, profile)
 

@@ -145,7 +145,7 @@ def _list_profile_caveats(review: Review, name: str) -> Iterator[Caveat]:
 
 def _list_write_caveats(review: Review) -> Iterator[Caveat]:
     """Yield the write rate, and the largest loss of writes that no annual figure includes."""
-    design = review.designs[review.subject].spec
+    design = review.specs[review.subject]
 
     writes_per_s = sum(
         use.write_rate * len(application.instances)
@@ -169,10 +169,12 @@ def _find_uncounted_loss(review: Review) -> FaultOutcome | None:
     too small to mention.
     """
     subject = review.designs[review.subject]
-    profile_rates = [FaultRates(subject.spec, profile) for profile in review.profiles.values()]
+    profile_rates = [
+        FaultRates(subject.design.spec, profile) for profile in review.profiles.values()
+    ]
 
     unrated = []
-    for outcome in subject.outcomes:
+    for outcome in subject.evaluator.table:
         if not any(rates.covers(outcome.mode.fault) for rates in profile_rates):
             unrated.append(outcome)
     if not unrated:
@@ -193,7 +195,7 @@ def _find_uncounted_loss(review: Review) -> FaultOutcome | None:
 
 def _list_provenance_caveats(review: Review, name: str) -> Iterator[Caveat]:
     """Yield what was guessed or omitted when the design was drafted from configuration files."""
-    design = review.designs[name].spec
+    design = review.specs[name]
     provenance = design.provenance
     if provenance is None:
         return
@@ -263,7 +265,7 @@ def list_profile_entries(
 
 
 def _affects_any_design(fault: FaultSpec, review: Review) -> bool:
-    return any(resolve_targets(fault, design.spec) for design in review.designs.values())
+    return any(resolve_targets(fault, design) for design in review.specs.values())
 
 
 def list_operator_tasks(people: PeopleSpec) -> dict[str, Distribution]:

@@ -33,7 +33,9 @@ def list_avoided_findings(review: Review) -> list[AvoidedFinding]:
     if not unrated:
         return []
 
-    faults = match_faults([(design.spec, design.outcomes) for design in review.designs.values()])
+    faults = match_faults(
+        [(each.design.spec, each.evaluator.table) for each in review.designs.values()]
+    )
 
     first_by_harm: dict[str, AvoidedFinding] = {}
     for finding, fault in product(unrated, faults):

@@ -17,7 +17,7 @@ class PageVerdict(NamedTuple):
 def choose_design(review: Review) -> PageVerdict:
     """Return the headline, the cautions, the main cause, and the flaws that no figure includes."""
     scorecard = review.scorecard
-    assert scorecard is not None and review.conclusion is not None
+    assert review.conclusion is not None
 
     lines = [("Caution", caution) for caution in scorecard.cautions]
     if scorecard.cause:

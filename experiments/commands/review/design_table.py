@@ -53,7 +53,7 @@ class DesignRow(NamedTuple):
 
 def build_rows(review: Review) -> list[DesignRow]:
     """Return a row for each design under each profile."""
-    host_counts = {name: len(list_paid_hosts(review.designs[name].spec)) for name in review.designs}
+    host_counts = {name: len(list_paid_hosts(spec)) for name, spec in review.specs.items()}
     host_counts_differ = len(set(host_counts.values())) > 1
 
     rows = []

@@ -7,12 +7,13 @@ from sengu.experiments.advice.effects.before_purchase import SHOWN_HARMS, format
 from sengu.experiments.advice.steps.step import needs_later_step
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.incidents.harm_groups import count_total_losses
-from sengu.experiments.commands.review.annual_figures import build_bad_year
 from sengu.experiments.estimate.analysis.first_year import list_erased_stores
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.estimate_text import write_amount
 from sengu.experiments.results.formatting import format_rate
 from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR, WRITES_LOST, Metric
+from sengu.experiments.scorecard.annual_rows import write_level
 lazy from sengu.experiments.advice.plan import Plan
 
 MAX_ESTIMATES: Final = 3
@@ -22,7 +23,6 @@ MAX_ESTIMATES: Final = 3
 class AnnualChange(NamedTuple):
     """An annual figure that clearly falls or rises, with both its values as text."""
 
-    harm: Metric
     name: str
     before: str
     after: str
@@ -54,16 +54,33 @@ def select_milestones(plan: Plan) -> list[int]:
     return sorted(chosen[:MAX_ESTIMATES])
 
 
-def list_annual_changes(effect: AnnualEffect, long_s: float) -> list[AnnualChange]:
-    """Return the figures that clearly change. ``long_s`` is the threshold of the risk."""
+def list_annual_changes(
+    effect: AnnualEffect, today: YearlyTotal, long_s: float
+) -> list[AnnualChange]:
+    """Return the figures that clearly change, with times in the unit that suits ``today``.
+
+    ``long_s`` is the threshold of the risk.
+    """
     changes = []
     for harm in SHOWN_HARMS:
         judgement = judge_change(harm, effect)
-        if judgement in ("better", "worse"):
-            changes.append(_describe_mean(harm, effect, long_s, is_better=judgement == "better"))
+        is_better = judgement == "better"
+        is_clear = is_better or judgement == "worse"
+        if harm == DOWNTIME and is_clear:
+            changes.append(AnnualChange(harm.name, *_format_times(harm, effect, today), is_better))
         elif harm == DOWNTIME:
-            changes += _describe_bad_year(effect)
+            changes += _describe_bad_year(effect, today)
+        elif is_clear:
+            changes.append(_describe_mean(harm, effect, long_s, is_better=is_better))
     return [change for change in changes if change.before != change.after]
+
+
+def _format_times(metric: Metric, effect: AnnualEffect, today: YearlyTotal) -> tuple[str, str]:
+    """Write two values as the scorecard does."""
+    amounts = AmountFormat.fit(metric, [float(today.estimate(metric) or 0.0)])
+    amounts = amounts._replace(has_one_unit=True)
+    before, after = (write_level(year.estimate(metric), amounts) for year in effect)
+    return before, after
 
 
 def _describe_mean(
@@ -73,10 +90,10 @@ def _describe_mean(
         # A loss of all data has a frequency, as in the annual table.
         before, after = map(_format_total_losses, effect)
         if before != after:
-            return AnnualChange(harm, "losses of all data", before, after, is_better)
+            return AnnualChange("losses of all data", before, after, is_better)
 
     before, after = (_format_mean(year, harm, long_s) for year in effect)
-    return AnnualChange(harm, harm.name, before, after, is_better)
+    return AnnualChange(harm.name, before, after, is_better)
 
 
 def _format_mean(year: YearlyTotal, harm: Metric, long_s: float) -> str:
@@ -90,8 +107,8 @@ def _format_total_losses(year: YearlyTotal) -> str:
     return write_amount(per_year, format_rate)
 
 
-def _describe_bad_year(effect: AnnualEffect) -> Iterator[AnnualChange]:
+def _describe_bad_year(effect: AnnualEffect, today: YearlyTotal) -> Iterator[AnnualChange]:
     is_better = WORST_YEAR in effect.better
     if is_better or WORST_YEAR in effect.worse:
-        before, after = (build_bad_year(year).estimate for year in effect)
-        yield AnnualChange(DOWNTIME, "downtime in a bad year", before, after, is_better)
+        before, after = _format_times(WORST_YEAR, effect, today)
+        yield AnnualChange("downtime in a bad year", before, after, is_better)

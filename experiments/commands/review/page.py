@@ -25,8 +25,8 @@ from sengu.experiments.commands.review.layouts import (
     describe_layout,
     group_by_drawing,
 )
+from sengu.experiments.commands.review.sheet_scorecard import build_sheet_grid, list_notes
 from sengu.experiments.commands.review.step_table import group_steps, name_steps
-from sengu.experiments.commands.review.year_table import build_year_table, list_notes
 from sengu.experiments.config_files.blocking_errors import (
     format_condition,
 )
@@ -35,7 +35,7 @@ from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.phrases import join_words
-from sengu.experiments.results.formatting import format_odds, format_seconds
+from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.scorecard.html import render_grid
 from sengu.experiments.text.advice.brief_changes import give_reason
 from sengu.experiments.text.advice.brief_findings import describe_causes, summarise_finding
@@ -61,7 +61,7 @@ _HELPERS: Final = {
     "outcomes": outcomes,
     "sheet": sheet,
     "letters": ascii_uppercase,
-    "build_year_table": build_year_table,
+    "build_sheet_grid": build_sheet_grid,
     "choose_design": choose_design,
     "describe_causes": describe_causes,
     "give_reason": give_reason,
@@ -81,7 +81,6 @@ _HELPERS: Final = {
     "describe_residual": describe_residual,
     "format_command": format_command,
     "format_condition": format_condition,
-    "format_odds": format_odds,
     "format_seconds": format_seconds,
     "describe_assumptions": describe_assumptions,
     "finding_command": finding_command,
@@ -99,7 +98,7 @@ def render_page(review: Review, images: dict[str, list[appendix.Image]]) -> str:
         review=review,
         images=images,
         steps=describe_steps(review.changes),
-        systems=list_systems_used(design.spec for design in review.designs.values()),
+        systems=list_systems_used(review.specs.values()),
         colours=css_variables(),
         date=_format_today(),
         version=program_version(),

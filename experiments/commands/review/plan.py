@@ -3,13 +3,12 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
-from pathlib import Path
 from typing import Final
 
 from sengu.experiments.api.argument_types import Varied
 from sengu.experiments.api.arguments import ArgumentError, as_list, read_integer
 from sengu.experiments.api.design_types import DesignLike, ProfileLike
-from sengu.experiments.api.designs import Design
+from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.commands.base.planning import (
     MAX_YEARS_TO_DECIDE,
     StudyRequest,
@@ -18,6 +17,8 @@ from sengu.experiments.commands.base.planning import (
 )
 from sengu.experiments.commands.base.prices import NO_PRICES, Prices
 from sengu.experiments.commands.base.profile_choice import choose_profile_name
+from sengu.experiments.commands.review.included import IncludedStudy
+from sengu.experiments.commands.review.inputs import name_inputs, name_source
 from sengu.experiments.commands.run.promises import SloRequest
 from sengu.experiments.display.progress import Notes
 from sengu.experiments.estimate.analysis.promise import AT_MOST
@@ -43,6 +44,9 @@ class PagePlan:
     Attributes:
         study: the main study.
         designs: the designs by name, with the overrides applied.
+        profiles: the profiles, likewise.
+        overrides: those of all designs and profiles, as ``--set`` takes them.
+        included: the studies of ``--include``.
         design_arguments: the command-line arguments that name each design.
         variations: a study for each value of ``--sensitivity``, by ``path=value``.
         command: the command that reproduces the page.
@@ -50,11 +54,13 @@ class PagePlan:
         slo: the availability to check, if any.
         no_fixes: skip the search for changes.
         is_profile_guessed: the caller named no profile.
-        is_profile_changed: an override changes a profile.
     """
 
     study: Study
     designs: Mapping[str, Design]
+    profiles: Sequence[Profile]
+    overrides: Sequence[str]
+    included: Sequence[IncludedStudy]
     design_arguments: Mapping[str, Sequence[str]]
     variations: Mapping[str, Study]
     command: str
@@ -64,7 +70,6 @@ class PagePlan:
     long_split_brain_s: float
     no_fixes: bool = False
     is_profile_guessed: bool = False
-    is_profile_changed: bool = False
 
 
 def plan_page(
@@ -76,6 +81,7 @@ def plan_page(
     slo: SloRequest | None = None,
     prices: Prices = NO_PRICES,
     no_fixes: bool = False,
+    included: Sequence[IncludedStudy] = (),
 ) -> PagePlan:
     """Plan the page. Raises the errors of `build_study` before anything is simulated.
 
@@ -107,28 +113,35 @@ def plan_page(
             settings = [*request.settings, setting]
             variations[setting] = make_study(replace(fixed_length, settings=settings))
 
-    words = ["sengu", "review", *_format_sources(design_sources, profile_sources)]
+    rates = [Profile.of(source, profile_settings) for source in profile_sources]
+    inputs = name_inputs(loaded, rates)
+    words = ["sengu", "review", *inputs.arguments]
     words += _format_run_options(request)
     for path, (low, high) in ranges.items():
         words += ["--sensitivity", f"{path}={low},{high}"]
     words += _format_slo_options(slo)
     words += _format_decision_options(request.decide, request.worth, request.max_years)
     words += _format_cost_options(prices)
+    for each in included:
+        words += ["--include", str(each.directory)]
     if no_fixes:
         words.append("--no-fixes")
 
     # The first points are every design under the first profile.
     names = [point.design_name for point in study.points]
-    sources_by_name = dict(zip(names, design_sources, strict=False))
+    by_name = dict(zip(names, loaded, strict=False))
     return PagePlan(
         study=study,
-        designs=dict(zip(sources_by_name, loaded, strict=True)),
+        designs=by_name,
+        profiles=rates,
+        overrides=inputs.overrides,
+        included=included,
         design_arguments={
-            name: design_arguments(_name_source(source), design_settings)
-            for name, source in sources_by_name.items()
+            name: design_arguments(name_source(design), design.overrides)
+            for name, design in by_name.items()
         },
         variations=variations,
-        command=local_shell.join(words)
+        command=" && ".join([*inputs.preparations, local_shell.join(words)])
         + format_script_options(point.design for point in study.points),
         incidents=incidents,
         slo=slo,
@@ -136,7 +149,6 @@ def plan_page(
         long_split_brain_s=long_split_brain_s,
         no_fixes=no_fixes,
         is_profile_guessed=is_profile_guessed,
-        is_profile_changed=bool(profile_settings),
     )
 
 
@@ -149,13 +161,6 @@ def _add_default_years(request: StudyRequest, point_count: int) -> StudyRequest:
     return replace(request, years=min(DEFAULT_YEARS, max(_MIN_DEFAULT_YEARS, years)))
 
 
-def _format_sources(designs: Sequence[DesignLike], profiles: Sequence[ProfileLike]) -> list[str]:
-    words = [_name_source(design) for design in designs]
-    for profile in profiles:
-        words += ["--profile", _name_source(profile)]
-    return words
-
-
 def _format_run_options(request: StudyRequest) -> list[str]:
     words = []
     if request.years is not None:
@@ -165,8 +170,6 @@ def _format_run_options(request: StudyRequest) -> list[str]:
         words += ["--horizon", request.horizon]
     if request.long_split_brain_s != LONG_SPLIT_BRAIN_S:
         words += ["--long-split-brain", request.long_split_brain]
-    for setting in request.settings:
-        words += ["--set", setting]
     return words
 
 
@@ -210,8 +213,3 @@ def _format_decision_options(decide: str | None, worth: float, max_years: int | 
     if max_years not in (None, MAX_YEARS_TO_DECIDE):
         words += ["--max-years", str(max_years)]
     return words
-
-
-def _name_source(source: DesignLike | ProfileLike) -> str:
-    """Return the command-line argument for a design or profile."""
-    return str(source) if isinstance(source, (str, Path)) else getattr(source, "name", "a-dict")

@@ -8,13 +8,14 @@ from typing import Final
 
 from sengu.experiments.api.argument_types import DefaultIncidents, Output, Price, Share, Varied
 from sengu.experiments.commands.base.question import question
-lazy from sengu.experiments.api.arguments import ArgumentError
+lazy from sengu.experiments.api.arguments import ArgumentError, as_list
 lazy from sengu.experiments.api.design_types import DesignLike, ProfileLike
 lazy from sengu.experiments.commands.base.default_outputs import choose_output
 lazy from sengu.experiments.commands.base.planning import StudyRequest
 lazy from sengu.experiments.commands.base.prices import read_prices
 lazy from sengu.experiments.commands.base.studies import build_execution
 lazy from sengu.experiments.commands.review.answer import DEFAULT_PAGE, Page, write_page
+lazy from sengu.experiments.commands.review.included import read_included
 lazy from sengu.experiments.commands.review.plan import plan_page
 lazy from sengu.experiments.commands.review.review import run_review
 lazy from sengu.experiments.commands.run.promises import read_slo
@@ -47,6 +48,7 @@ def _return_page_path[**P](function: Callable[P, Page]) -> Callable[P, Path]:
         "out": "--out FILE",
         "sensitivity": "--sensitivity PATH=LOW,HIGH",
         "study": "--study DIR",
+        "include": "--include DIR",
         "host_costs": "--host-costs N",
         "minute_costs": "--minute-costs N",
     },
@@ -72,6 +74,7 @@ def review(
     settings: Sequence[str] = (),
     sensitivity: Varied = (),
     study: Path | str | None = None,
+    include: Sequence[Path | str] = (),
     force: bool = False,
     host_costs: Price = 0.0,
     minute_costs: Price = 0.0,
@@ -93,6 +96,7 @@ def review(
         sensitivity: also simulate a low and a high value of a setting, as in
             ``profile.people.crew=1,2``. Takes three times as long.
         study: save the study in this directory.
+        include: add a page with the scorecard of a sweep or a comparison that ``--out`` has saved.
         host_costs: the annual cost of a host, such as ``1200`` or ``1200 EUR``.
         minute_costs: the cost of a minute of downtime.
         no_fixes: skip the search for changes, which takes most of the time.
@@ -113,6 +117,7 @@ def review(
         slo=slo_request,
         prices=prices,
         no_fixes=no_fixes,
+        included=[read_included(Path(directory), execution) for directory in as_list(include)],
     )
     simulated = run_review(plan, execution, study, force=force)
     return write_page(simulated, out, execution)

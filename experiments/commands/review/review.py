@@ -1,30 +1,30 @@
 """Run the simulations behind a review page: single faults, years, fixes and scenes."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field, replace
-from itertools import product
 from pathlib import Path
-from typing import NamedTuple
+from typing import Final
 
 from sengu.experiments.advice.advise import (
-    add_details,
     estimate_full_year,
-    estimate_in_full,
-    plan_changes,
 )
 from sengu.experiments.advice.plan import Plan
 from sengu.experiments.api.designs import Design, get_display_title, list_titles
-from sengu.experiments.assessment.assess import assess_design, assess_faults
-from sengu.experiments.assessment.differences.added_targets import extend_profile
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.findings.finding import SHOWN, Finding
-from sengu.experiments.assessment.verdict.survival import Survival
-from sengu.experiments.assessment.verdict.verdict import DesignVerdict
+from sengu.experiments.commands.assess.assessment import Assessment
+from sengu.experiments.commands.assess.computation import (
+    advise_in_full,
+    explain_year,
+    judge_faults,
+    search_chains,
+)
+from sengu.experiments.commands.assess.request import AssessmentRequest
+from sengu.experiments.commands.assess.steps_scorecard import compare_steps, score_steps
 from sengu.experiments.commands.base.studies import simulate_study
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
-from sengu.experiments.commands.faults.search.preview import Preview, preview
 from sengu.experiments.commands.review.gains import select_milestones
 from sengu.experiments.commands.review.plan import PagePlan
 from sengu.experiments.commands.run.answer import Results
@@ -37,11 +37,10 @@ from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.estimate.conclusion.record import Conclusion
 from sengu.experiments.estimate.context import StudyContext
 from sengu.experiments.estimate.decisions.recommendation import Recommendation
-from sengu.experiments.estimate.profile_targets import fit_profile
 from sengu.experiments.estimate.result import StudyResult
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
-from sengu.experiments.outcomes.survey import FaultOutcome, load_operators
-from sengu.experiments.results.metrics import WEIGHTED_HARM
+from sengu.experiments.outcomes.survey import load_operators
+from sengu.experiments.results.metrics import WEIGHTED_HARM, WORST_YEAR
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.scorecard.building import ScorecardBuilder
 from sengu.experiments.scorecard.scorecard import Scorecard
@@ -60,22 +59,8 @@ from sengu.experiments.workers.worker_map import worker_map
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import parse_duration, to_seconds
 
-
-class DesignReview(NamedTuple):
-    """The single-fault results of one design, with findings ranked under the first profile."""
-
-    spec: DesignSpec
-    outcomes: Sequence[FaultOutcome]
-    findings: Sequence[Finding]
-    verdict: DesignVerdict
-    chains: Preview
-
-
-class ChangedDesign(NamedTuple):
-    """A design with all steps, and its annual estimate by profile."""
-
-    spec: DesignSpec
-    annual: Mapping[str, YearlyTotal]
+_SHEET_METRICS: Final = (WORST_YEAR,)
+"""The rows that the scorecard of a single design has beyond the usual ones."""
 
 
 @dataclass(frozen=True)
@@ -86,41 +71,46 @@ class Review:
         plan: the request.
         stored, results: the main study; it simulates whole years only if something needs them.
         years: the number of runs of each design and profile in that study.
-        designs: the single-fault results, by design.
+        designs: the assessment of each design, under the first profile.
         annual: the annual estimate, by (design, profile); the source of all headline means.
-        conclusion, scorecard: the choice between the designs; None for a single design.
+        compared, scorecard: the designs, or the only design without and with its steps.
+        conclusion: the choice between the designs; None for a single design.
         subject: the design whose findings are shown: see `_choose_subject`.
-        findings: the subject's top findings.
-        scenes: the scene that shows the harm of each of these findings; None if none can.
-        changes: the recommended changes, from `add_changes`.
-        changed: the subject with all steps; None if there are none.
-        milestones: its annual estimate under the first profile after some steps, by their count.
-        outlook: the single faults that get worse or stay fatal; None before the search.
+        scenes: the scene that shows the harm of each of the `findings`; None if none can.
+        milestones: the subject's year under the first profile after some steps, by their count.
         variations: the studies of ``--sensitivity``, by ``path=value``.
-        evaluator: the cache of the subject's trials.
         table: the outcome table of all designs; of a single one, also with its changes.
-        has_changes: the search for fixes has ended.
     """
 
     plan: PagePlan
     stored: StudyResult
     results: Results
     years: int
-    designs: Mapping[str, DesignReview]
+    designs: Mapping[str, Assessment]
     annual: Mapping[tuple[str, str], YearlyTotal]
+    compared: StudyResult
+    scorecard: Scorecard
     conclusion: Conclusion | None
-    scorecard: Scorecard | None
     subject: str
     variations: Mapping[str, StudyResult]
-    evaluator: FixEvaluator
-    findings: Sequence[Finding]
     scenes: Sequence[Scene | None]
     table: OutcomeTable
-    has_changes: bool = False
-    changes: Plan = field(default_factory=Plan)
-    changed: ChangedDesign | None = None
     milestones: Mapping[int, YearlyTotal] = field(default_factory=dict)
-    outlook: Outlook | None = None
+
+    @property
+    def findings(self) -> Sequence[Finding]:
+        """The subject's top findings."""
+        return self.designs[self.subject].findings[:SHOWN]
+
+    @property
+    def changes(self) -> Plan:
+        """The subject's recommended changes, from `add_changes`."""
+        return self.designs[self.subject].plan
+
+    @property
+    def outlook(self) -> Outlook | None:
+        """The single faults that get worse or stay fatal; None before the search."""
+        return self.designs[self.subject].outlook
 
     @property
     def profiles(self) -> dict[str, ProfileSpec]:
@@ -141,7 +131,7 @@ class Review:
     @property
     def specs(self) -> dict[str, DesignSpec]:
         """The designs by name."""
-        return {name: design.spec for name, design in self.designs.items()}
+        return {name: design.spec for name, design in self.plan.designs.items()}
 
     @property
     def summaries(self) -> list[DesignSummary]:
@@ -175,34 +165,39 @@ def run_review(
     if stored.stopping and stored.has_years:
         years = stored.stopping.looks[-1].years
 
-    specs = {name: design.spec for name, design in plan.designs.items()}
-    profiles = _collect_profiles(plan)
     with worker_map(execution.workers, execution.dask) as map_over:
-        annual = stored.estimates.totals or _estimate_years(specs, profiles, plan, map_over)
-    builder = _compare(plan, stored, annual, surveys, execution) if len(specs) > 1 else None
-    conclusion = builder.conclusion if builder else None
-    subject = _choose_subject(annual, conclusion)
+        annual = stored.estimates.totals or _estimate_years(plan, map_over)
+    results = Results(stored, slo=plan.slo)
+    compared = _use_page_estimates(stored, annual)
+    conclusion = None
+    if len(surveys) > 1:
+        compared = _add_single_faults(compared, plan, surveys, execution)
+        builder = ScorecardBuilder.of(compared, SweptPoints.of(compared), slo=results.slo_results)
+        scorecard = builder.scorecard
+        conclusion = builder.conclusion
+    else:
+        scorecard = score_steps(Plan(), compared, results.slo_results, _SHEET_METRICS)
 
+    subject = _choose_subject(annual, conclusion)
     first_profile = plan.study.points[0].profile_name
     designs = {}
     for name, survey in surveys.items():
         with survey.evaluator.workers.start(execution.workers):
-            designs[name] = _review_design(plan, name, survey, annual[name, first_profile], subject)
-    findings = designs[subject].findings[:SHOWN]
+            designs[name] = _explain(name, survey, annual[name, first_profile], subject)
 
+    findings = designs[subject].findings[:SHOWN]
     return Review(
         plan=plan,
         stored=stored,
-        results=Results(stored, slo=plan.slo),
+        results=results,
         years=years,
         designs=designs,
         annual=annual,
+        compared=compared,
+        scorecard=scorecard,
         conclusion=conclusion,
-        scorecard=builder.scorecard if builder else None,
         subject=subject,
-        evaluator=surveys[subject].evaluator,
-        findings=findings,
-        table=_tabulate(surveys, designs, subject, execution),
+        table=_tabulate(designs, subject, execution),
         scenes=[_record_scene(finding, plan.designs[subject]) for finding in findings],
         variations={
             setting: simulate_study(replace(study, replications=years), execution)
@@ -213,41 +208,49 @@ def run_review(
 
 def add_changes(review: Review, execution: Execution) -> Review:
     """Return a review with the recommended changes, their annual effect, and what they leave."""
-    evaluator = review.evaluator
-    year = review.annual[review.subject, review.first_profile]
     subject = review.designs[review.subject]
-
+    evaluator = subject.evaluator
     with evaluator.workers.start(execution.workers, execution.dask):
-        changes = plan_changes(evaluator, subject.findings, year, with_details=False)
-        changes = add_details(evaluator, subject.findings, year, changes, with_examples=False)
-        changes = estimate_in_full(evaluator, changes)
-        milestones = _estimate_milestones(evaluator, changes)
-        changed = _estimate_changed(review.plan, evaluator, changes)
+        subject = advise_in_full(subject, with_alternative=True)
+        review = replace(
+            review,
+            designs={**review.designs, review.subject: subject},
+            milestones=_estimate_milestones(evaluator, subject.plan),
+        )
+        if len(review.designs) > 1:
+            return review
 
-        tables = BeforeAfter(evaluator, subject.verdict, subject.findings)
-        outlook = tables.summarise(changes)
-        table = tables.tabulate(changes) if len(review.designs) == 1 else review.table
+        table = BeforeAfter(evaluator, subject.verdict, subject.findings).tabulate(subject.plan)
 
-    return replace(
-        review,
-        has_changes=True,
-        changes=changes,
-        changed=changed,
-        milestones=milestones,
-        outlook=outlook,
-        table=table,
-    )
+    review = replace(review, table=table)
+    return _score_changes(review, execution) if subject.plan.steps else review
+
+
+def _score_changes(review: Review, execution: Execution) -> Review:
+    """Add the columns of the steps to the scorecard of a single design."""
+    subject = review.designs[review.subject]
+    seed = review.plan.study.seed
+    evaluators = {review.first_profile: subject.evaluator}
+    for name, profile in list(review.profiles.items())[1:]:
+        evaluators[name] = FixEvaluator(subject.design, map, seed=seed, profile=profile)
+        evaluators[name].years.reuse_baseline(review.annual[review.subject, name])
+
+    long_s = review.plan.long_split_brain_s
+    compared = compare_steps(review.subject, subject.plan, evaluators, execution, long_s)
+
+    # Today's verdict is that of the exit code, which may rest on whole years.
+    verdicts = Results(compared, slo=review.plan.slo).slo_results
+    changed = [verdict for verdict in verdicts if verdict.design != review.subject]
+    slo = [*review.results.slo_results, *changed]
+    scorecard = score_steps(subject.plan, compared, slo, _SHEET_METRICS)
+    return replace(review, compared=compared, scorecard=scorecard)
 
 
 def _tabulate(
-    surveys: Mapping[str, _FaultSurvey],
-    designs: Mapping[str, DesignReview],
-    subject: str,
-    execution: Execution,
+    designs: Mapping[str, Assessment], subject: str, execution: Execution
 ) -> OutcomeTable:
     """Return the outcome table of the unchanged designs, with the examples of the findings."""
-    survivals = {name: design.verdict.survival for name, design in designs.items()}
-    with _open_columns(surveys, survivals, execution) as columns:
+    with _open_columns(designs, execution) as columns:
         if len(columns) > 1:
             compare_faults(columns)  # The table then has the trials of the scorecard.
         return tabulate_outcomes(columns, list_example_cases(designs[subject].findings))
@@ -255,16 +258,16 @@ def _tabulate(
 
 @contextmanager
 def _open_columns(
-    surveys: Mapping[str, _FaultSurvey], survivals: Mapping[str, Survival], execution: Execution
+    designs: Mapping[str, Assessment], execution: Execution
 ) -> Iterator[dict[str, DesignTrials]]:
     """Provide the trials of each design, with workers for further ones."""
     with ExitStack() as stack, show_phase("table"):
         map_over = stack.enter_context(worker_map(execution.workers, execution.dask))
         columns = {}
-        for name, survey in surveys.items():
-            evaluator = survey.evaluator.fork()
+        for name, design in designs.items():
+            evaluator = design.evaluator.fork()
             stack.enter_context(evaluator.workers.borrow(map_over))
-            columns[name] = DesignTrials(evaluator, survivals[name])
+            columns[name] = DesignTrials(evaluator, design.verdict.survival)
         yield columns
 
 
@@ -272,78 +275,41 @@ def _collect_profiles(plan: PagePlan) -> dict[str, ProfileSpec]:
     return {point.profile_name: point.profile for point in plan.study.points}
 
 
-class _FaultSurvey(NamedTuple):
-    """The outcomes of a design's single faults, before the annual estimate has ranked them."""
-
-    evaluator: FixEvaluator
-    survival: Survival
-
-
-def _survey_faults(plan: PagePlan, name: str, execution: Execution) -> _FaultSurvey:
+def _survey_faults(plan: PagePlan, name: str, execution: Execution) -> Assessment:
     """Simulate a design's single faults, and print its verdict at once if it has a flaw."""
     design = plan.designs[name]
-    profile = next(point.profile for point in plan.study.points if point.design_name == name)
-    outcomes = single_faults(design.spec, TRIALS, plan.study.seed, execution, profile)
-
-    evaluator = FixEvaluator(design, map, outcomes, profile=profile, reporter=ProgressDisplay())
-    with evaluator.workers.start(execution.workers):
-        verdict = assess_faults(evaluator).verdict
-
-    if not verdict.is_sound:  # The annual estimate may still find a flaw.
-        print_status(f"{name}: {verdict.summary}")
-    return _FaultSurvey(evaluator, verdict.survival)
-
-
-def _review_design(
-    plan: PagePlan, name: str, survey: _FaultSurvey, year: YearlyTotal, subject: str
-) -> DesignReview:
-    """Rank and explain a design's findings, and print its verdict if it is sound."""
-    evaluator = survey.evaluator
-    verified = SHOWN if name == subject else 0
-    verdict, findings, _ = assess_design(evaluator, lambda _: year, verified=verified)
-    if verdict.is_sound:
-        print_status(f"{name}: {verdict.summary}")
-
-    spec = plan.designs[name].spec
-    return DesignReview(
-        spec=spec,
-        outcomes=evaluator.table,
-        findings=findings,
-        verdict=verdict,
-        chains=preview(spec, plan.design_arguments[name], plan.study.seed),
+    request = AssessmentRequest(
+        design=design, profile=plan.profiles[0], arguments=plan.design_arguments[name]
     )
 
+    profile = next(point.profile for point in plan.study.points if point.design_name == name)
+    outcomes = single_faults(design.spec, TRIALS, plan.study.seed, execution, profile)
+    evaluator = FixEvaluator(design, map, outcomes, profile=profile, reporter=ProgressDisplay())
+    with evaluator.workers.start(execution.workers):
+        assessment = judge_faults(request, evaluator)
 
-def _estimate_years[Key](
-    specs: Mapping[Key, DesignSpec],
-    profiles: Iterable[str],
-    plan: PagePlan,
-    map_over: MapInOrder,
-    changed_from: DesignSpec | None = None,
-) -> dict[tuple[Key, str], YearlyTotal]:
-    """Return the annual estimate of each design under each profile.
+    if not assessment.verdict.is_sound:  # The annual estimate may still find a flaw.
+        print_status(f"{name}: {assessment.verdict.summary}")
+    return assessment
 
-    ``changed_from`` is the design from which the advice made these, if it did.
-    """
-    profile_specs = _collect_profiles(plan)
-    originals = [design.spec for design in plan.designs.values()]
 
-    def fit(profile: ProfileSpec, design: DesignSpec) -> ProfileSpec:
-        if changed_from is None:
-            return fit_profile(profile, design, originals)
-        return extend_profile(fit_profile(profile, changed_from, originals), changed_from, design)
+def _explain(name: str, survey: Assessment, year: YearlyTotal, subject: str) -> Assessment:
+    """Rank and explain a design's findings, and print its verdict if it is sound."""
+    assessment = explain_year(survey, year, verified=SHOWN if name == subject else 0)
+    if assessment.verdict.is_sound:
+        print_status(f"{name}: {assessment.verdict.summary}")
+    return search_chains(assessment)
 
-    keys = list(product(specs, profiles))
-    jobs = [
-        (specs[key], fit(profile_specs[profile], specs[key]), plan.study.seed)
-        for key, profile in keys
-    ]
 
+def _estimate_years(plan: PagePlan, map_over: MapInOrder) -> dict[tuple[str, str], YearlyTotal]:
+    """Return the annual estimate of each design under each profile."""
+    points = plan.study.points
+    jobs = [(point.design, point.profile, plan.study.seed) for point in points]
     years = {}
     with show_phase("annual estimate") as set_share:
-        for key, year in zip(keys, map_nested(map_over, _run_estimate, jobs), strict=True):
-            years[key] = year
-            set_share(len(years) / len(keys))
+        for point, year in zip(points, map_nested(map_over, _run_estimate, jobs), strict=True):
+            years[point.design_name, point.profile_name] = year
+            set_share(len(years) / len(points))
     return years
 
 
@@ -365,46 +331,23 @@ def _estimate_milestones(evaluator: FixEvaluator, changes: Plan) -> dict[int, Ye
     return years
 
 
-def _estimate_changed(
-    plan: PagePlan, evaluator: FixEvaluator, changes: Plan
-) -> ChangedDesign | None:
-    """Return the design with all steps, and its year under each profile."""
-    if changes.effect is None:
-        return None
-
-    # The plan has its estimate under the first profile.
-    first_profile, *other_profiles = _collect_profiles(plan)
-    spec = evaluator.design.apply_change(changes.settings).spec
-    others = _estimate_years(
-        {"changed": spec}, other_profiles, plan, evaluator.workers.map_over, evaluator.design.spec
-    )
-
-    annual = {first_profile: changes.effect.after}
-    annual |= {profile: year for (_, profile), year in others.items()}
-    return ChangedDesign(spec, annual)
+def _use_page_estimates(
+    stored: StudyResult, annual: Mapping[tuple[str, str], YearlyTotal]
+) -> StudyResult:
+    """Return a study with the model's figures, unless ``--decide`` or a fallback needs years."""
+    is_decided = stored.stopping and stored.stopping.decision_metric
+    if is_decided or any(year.fallback for year in annual.values()):
+        return stored
+    return replace(stored, estimates=ModelEstimates(annual, stored.long_split_brain_s))
 
 
-def _compare(
-    plan: PagePlan,
-    stored: StudyResult,
-    annual: Mapping[tuple[str, str], YearlyTotal],
-    surveys: Mapping[str, _FaultSurvey],
-    execution: Execution,
-) -> ScorecardBuilder:
-    """Compare the designs as `sengu compare` does, by the figures that the page shows.
-
-    With ``--decide``, the whole years of the sequential test replace those.
-    """
-    survivals = {name: survey.survival for name, survey in surveys.items()}
-    with _open_columns(surveys, survivals, execution) as columns:
-        context = stored.context.with_trials(compare_faults(columns))
-
-    result = replace(stored, context=replace(context, titles=list_titles(plan.designs)))
-    if not (stored.stopping and stored.stopping.decision_metric):
-        result = replace(result, estimates=ModelEstimates(annual, stored.long_split_brain_s))
-
-    slo = Results(stored, slo=plan.slo).slo_results
-    return ScorecardBuilder.of(result, SweptPoints.of(result), slo=slo)
+def _add_single_faults(
+    result: StudyResult, plan: PagePlan, designs: Mapping[str, Assessment], execution: Execution
+) -> StudyResult:
+    """Add the single faults and the titles of several designs, as `sengu compare` does."""
+    with _open_columns(designs, execution) as columns:
+        context = result.context.with_trials(compare_faults(columns))
+    return replace(result, context=replace(context, titles=list_titles(plan.designs)))
 
 
 def _choose_subject(

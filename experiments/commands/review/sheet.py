@@ -1,4 +1,4 @@
-"""The first sheet of one design's review: the decision, the SLO, and what gets worse or remains."""
+"""The first sheet of one design's review: the decision, and what gets worse or remains."""
 
 from collections.abc import Iterator
 from math import sqrt
@@ -6,12 +6,8 @@ from typing import Final, NamedTuple
 
 from markupsafe import Markup
 
-from sengu.experiments.advice.effects.before_purchase import SHOWN_HARMS
-from sengu.experiments.commands.review.gains import AnnualChange, list_annual_changes
 from sengu.experiments.commands.review.step_table import name_steps
-from sengu.experiments.commands.review.verdict import describe_slo, summarise_design
-from sengu.experiments.estimate.analysis.annual_slo import estimate_slo
-from sengu.experiments.estimate.annual.distribution import DrawnYears
+from sengu.experiments.commands.review.verdict import summarise_design
 from sengu.experiments.figures.drawings.drawing import (
     Drawing,
     build_arrows,
@@ -20,8 +16,6 @@ from sengu.experiments.figures.drawings.drawing import (
 )
 from sengu.experiments.figures.drawings.scene import Scene
 from sengu.experiments.phrases import capitalise_first, join_first, join_words, pluralise
-from sengu.experiments.results.formatting import format_percent
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
 from sengu.experiments.text.advice.brief_changes import describe_open_findings
 from sengu.experiments.text.advice.brief_outlook import list_outlook
 from sengu.experiments.text.advice.proposals import POWER_CONTROL, count_purchases, describe_price
@@ -33,20 +27,8 @@ UNFINISHED: Final = (
     "sengu replaces it when they are ready, unless it is interrupted."
 )
 
-_METRIC_OF_HARM: Final = {
-    "outage": DOWNTIME,
-    "split brain": SPLIT_BRAIN_RISK,
-    "lost writes": WRITES_LOST,
-}
-
-_TITLE_GAINS: Final = 2
 _MAX_ERRORS: Final = 2
-"""Heuristic: the gains that the title names, and the remaining errors that the sheet names."""
-
-_MOST: Final = 0.75
-_WIDE_RATIO: Final = 3
-"""Heuristic: the title names a store with this share of the lost writes, and the upper bound of a
-risk that is this many times its estimate."""
+"""Heuristic: the remaining errors that the sheet names."""
 
 _ARROWS: Final = {
     "requests": "Green arrows: requests.",
@@ -55,9 +37,11 @@ _ARROWS: Final = {
 }
 
 _FONT_SIZES_PT: Final = (9.5, 6.5)
-_ROOMY_CHARACTERS: Final = 2300
+_ROOMY_CHARACTERS: Final = 2500
+_ROW_CHARACTERS: Final = 70
 """A fit, in DejaVu Sans, which is wider than other system fonts: the sheet's largest and smallest
-printed font, and the characters that leave room for the drawing at the largest."""
+printed font, the characters that leave room for the drawing at the largest, and the characters
+whose room the bars of a scorecard's row take."""
 
 
 class Decision(NamedTuple):
@@ -67,24 +51,16 @@ class Decision(NamedTuple):
     detail: str
 
 
-class SloVerdict(NamedTuple):
-    """The verdict on the SLO for one state of the design; ``status`` is such as "Not met"."""
-
-    label: str
-    status: str
-    text: str
-
-
 def decide(review: Review) -> Decision:
     """Return the decision on a single design; without a search for changes, only its state."""
     plan = review.changes
     if plan.steps:
-        return Decision(_recommend_steps(review), _summarise_price(review))
+        return Decision(review.scorecard.headline, _summarise_price(review))
 
     summary = summarise_design(review)
     if review.plan.no_fixes:
         return Decision(summary, "No changes were tried.")
-    if not review.has_changes:
+    if review.outlook is None:
         return Decision(summary, UNFINISHED)
 
     verdict = review.designs[review.subject].verdict
@@ -92,47 +68,6 @@ def decide(review: Review) -> Decision:
         return Decision("Keep the design: it is sound", f"{summary}.")
     subject = "No further change" if verdict.errors else "No change"
     return Decision(f"{subject} is recommended", f"{summary}.")
-
-
-def _recommend_steps(review: Review) -> str:
-    """Return the number of steps, their clear gains, and any figure that they raise."""
-    plan = review.changes
-    title = f"Make {pluralise(len(plan.steps), 'change')}"
-    changes = []
-    if plan.effect:
-        changes = list_annual_changes(plan.effect, review.plan.long_split_brain_s)
-
-    # The harms of the findings come first, in their order.
-    ranking = [_METRIC_OF_HARM.get(finding.harm) for finding in review.findings] + [*SHOWN_HARMS]
-    changes.sort(key=lambda change: ranking.index(change.harm))
-
-    gains = [_describe_change(review, change) for change in changes if change.is_better]
-    rises = [_describe_change(review, change) for change in changes if not change.is_better]
-    if not gains:
-        return f"{title} against single faults; an average year shows no clear gain"
-
-    title += f" to cut annual {', and '.join(gains[:_TITLE_GAINS])}"
-    return f"{title}, but accept {join_words(rises)}" if rises else title
-
-
-def _describe_change(review: Review, change: AnnualChange) -> str:
-    """Return a change as the object of a verb, with what its two figures would hide."""
-    assert review.changes.effect is not None
-    before, after = review.changes.effect
-
-    name = change.name
-    if change.harm == WRITES_LOST and len(before.stores) > 1:
-        lost = {store: before.mean_of(WRITES_LOST.of_store(store)) for store in before.stores}
-        store = max(lost, key=lambda store: lost[store])
-        if lost[store] > _MOST * sum(lost.values()):
-            name += f" (mostly of {store})"
-
-    text = f"{name} from {change.before} to {change.after}"
-    if change.harm == SPLIT_BRAIN_RISK:
-        risk = after.risk(review.plan.long_split_brain_s)
-        if risk.estimate and risk.high and risk.high > _WIDE_RATIO * risk.estimate:
-            text += f" (at most {format_percent(risk.high)})"
-    return text
 
 
 def _summarise_price(review: Review) -> str:
@@ -154,18 +89,6 @@ def _summarise_price(review: Review) -> str:
         return f"{price}."
     verb = "matters" if len(main) == 1 else "matter"
     return f"{price}. {capitalise_first(name_steps(main))} {verb} most."
-
-
-def list_slo_verdicts(review: Review) -> Iterator[SloVerdict]:
-    """Yield the verdict under each profile, now and with the changes."""
-    for slo in review.results.slo_results:
-        under = f" under {slo.profile}" if len(review.profiles) > 1 else ""
-        yield SloVerdict(f"Now{under}", *describe_slo(slo))
-
-        year = review.changed.annual[slo.profile] if review.changed else None
-        if year and isinstance(year.distribution, DrawnYears):
-            changed = estimate_slo((slo.design, slo.profile), year, slo.share, slo.at_most, slo.per)
-            yield SloVerdict(f"With the changes{under}", *describe_slo(changed))
 
 
 def list_drawbacks(review: Review) -> Iterator[tuple[str, str]]:
@@ -217,10 +140,11 @@ def explain_marks(drawing: Drawing, scene: Scene | None) -> Iterator[str]:
         yield "Coloured icon: that program is affected."
 
 
-def choose_font_size_pt(html: str) -> float:
+def choose_font_size_pt(html: str, scorecard_rows: int) -> float:
     """Return the printed font size at which the sheet's text fits on A4 and Letter paper."""
     largest_pt, smallest_pt = _FONT_SIZES_PT
 
     # The area of a text grows with the square of its font size.
-    fitting_pt = largest_pt * sqrt(_ROOMY_CHARACTERS / len(Markup(html).striptags()))
+    characters = len(Markup(html).striptags()) + _ROW_CHARACTERS * scorecard_rows
+    fitting_pt = largest_pt * sqrt(_ROOMY_CHARACTERS / characters)
     return round(max(smallest_pt, min(largest_pt, fitting_pt)), 1)

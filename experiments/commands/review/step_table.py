@@ -53,12 +53,14 @@ def group_steps(review: Review) -> list[StepGroup]:
     """Return all steps in their order, grouped by the annual estimate that follows them."""
     steps = describe_steps(review.changes)
     texts = _word_steps(steps)
-    previous = review.annual[review.subject, review.first_profile]
+    today = review.annual[review.subject, review.first_profile]
+    long_s = review.plan.long_split_brain_s
+    previous = today
 
     groups = []
     start = 0
     for end, year in review.milestones.items():
-        changes = list_annual_changes(AnnualEffect(previous, year), review.plan.long_split_brain_s)
+        changes = list_annual_changes(AnnualEffect(previous, year), today, long_s)
         rows = list(_list_rows(review, steps[start:end], texts))
         groups.append(StepGroup(numbers=range(start + 1, end + 1), rows=rows, changes=changes))
         previous = year

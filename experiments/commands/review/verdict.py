@@ -1,14 +1,13 @@
-"""Sentences at the top of the review page: the state of a design, and the verdict on an SLO."""
+"""Sentences at the top of the review page: the state of a design, and the target of an SLO."""
 
 from typing import Final
 
 from sengu.experiments.assessment.verdict.survival_wording import MAX_NAMED
 from sengu.experiments.commands.compare.commits import describe_commit_latency
+from sengu.experiments.commands.run.promises import SloRequest
 from sengu.experiments.estimate.analysis.first_year import list_erased_stores
 from sengu.experiments.estimate.analysis.promise import (
-    Promise,
     error_budget_s,
-    format_exact_percent,
 )
 from sengu.experiments.estimate.annual.amounts import format_mean, write_downtime
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
@@ -21,7 +20,6 @@ from sengu.experiments.results.formatting import (
 )
 from sengu.experiments.results.margins import MANY_WRITES
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
-from sengu.experiments.results.wording import cause_label
 lazy from sengu.experiments.commands.review.review import Review
 
 _NOTABLE_RISK: Final = 0.01
@@ -34,28 +32,11 @@ def list_commit_costs(review: Review) -> list[tuple[str, str]]:
     return [("Commits", text) for text in texts]
 
 
-def name_slo(slo: Promise) -> tuple[str, str]:
-    """Return the name of an SLO, and a remark on its error budget and the tolerated misses."""
-    budget = format_elapsed(error_budget_s("month", slo.share))
-    limit = format_odds(slo.at_most, "month")
-    name = f"SLO of {format_exact_percent(slo.share)}"
-    return name, f"the target: at most {limit} has over {budget} of downtime"
-
-
-def describe_slo(slo: Promise) -> tuple[str, str]:
-    """Return whether an SLO is met, and a sentence on how often it is missed."""
-    rate = f"It is missed in {slo.rate}"
-    if slo.answer == "yes":
-        return "Met", f"{rate}."
-    if slo.answer == "no":
-        return "Not met", f"{rate}."
-
-    doubt = "the sample is too small to be sure"
-    if slo.to_count:
-        doubt = f"the answer depends on the uncertain rate of {cause_label(slo.to_count)}"
-    if not slo.months.seen:
-        rate = "No simulated month misses it"
-    return "Undecided", f"{rate}, but {doubt}."
+def describe_slo_target(slo: SloRequest) -> str:
+    """Return a sentence on the error budget of an SLO, and the tolerated misses."""
+    budget = format_elapsed(error_budget_s(slo.per, slo.share))
+    limit = format_odds(slo.at_most, slo.per)
+    return f"The SLO is met if at most {limit} has over {budget} of downtime."
 
 
 def summarise_design(review: Review) -> str:

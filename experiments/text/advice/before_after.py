@@ -126,6 +126,11 @@ class BeforeAfter:
         with self._evaluator.reporter.phase("table"):
             return tabulate_outcomes(self._list_columns(plan), self._examples)
 
+    def tabulate_whole(self, plan: Plan) -> Outlook:
+        """Return that table as an outlook without statements."""
+        design = plan.residual.survival.design if plan.residual else self._now.design
+        return Outlook(self.tabulate(plan), design)
+
     def summarise(self, plan: Plan | None = None) -> Outlook:
         """Return what the first screen shows of that table. Only that gets further trials."""
         columns = self._list_columns(plan)

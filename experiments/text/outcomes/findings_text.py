@@ -3,8 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from sengu.experiments.assessment.findings.finding import SHOWN, Finding
-from sengu.experiments.display.progress import is_command_line
-from sengu.experiments.display.rendering import WIDTH, Verbatim, width
+from sengu.experiments.display.rendering import Verbatim, width
 from sengu.experiments.display.wrapping import fill
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.text.outcomes.replay_commands import finding_command
@@ -44,8 +43,7 @@ def format_findings(
 
 def count_columns() -> int:
     """Return the width to which text is wrapped."""
-    available = width() if is_command_line() else WIDTH
-    return max(40, available)
+    return max(40, width())
 
 
 def wrap_item(text: str, columns: int = 0) -> str:

@@ -8,7 +8,7 @@ from sengu.experiments.advice.effects.credit import Credit
 from sengu.experiments.advice.plan import Plan
 from sengu.experiments.advice.steps.step import PlanStep
 from sengu.experiments.assessment.differences.remedy import Remedy
-from sengu.experiments.commands.overview.export import export_step
+from sengu.experiments.commands.assess.export import export_step
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.text.advice.brief_changes import format_advice
 from sengu.experiments.text.advice.proposals import describe_steps

@@ -8,8 +8,8 @@ import sengu
 from sengu.experiments.advice import cached_plan, plan
 from sengu.experiments.cache.keys import hash_value
 from sengu.experiments.cli import main
+from sengu.experiments.commands.assess import request
 from sengu.experiments.commands.base.cache_keys import describe_arguments
-from sengu.experiments.commands.overview import simulation
 from sengu.experiments.estimate.annual import estimator
 from sengu.experiments.estimate.annual.estimator import FULL
 from tests.support.few_trials import one_trial_each
@@ -50,7 +50,7 @@ def test_one_search_serves_all_later_commands(tmp_path, monkeypatch, capsys):
 
     monkeypatch.setattr(cached_plan, "search_plan", lambda *_: pytest.fail("it searched again"))
     with monkeypatch.context() as patch:
-        patch.setattr(simulation, "analyse_design", lambda *_, **__: pytest.fail("it simulated"))
+        patch.setattr(request, "analyse_design", lambda *_, **__: pytest.fail("it simulated"))
         assert run(LOOK) == first
         run(f"{LOOK} --save saved.yaml")
         monkeypatch.setenv("COLUMNS", "70")

@@ -12,8 +12,8 @@ import pytest
 
 import sengu
 from sengu.experiments.cache.codec import Decoder, list_fields
-from sengu.experiments.commands.overview import simulation
-from sengu.experiments.commands.overview.records import SCREEN_RECORDS, ScreenRecords
+from sengu.experiments.commands.assess import request
+from sengu.experiments.commands.assess.cached_results import SCREEN_RECORDS, StoredResults
 from sengu.sim import distributions
 from tests.support.few_trials import one_trial_each
 
@@ -40,7 +40,7 @@ def list_field_types(record):
 
 def test_the_decoder_knows_the_type_of_each_field():
     """A repeated command would silently simulate again, for some designs."""
-    known = Decoder(ScreenRecords, *SCREEN_RECORDS)._records
+    known = Decoder(StoredResults, *SCREEN_RECORDS)._records
     followed = [record for record in known if record.__name__ not in STRIPPED]
     needed = {*list_field_types(record) for record in followed}
     needed |= {each for each in vars(distributions).values() if isinstance(each, type)}
@@ -62,7 +62,7 @@ def test_a_repeat_shows_the_same_without_a_trial(monkeypatch):
     assess = partial(sengu.assess, sengu.parse_design(design), profile, workers=1, no_fixes=True)
     with one_trial_each():
         first = assess()
-        monkeypatch.setattr(simulation, "analyse_design", lambda *_, **__: pytest.fail("a trial"))
+        monkeypatch.setattr(request, "analyse_design", lambda *_, **__: pytest.fail("a trial"))
         second = assess()
 
     assert str(second) == str(first)

@@ -36,7 +36,7 @@ def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.fixture
 def first_look(monkeypatch: pytest.MonkeyPatch) -> Mock:
     """Record what would be simulated."""
-    monkeypatch.setattr(answer, "FirstLook", recorder := Mock())
+    monkeypatch.setattr(answer, "show_assessment", recorder := Mock(return_value=None))
     return recorder
 
 
@@ -46,9 +46,9 @@ def test_a_profile_among_the_files_is_used(source: str, profile: str, first_look
     """If this fails, the user's profile is read, and another one is simulated."""
     for words in permutations((source, profile)):
         assert main(words) == 0
-        assert first_look.call_args.args[3].word == profile
+        assert first_look.call_args.args[0].profile.word == profile
     assert main([source, profile, "--profile", "no-faults"]) == 0
-    assert first_look.call_args.args[3] == "no-faults"
+    assert first_look.call_args.args[0].profile.word == "no-faults"
     assert first_look.call_count == 3
 
 

@@ -227,11 +227,10 @@ applications: {web: [a, b]}
     )
     title, front = read(text).words("h1"), extract_main_text(text)
     title = " ".join(title.split())
-    assert re.fullmatch(r"Make \d changes to cut annual .+ from .+ to .+", title)
-    assert "split-brain risk from " in title
+    assert re.fullmatch(r"Make \d changes: .*split-brain risk.*", title)
     assert re.search(
-        r"SLO of 99.99 % .* Now: (Met|Not met|Undecided) It is missed in \d+ months? in \d+"
-        r".* split-brain risk \d+ %",
+        r"Split-brain risk \d+ %.* SLO of 99.99 % a month (met|missed|undecided) ?missed in \d+ "
+        r"months? in \d+",
         front,
     )
     assert "99.99" not in read(text).words("svg"), "a monthly SLO has no place on an annual axis"
@@ -249,10 +248,10 @@ applications: {web: [a, b]}
     assert findings.count("two masters accept writes") == 1, "each finding appears once"
     assert "web, shop in redis" not in front, "a generated title is not shown"
     assert "TWO MASTERS" in read(text).words("svg")
-    assert "cost, at your prices 300 EUR 300 EUR for hosts" in front
+    assert "Cost a year, at your prices 300 EUR 300 EUR for hosts" in front
     assert " cut to " in front and "--set " not in front
     assert "--set " in read(text).words("details") and "`" not in front
-    assert front.count("now with the changes downtime ") == 1
+    assert front.count("An average year") == 1
     assert "east-west is cut two masters" in front and "any other host" in front
     # It is printed before the annual figures are estimated.
     assert "The design survives the loss of any host" in " ".join(capsys.readouterr().err.split())
@@ -266,7 +265,8 @@ applications: {web: [a, b]}
 def test_the_page_does_not_wait_for_the_changes(tmp_path, monkeypatch, options, code, words):
     """If this fails, Ctrl-C during the search for fixes would leave no page."""
     monkeypatch.setattr(
-        "sengu.experiments.commands.review.review.plan_changes", Mock(side_effect=KeyboardInterrupt)
+        "sengu.experiments.commands.assess.computation.plan_changes",
+        Mock(side_effect=KeyboardInterrupt),
     )
     design = "{hosts: [a], redis: {cache: [a]}, applications: {web: [a]}}"
     front = extract_main_text(write_review(tmp_path, design, *options, codes=(code,)))

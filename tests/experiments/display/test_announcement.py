@@ -160,7 +160,7 @@ def test_a_mistyped_rate_is_reported_before_any_simulation(
     def interrupt(*args: object, **kwargs: object) -> None:
         raise KeyboardInterrupt
 
-    monkeypatch.setattr("sengu.experiments.commands.overview.simulation.analyse_design", interrupt)
+    monkeypatch.setattr("sengu.experiments.commands.assess.request.analyse_design", interrupt)
     main(["sentinel-3-hosts", "--profile", str(profile)])
     assert "faults a year in sentinel-3-hosts" in " ".join(capsys.readouterr().out.split())
     design, rates = sengu.parse_design(LONE), sengu.parse_profile(text)

@@ -77,7 +77,7 @@ def test_the_verdict_states_the_frequency_of_misses(
     verdict = promise(often, years, at_most)
     assert verdict.answer == answer
     assert expected_text in verdict.text
-    assert verdict.text.startswith(f"99.95 % with d under p: {answer}")
+    assert verdict.text.startswith(f"99.95 % a month with d under p: {answer}")
 
 
 @pytest.mark.parametrize(

@@ -384,7 +384,7 @@ def test_the_review_describes_the_edited_design() -> None:
     board = make_board(TWO_SITES, Path("shop.yaml"), profile=PROFILE)
     page = ask(board, "/review", text=edited, rates={"faults.crash.every.mean": "3y"})["page"]
 
-    assert "witness" in page and "with your changes" in page
+    assert "witness" in page and "<code>profile.faults.crash.every.mean=3y</code>" in page
     assert "sengu review shop-variant.yaml " in page and "shop.yaml" not in page
 
 

@@ -1,12 +1,18 @@
 """An assessment is a value for Python, JSON and a CI job."""
 
 import json
+import re
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 import sengu
 from sengu.experiments.cli import main
+from sengu.sim.engine import Kernel
+from tests.support.claim_audit import small_design
+from tests.support.figure_texts import read_texts
+from tests.support.parameters import seeds_by_tier
 
 pytestmark = pytest.mark.usefixtures("few_trials")
 
@@ -72,7 +78,117 @@ def test_an_slo_decides_the_exit_code(slo: str, code: int, capsys) -> None:
     )
 
 
-def test_json_needs_one_design(capsys) -> None:
+@pytest.mark.parametrize("option", ["--json", "--figure=plan.png", "--slo=99%"])
+def test_one_answer_needs_one_design(option: str, capsys) -> None:
     """A script would get the last of several designs, without a word."""
-    assert main(["sentinel-2-hosts", *WORDS, "--json"]) == 2
-    assert "--json needs one design and one profile" in capsys.readouterr().err
+    assert main(["sentinel-2-hosts", *WORDS, option]) == 2
+    assert f"{option.partition('=')[0]} needs one design and one profile" in capsys.readouterr().err
+
+
+def read_screen(capsys, *words: str) -> list[str]:
+    capsys.readouterr()
+    main(list(words))
+    return [line.rstrip() for line in capsys.readouterr().out.splitlines()]
+
+
+@pytest.mark.parametrize("seed", seeds_by_tier(range(11, 17), merge=2, nightly=4))
+def test_the_text_is_the_whole_screen_at_any_width(seed: int, capsys, monkeypatch) -> None:
+    """A notebook would miss the design's errors, or keep the width at which it was made."""
+    monkeypatch.delenv("SENGU_NO_CACHE", raising=False)
+    monkeypatch.setenv("SENGU_CACHE_DIR", "cache")
+    Path("shop.yaml").write_text(json.dumps(small_design(seed)))
+    answer = sengu.assess("shop.yaml", "crashes.yaml", workers=1, no_fixes=True)
+
+    for columns in ("60", "160"):
+        monkeypatch.setenv("COLUMNS", columns)
+        assert str(answer).splitlines() == read_screen(capsys, *WORDS, "--no-fixes")
+
+
+def test_the_text_of_configuration_files_is_their_screen(capsys, monkeypatch) -> None:
+    """A notebook would not say how the files were read, or what is wrong with them."""
+    Path("sentinel.conf").write_text("sentinel monitor shop 127.0.0.1 6379 2\n")
+    answer = sengu.assess("sentinel.conf", "crashes.yaml", workers=1, no_fixes=True)
+
+    for columns in ("70", "160"):
+        monkeypatch.setenv("COLUMNS", columns)
+        screen = read_screen(capsys, "sentinel.conf", *WORDS[1:], "--no-fixes")
+        lines = str(answer).splitlines()
+        assert lines == screen[: len(lines)]
+        # The rest are the commands for the draft, which Python does not save.
+        rest = flatten(" ".join(screen[len(lines) :]))
+        assert rest.startswith("Every fault: sengu faults my-design.yaml")
+
+
+def test_the_display_has_the_errors() -> None:
+    """A step would be "for the error", which a notebook never shows."""
+    answer = sengu.assess("sentinel-2-hosts", "crashes.yaml", workers=1, no_fixes=True)
+    assert all(error["rule"] in answer._repr_html_() for error in answer.errors)
+
+
+@pytest.mark.parametrize("is_fallback", [False, True])
+def test_only_the_scorecard_simulates_further(is_fallback: bool, monkeypatch) -> None:
+    """Reading a member would repeat the annual estimate, also if that needs whole years."""
+    if is_fallback:
+        Path("shop.yaml").write_text(
+            DESIGN + "operator: {swaps: {every: 365d, takes: 1s, stores: [shop]}}"
+        )
+    answer = sengu.assess("shop.yaml", "crashes.yaml", workers=1)
+    assert bool(answer.year.fallback) == is_fallback
+
+    with monkeypatch.context() as patch:
+        patch.setattr(Kernel, "run_until", Mock(side_effect=AssertionError("a simulation")))
+        assert answer.estimate.frame["downtime_min_per_year"].item() > 0
+        assert answer.json()["steps"] and str(answer) and answer._repr_html_()
+        assert len(answer.outcomes.frame) and answer.improved != answer.design
+        with pytest.raises(AssertionError, match="a simulation"):
+            answer.figure()
+
+    downtime = answer.frame.query("metric == 'downtime_min_per_year'")
+    assert downtime["design"].tolist() == ["shop", "shop-improved"]
+
+
+def test_the_slide_has_the_figures_of_run(capsys) -> None:
+    """The slide of a plan would disagree with the next slide, of `compare`."""
+    answer = sengu.assess("shop.yaml", "crashes.yaml", workers=1)
+    compared = sengu.run([answer.design, answer.improved], "crashes.yaml", workers=1).frame
+
+    downtime = answer.frame.query("metric == 'downtime_min_per_year'")
+    assert downtime["value"].tolist() == pytest.approx(compared["downtime_min_per_year"].tolist())
+    assert answer.scorecard.headline.startswith("Make 1 change: downtime falls from ")
+    assert answer.scorecard.headline in read_texts(answer.figure().figure)
+
+    assert main([*WORDS, "--figure", "plan.svg"]) == 0
+    assert "Make 1 change" in Path("plan.svg").read_text()
+
+
+def test_a_design_without_steps_has_a_slide() -> None:
+    """`--figure` would fail after `--no-fixes`, or for a sound design."""
+    answer = sengu.assess("shop.yaml", "crashes.yaml", workers=1, no_fixes=True)
+    assert set(answer.frame["design"]) == {"shop"}
+    assert "Downtime" in read_texts(answer.figure().figure)
+
+
+def test_an_slo_is_a_row_of_the_scorecard(capsys) -> None:
+    """The verdict would not say whether the steps suffice, or which period it judges."""
+    screen = flatten(" ".join(read_screen(capsys, *WORDS, "--slo", "99.9999%", "--per", "year")))
+    assert re.search(r"SLO of 99.9999 % a year missed; .* Make 1 change", screen)
+    assert re.search(r"99.9999 % a year with shop .* The mean availability is 99\.9", screen)
+
+
+def test_a_missed_month_explains_a_high_mean() -> None:
+    """A mean of 99.999 % beside "not met" would look like a mistake."""
+    results = sengu.run("shop.yaml", "crashes.yaml", workers=1, slo=0.99999)
+    (verdict,) = results.slo_results
+    assert verdict.answer == "no" and verdict.availability == results.frame["availability"].item()
+    assert verdict.text.endswith("but the SLO judges each month alone.")
+
+
+@pytest.mark.parametrize(("options", "message"), [
+    (["--per", "year"], "--per requires --slo"),
+    (["--slo", "99%", "--per", "week"], "--per: "),
+])  # fmt: skip
+def test_a_wrong_period_is_refused(options: list[str], message: str, capsys) -> None:
+    """An annual SLO would silently be judged by months."""
+    for command in ([], ["run"], ["review"]):
+        assert main([*command, *WORDS, *options]) == 2
+        assert message in capsys.readouterr().err

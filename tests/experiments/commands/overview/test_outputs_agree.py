@@ -2,7 +2,6 @@
 
 import json
 import re
-from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -113,9 +112,7 @@ def test_all_outputs_agree(seed: int, tmp_path: Path, capsys, monkeypatch) -> No
     assert search.call_count == 2, "only the board searches again; the commands share one plan"
 
     assert outputs.document == json.loads(json.dumps(outputs.answer.json()))
-    *paragraphs, _hints_for_python = str(outputs.answer).strip().split("\n\n")
-    for paragraph in paragraphs:  # Python wraps the cells of a table at its own width.
-        assert Counter(paragraph.split()) <= Counter(outputs.screen.split()), paragraph
+    assert str(outputs.answer) == "\n".join(map(str.rstrip, outputs.screen.splitlines()))
 
     check_figures(outputs)
     check_faults(outputs)
@@ -129,13 +126,17 @@ def check_figures(outputs: Outputs) -> None:
     years = list(filter(None, [point, outputs.document["with_steps"]]))
     (board_now,) = outputs.board["year"]["columns"]
     board_steps = {label: cells for label, *cells in outputs.board["steps"]["year"]}
-    sheet = re.sub(r" <small>.*?</small>", "", outputs.html.partition('<section id="year">')[2])
+    sheet = read_page(outputs.html.partition('<section id="year">')[2].partition("</table>")[0])
+    slide = outputs.answer.frame
+    for text in slide["text"]:
+        assert flatten(text) in sheet
 
     full_rows = {}
     if outputs.answer.steps:
         assert "with the changes (quick estimate)" in outputs.screen
         changed = sengu.Design.of("shop.yaml", outputs.answer.steps[-1]["set"])
         full_year = estimate_year(changed.spec, sengu.profile("rates.yaml").spec)
+        (full_point,) = sengu.run(changed, "rates.yaml", workers=1).json()["points"]
         full_rows = {label: [flatten(cell)] for label, cell in list_annual_rows([full_year])}
 
     for label, metric in METRICS.items():
@@ -144,7 +145,10 @@ def check_figures(outputs: Outputs) -> None:
         assert " ".join([label, *cells]) in outputs.faults
 
         passed_on = [cells[0], *full_rows.get(label, ())]
-        assert " ".join([label, *passed_on]) in read_page(sheet.partition("</table>")[0])
+        on_slide = slide["text"][slide["metric"] == metric].tolist()
+        assert_is_rounded(on_slide[0], point["metrics"][metric])
+        if outputs.answer.steps:
+            assert_is_rounded(on_slide[-1], full_point["metrics"][metric])
         if outputs.answer.steps:
             assert [flatten(cell) for cell in board_steps[label]] == passed_on
 

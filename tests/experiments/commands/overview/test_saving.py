@@ -13,10 +13,10 @@ from sengu.experiments.advice.plan import Plan
 from sengu.experiments.advice.steps.step import PlanStep
 from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.cli import main
+from sengu.experiments.commands.assess import computation, request
 from sengu.experiments.commands.base.edited_file import save_design
 from sengu.experiments.commands.base.profile_choice import choose_profile
 from sengu.experiments.commands.base.saving import choose_file, list_saved_settings
-from sengu.experiments.commands.overview import simulation
 from tests.support.few_trials import one_trial_each
 
 DESIGN = """\
@@ -55,7 +55,7 @@ def test_the_printed_command_saves_the_estimated_design(inputs, source, capsys, 
         results.append((plan.settings, evaluator.variants.require(Scenario(plan.settings))))
         return plan
 
-    monkeypatch.setattr(simulation, "plan_changes", record_plan)
+    monkeypatch.setattr(computation, "plan_changes", record_plan)
     typed = f"{inputs} --profile rates.yaml --workers 1"
     assert main(shlex.split(typed)) == 0
     first = capsys.readouterr().out
@@ -90,7 +90,7 @@ def test_the_printed_command_saves_the_estimated_design(inputs, source, capsys, 
 )
 def test_a_refusal_precedes_the_simulation(words, reason, capsys, monkeypatch):
     """A user would wait for minutes, and then get an error or lose a file."""
-    monkeypatch.setattr(simulation, "analyse_design", lambda *_, **__: pytest.fail("simulated"))
+    monkeypatch.setattr(request, "analyse_design", lambda *_, **__: pytest.fail("simulated"))
     files = set(Path().iterdir())
 
     assert main(shlex.split(words)) == 2
@@ -100,7 +100,7 @@ def test_a_refusal_precedes_the_simulation(words, reason, capsys, monkeypatch):
 
 def test_without_changes_nothing_is_written(capsys, monkeypatch):
     """An unchanged copy would pass for an improved design."""
-    monkeypatch.setattr(simulation, "plan_changes", lambda *_, **__: Plan())
+    monkeypatch.setattr(computation, "plan_changes", lambda *_, **__: Plan())
 
     assert main(["my shop.yaml", "rates.yaml", "--workers", "1", "--save", "new.yaml"]) == 0
     assert "new.yaml was not written" in capsys.readouterr().out

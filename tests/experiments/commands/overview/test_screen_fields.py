@@ -13,7 +13,7 @@ from sengu.experiments.assessment.differences.remedy import Remedy
 from sengu.experiments.assessment.verdict.survival import Survival
 from sengu.experiments.assessment.verdict.verdict import DesignVerdict, design_verdict
 from sengu.experiments.cli.output import show
-from sengu.experiments.commands.overview.brief_remarks import (
+from sengu.experiments.commands.assess.brief_remarks import (
     describe_blocking_errors,
     describe_decisive_assumptions,
 )

@@ -7,12 +7,13 @@ from typing import Any
 import numpy as np
 import pytest
 
-from sengu.experiments.commands.review import charts, design_table, verdict
+from sengu.experiments.commands.review import charts, design_table
 from sengu.experiments.commands.review.annual_figures import HeadlineNumber
 from sengu.experiments.commands.run.promises import Promises
 from sengu.experiments.estimate.analysis.promise import Broken, Promise
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.scorecard.annual_rows import build_slo_row
 
 
 def make_year(total_downtime_s: float, risk: float = 0.0, lost: float = 0.0) -> Any:
@@ -110,9 +111,9 @@ def test_a_clipped_interval_ends_in_an_arrow() -> None:
 def test_a_small_sample_without_a_miss_is_not_within_the_tolerance(months: int) -> None:
     """If this fails, a wide upper bound would be called acceptable, or the page would crash."""
     slo = Promise("a", "any", 0.999, Broken(0, months, 0.0, 0.3), None, {}, "")
-    status, text = verdict.describe_slo(slo)
-    assert status == "Undecided"
-    assert text.startswith("No simulated month misses") and "within" not in text
+    option = SimpleNamespace(name="a", summary=SimpleNamespace(point=("a", "any")))
+    (cell,) = build_slo_row([option], [slo]).cells
+    assert (cell.text, cell.remarks) == ("undecided", [f"missed in none of {months} months"])
 
 
 def test_the_frame_of_an_slo_names_the_rate_that_prevents_a_verdict() -> None:

@@ -76,16 +76,16 @@ def test_every_output_prints_the_same_annual_figures(
     assert 60 * varied.frame["base"].item() == pytest.approx(year.mean_of("total_downtime_s"))
 
     monkeypatch.setattr(appendix, "render_downtime_figures", lambda review: ())
-    options: dict[str, Any] = {"workers": 1}
+    options: dict[str, Any] = {"workers": 1, "slo": 0.999}
     html = sengu.review(design, profile, out=tmp_path / "page.html", **options).read_text()
     page = " ".join(unescape(html).split())
-    cells = re.findall(r'"row">([\w ]+)</th> <td data-label="now"[^>]*><b>(.*?)</b>(.*?) ?<', page)
-    assert [label for label, _, _ in cells] == [DOWNTIME.name, WRITES_LOST.name]
-    for label, mean, bounds in cells:
-        assert read_row(f"{label} {mean}{bounds}", label) == read_row(terminal, label)
+    card = sengu.run(design, profile, workers=1).scorecard.frame.set_index("row")
+    for label in ("Downtime", "Lost writes"):
+        assert re.search(f">{label}</th><td[^>]*>{card.text[label]} <small", page)
+    assert 60 * card.value["Downtime"] == pytest.approx(year.mean_of(DOWNTIME))
     assert "rates of <b>crashes</b>" in page
-    availability = re.findall(r"([\d.]+) % available", page)
-    assert 1 - float(*availability) / 100 == pytest.approx(1 - year.availability, rel=0.06)
+    availability, *_with_steps = re.findall(r"mean ([\d.]+) %", page)
+    assert 1 - float(availability) / 100 == pytest.approx(1 - year.availability, rel=0.06)
 
     simulator = Simulator(1, lambda *count, **options: InlineExecutor())
     board = BoardState("shop", DESIGN, design, profile, simulator=simulator)

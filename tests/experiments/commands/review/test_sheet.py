@@ -11,8 +11,6 @@ from markupsafe import Markup
 
 import sengu
 from sengu.experiments.advice.effects.credit import Credit
-from sengu.experiments.advice.plan import Plan
-from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.commands.base.planning import StudyRequest
 from sengu.experiments.commands.base.prices import Prices
 from sengu.experiments.commands.base.studies import build_execution
@@ -28,7 +26,6 @@ from sengu.experiments.text.advice.before_after import FaultEffect
 from sengu.models.base.system import ProposedChange
 from tests.support.chromium import CHROMIUM, Tab
 from tests.support.few_trials import one_trial_each
-from tests.support.single_faults import year_with
 
 DESIGN = """\
 hosts: {a: eu-central-1a, b: eu-central-1b, c: eu-central-1b}
@@ -89,7 +86,12 @@ def crowd(review: Review, count: int, main_count: int) -> Review:
         for finding in review.findings
     ]
     outlook = review.outlook._replace(worse=effects, more_worse=4, fatal_losses=effects)
-    return replace(review, changes=plan, milestones=milestones, outlook=outlook)
+    return replace(with_subject(review, plan=plan, outlook=outlook), milestones=milestones)
+
+
+def with_subject(review: Review, **fields: object) -> Review:
+    subject = replace(review.designs[review.subject], **fields)
+    return replace(review, designs={review.subject: subject})
 
 
 def render(review: Review) -> str:
@@ -106,13 +108,16 @@ def test_the_sheet_has_its_parts_in_order(review: Review) -> None:
     html = render(review)
     sheet = read_sheet(html)
     parts = re.findall(r'<(h1)>|<section id="(\w+)">', html)
-    assert ["".join(part) for part in parts][:7] == [
-        *("h1", "slo", "year", "steps", "worse", "picture", "changes")
+    assert ["".join(part) for part in parts][:6] == [
+        *("h1", "year", "steps", "worse", "picture", "changes")
     ]
     assert html.count("An average year") == 1
 
-    assert re.search(r"Make \d changes to cut annual .* The plan needs no new host or site", sheet)
-    assert re.search(r"Now: \w.* is missed in 1 month in \d+.* With the changes: \w", sheet)
+    assert re.search(r"Make \d changes: .* The plan needs no new host or site", sheet)
+    assert re.search(
+        r"SLO of 99.95 % a month \w+ ?missed in 1 month in \d+ ?mean 99\.\d+ % \w", sheet
+    )
+    assert re.search(r"Cost a year, at your prices [\d,]+ EUR.* for downtime .* for hosts", sheet)
     assert re.search(r"replica of shop on c \(for A\) No purchase; a fault gets worse", sheet)
     assert re.search(r"Worse: After step \d, users are down when eu-central-1b is lost", sheet)
     assert re.search(r"split-brain risk cut to ", sheet)
@@ -147,14 +152,16 @@ def test_a_crowded_sheet_keeps_the_price_of_every_step(review: Review) -> None:
     assert "a fault gets worse" in sheet and "After step 1, " in sheet
 
 
-def test_the_title_admits_a_rise(review: Review) -> None:
-    """If this fails, the title of a trade-off names only its good side."""
-    before = year_with(total_downtime_s=60, writes_lost=9000)
-    after = year_with(total_downtime_s=600, writes_lost=10)
-    traded = replace(review, changes=replace(review.changes, effect=AnnualEffect(before, after)))
-    assert decide(traded).title.endswith(
-        "to cut annual lost writes from 9,000 to 10, but accept downtime from 60 s to 10 min"
-    )
+def test_the_sheet_has_the_scorecard_of_assess(review: Review) -> None:
+    """If this fails, the slide and the page of one design have other rows or another headline."""
+    with one_trial_each():
+        design = review.plan.designs[review.subject]
+        slide = sengu.assess(design, review.plan.profiles[0], workers=1, slo=0.9995).scorecard
+
+    assert decide(review).title == slide.headline
+    rows = {row.label: [cell.text for cell in row.cells] for row in review.scorecard.grid.rows}
+    for row in slide.grid.rows:
+        assert rows[row.label] == [cell.text for cell in row.cells]
 
 
 def test_the_drawing_explains_only_its_own_marks(review: Review) -> None:
@@ -165,10 +172,11 @@ def test_the_drawing_explains_only_its_own_marks(review: Review) -> None:
 
 def test_a_design_without_steps_has_a_decision(review: Review) -> None:
     """If this fails, a flawed design is called sound, or the sheet does not say what to do."""
-    unchanged = replace(review, changes=Plan(), changed=None, milestones={})
-    sheet = read_sheet(render(unchanged))
+    with one_trial_each():
+        unchanged = run_review(review.plan, build_execution(1, None, None))
+    sheet = read_sheet(render(with_subject(unchanged, outlook=review.outlook)))
     assert "No change is recommended On average " in sheet
-    assert "with the changes" not in sheet.lower() and "The main steps" not in sheet
+    assert not re.search(r"All \d steps", sheet) and "The main steps" not in sheet
 
 
 def test_each_profile_has_its_figures(tmp_path: Path) -> None:
@@ -181,8 +189,9 @@ def test_each_profile_has_its_figures(tmp_path: Path) -> None:
     design = sengu.parse_design(DESIGN).set("sentinel.shop.down-after-milliseconds", "60s")
     with one_trial_each():
         page = sengu.review(design, profiles, out=tmp_path / "page.html", workers=1)
-    columns = "calm, now calm, with the changes rough, now rough, with the changes"
-    assert columns in read_sheet(page.read_text("utf-8"))
+    sheet = read_sheet(page.read_text("utf-8"))
+    downtime = r"Downtime (?:[^S]*?\d min){2}[^S]*Split"
+    assert re.search(f"year under calm {downtime}.* year under rough {downtime}", sheet), sheet
 
 
 def test_the_status_counts_the_estimates(review: Review, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -195,7 +204,7 @@ def test_the_status_counts_the_estimates(review: Review, monkeypatch: pytest.Mon
         return show_status(text, **options)
 
     monkeypatch.setattr(review_module, "show_status", record_status)
-    review_module._estimate_milestones(review.evaluator, review.changes)
+    review_module._estimate_milestones(review.designs[review.subject].evaluator, review.changes)
     assert len(review.milestones) == 3
     assert texts == ["1 of 3", "2 of 3", "3 of 3"]
 

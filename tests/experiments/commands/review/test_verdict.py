@@ -3,6 +3,7 @@
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 import numpy as np
 import pytest
@@ -13,8 +14,7 @@ from sengu.experiments.assessment.verdict.verdict import DesignVerdict
 from sengu.experiments.commands.review import avoided_findings
 from sengu.experiments.commands.review.choice import choose_design
 from sengu.experiments.commands.review.design_table import build_rows, is_best
-from sengu.experiments.commands.review.review import DesignReview
-from sengu.experiments.commands.review.year_table import list_notes
+from sengu.experiments.commands.review.sheet_scorecard import list_notes
 from sengu.experiments.estimate.analysis.model_estimates import ModelEstimates
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.annual.estimate import REPLICATES, YearlyFault, YearlyTotal
@@ -50,12 +50,16 @@ def make_review() -> Any:
         sengu.design("deck-redis").spec,
         DesignVerdict("It survives.", None),
     )
+    assessment = SimpleNamespace(
+        findings=[],
+        verdict=verdict,
+        design=SimpleNamespace(spec=spec),
+        evaluator=SimpleNamespace(table=[]),
+    )
     review = SimpleNamespace(
         subject="fast",
-        designs={
-            name: SimpleNamespace(findings=[], spec=spec, outcomes=[], verdict=verdict)
-            for name in years
-        },
+        designs=dict.fromkeys(years, assessment),
+        specs=dict.fromkeys(years, spec),
         annual={(name, "any"): year for name, year in years.items()},
         findings=[],
         results=SimpleNamespace(decisions=()),
@@ -136,7 +140,7 @@ def test_the_risk_names_a_split_brain_that_it_omits(frequency: str, remark: str)
     review.annual = {("own", "any"): YearlyTotal((), sample_size=100)}
     review.subject = "own"
     review.first_profile = "any"
-    review.changed = None
+    review.plan.slo = None
     review.profiles = {"any": sengu.profile("no-faults").spec}
     assert "".join(note for note in list_notes(review) if "exclude" in note) == remark
 
@@ -178,7 +182,7 @@ def test_a_rival_must_avoid_the_same_fault_and_after_a_failover_too(
         for outcome in (loss, later)
     )
     designs = {
-        name: DesignReview(None, (), [finding], None, None)
+        name: SimpleNamespace(findings=[finding], design=Mock(), evaluator=Mock())
         for name, finding in (("own", own), ("other", others))
     }
     monkeypatch.setattr(

@@ -1,0 +1,94 @@
+"""The scorecard of a plan: today's design, the steps that need no purchase, and all steps."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+from sengu.experiments.advice.advise import estimate_full_year
+from sengu.experiments.advice.effects.before_purchase import count_free_steps
+from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.steps.step import get_settings
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.differences.variants import Scenario, Settings
+from sengu.experiments.commands.base.fault_trials import try_faults
+from sengu.experiments.commands.base.studies import plan_years, simulate_study
+from sengu.experiments.estimate.analysis.model_estimates import ModelEstimates
+from sengu.experiments.estimate.analysis.promise import Promise
+from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
+from sengu.experiments.estimate.context import StudyContext
+from sengu.experiments.estimate.result import StudyResult
+from sengu.experiments.phrases import pluralise
+from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S, Metric
+from sengu.experiments.scorecard.building import ScorecardBuilder
+from sengu.experiments.scorecard.scorecard import Scorecard
+from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
+from sengu.experiments.study.execution import Execution
+from sengu.experiments.study.plan import DEFAULT_YEARS, Study, StudyPoint
+
+
+class _Column(NamedTuple):
+    """A state of the design: its name in the study, its heading, and its overrides."""
+
+    name: str
+    title: str
+    settings: Settings
+
+
+def _list_changed_columns(name: str, plan: Plan) -> list[_Column]:
+    count = len(plan.steps)
+    title = f"All {count} steps" if count > 1 else "With the step"
+    final = _Column(f"{name}-improved", title, plan.settings)
+
+    free = count_free_steps(plan.steps)
+    if free in (0, count):
+        return [final]
+
+    title = "Step 1" if free == 1 else f"Steps 1 {'and' if free == 2 else 'to'} {free}"
+    return [_Column(f"{name}-free-steps", title, get_settings(plan.steps[:free])), final]
+
+
+def compare_steps(
+    name: str,
+    plan: Plan,
+    evaluators: Mapping[str, FixEvaluator],
+    execution: Execution,
+    long_split_brain_s: float = LONG_SPLIT_BRAIN_S,
+) -> StudyResult:
+    """Simulate the design called ``name`` without and with some steps, like `sengu.compare`.
+
+    There is an evaluator for each profile, by its name. Its estimates are not repeated.
+    """
+    changed = _list_changed_columns(name, plan)
+    columns = [_Column(name, "", ()), *changed]
+
+    points = []
+    totals = {}
+    for profile, evaluator in evaluators.items():
+        with evaluator.workers.start(execution.workers, execution.dask):
+            for column in columns:
+                design = evaluator.variants.require(Scenario(column.settings))
+                rates = evaluator.variants.profile_for(design)
+                points.append(StudyPoint(column.name, design, profile, rates))
+                totals[column.name, profile] = estimate_full_year(evaluator, column.settings)
+
+    seed = evaluator.seeds.start
+    study = Study(tuple(points), DEFAULT_YEARS, seed, life_runs=SERVICE_LIFE_YEARS)
+    context = StudyContext(long_split_brain_s, titles={each.name: each.title for each in changed})
+    context = context.with_trials(try_faults(study, {}, execution.workers))
+
+    # Whole years can only be paired with whole years.
+    if years := [year.sample_size for year in totals.values() if year.fallback]:
+        return simulate_study(replace(study, replications=min(years)), execution, context=context)
+
+    planned = plan_years(replace(study, estimator="annual"), execution)
+    return StudyResult(planned, ModelEstimates(totals, long_split_brain_s), context)
+
+
+def score_steps(
+    plan: Plan, result: StudyResult, slo: Sequence[Promise], asked: Sequence[Metric] = ()
+) -> Scorecard:
+    """Return the scorecard of `compare_steps`, or of today's study if there is no step."""
+    builder = ScorecardBuilder.of(result, SweptPoints.of(result), asked, slo)
+    if plan.steps:
+        builder = replace(builder, proposal=f"Make {pluralise(len(plan.steps), 'change')}")
+    return builder.scorecard
