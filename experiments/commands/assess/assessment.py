@@ -1,6 +1,6 @@
 """`Assessment`: the errors, the annual estimate, the findings and the plan of one design."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
@@ -42,11 +42,10 @@ lazy from sengu.experiments.estimate.result import StudyResult
 lazy from sengu.experiments.figures.picture import Picture, make_target, to_picture
 lazy from sengu.experiments.figures.scorecard import plot_scorecard
 lazy from sengu.experiments.scorecard.scorecard import Scorecard
-lazy from sengu.experiments.text.estimates.missing_operators import describe_missing_operators
 
 
 @unlisted("request", "stage", "evaluator", "verdict", "year", "result", "chains", "plan", "outlook")
-@unlisted("format_slo")
+@unlisted("format_slo", "notes")
 @dataclass(frozen=True, eq=False, repr=False)
 class Assessment(Answer):
     """The errors, the annual figures, the findings and the recommended changes of a design.
@@ -64,6 +63,7 @@ class Assessment(Answer):
     findings: list[Finding]
     year: YearlyTotal | None = None
     result: StudyResult | None = None
+    notes: Sequence[str] = ()
     chains: Preview | None = None
     plan: Plan = field(default_factory=Plan)
     outlook: Outlook | None = None
@@ -87,9 +87,7 @@ class Assessment(Answer):
     def estimate(self) -> Results:
         """The annual figures of the unchanged design, as `sengu.run` returns them."""
         assert self.result is not None
-        request = self.request
-        notes = [*request.notes, *describe_missing_operators(request.study, self.result)]
-        return Results(self.result, notes, request.slo)
+        return Results(self.result, self.notes, self.request.slo)
 
     @property
     def errors(self) -> list[dict[str, Any]]:

@@ -1,5 +1,6 @@
 """The form in which the cache holds an assessment: without its designs and annual estimates."""
 
+from collections.abc import Sequence
 from dataclasses import fields, replace
 from functools import partial
 from typing import Final, cast
@@ -95,7 +96,7 @@ def strip_results(assessment: Assessment) -> StoredResults:
 
 
 def restore_results(
-    stored: StoredResults, request: AssessmentRequest, result: StudyResult
+    stored: StoredResults, request: AssessmentRequest, result: StudyResult, notes: Sequence[str]
 ) -> Assessment:
     """Complete stored results with today's estimate; that of the steps has its own cache."""
     verdict, findings, chains, plan, outlook = stored
@@ -116,6 +117,7 @@ def restore_results(
         findings=findings,
         year=year,
         result=result,
+        notes=notes,
         chains=chains,
         plan=plan,
         outlook=outlook._replace(design=plan.residual.survival.design if plan.residual else design),

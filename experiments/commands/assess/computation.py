@@ -28,6 +28,7 @@ from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual_study import read_only_total
 from sengu.experiments.estimate.result import StudyResult
 from sengu.experiments.text.advice.before_after import BeforeAfter
+from sengu.experiments.text.estimates.missing_operators import describe_missing_operators
 from sengu.experiments.workers.command_scope import share_workers
 
 _TRYING_FAULTS: Final = "trying each fault"
@@ -46,7 +47,7 @@ def assess_design(request: AssessmentRequest, on_update: OnUpdate = lambda _: No
             assessment = _simulate(request, on_update)
             shelf.write(strip_results(assessment))
         else:
-            assessment = restore_results(stored, request, _estimate(request))
+            assessment = restore_results(stored, request, *_estimate(request))
 
     on_update(assessment)
     return assessment
@@ -67,8 +68,9 @@ def _simulate(request: AssessmentRequest, on_update: OnUpdate) -> Assessment:
         on_update(assessment)
 
         with reporter.stage(_ESTIMATING):
-            result = _estimate(request)
-            assessment = explain_year(replace(assessment, result=result), read_only_total(result))
+            result, notes = _estimate(request)
+            assessment = replace(assessment, result=result, notes=notes)
+            assessment = explain_year(assessment, read_only_total(result))
         on_update(assessment)
 
         # A single fault that is not survived matters more than any chain of faults.
@@ -79,9 +81,11 @@ def _simulate(request: AssessmentRequest, on_update: OnUpdate) -> Assessment:
         return _advise(assessment, on_update)
 
 
-def _estimate(request: AssessmentRequest) -> StudyResult:
+def _estimate(request: AssessmentRequest) -> tuple[StudyResult, list[str]]:
+    """Return the result of `sengu.run`, and its warnings about the input."""
     execution = replace(build_execution(request.workers), on_error="raise")
-    return simulate_study(request.study, execution)
+    result = simulate_study(request.study, execution)
+    return result, [*request.notes, *describe_missing_operators(request.study, result)]
 
 
 def judge_faults(request: AssessmentRequest, evaluator: FixEvaluator) -> Assessment:
