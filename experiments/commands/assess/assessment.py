@@ -32,6 +32,7 @@ from sengu.experiments.display.rendering import render_text, width
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.text.advice.before_after import Outlook
 from sengu.experiments.text.advice.proposals import describe_steps
+from sengu.experiments.workers.command_scope import share_workers
 from sengu.models.base.unlisted import unlisted
 lazy from sengu.experiments.commands.assess.steps_scorecard import compare_steps, score_steps
 lazy from sengu.experiments.commands.base.studies import build_execution
@@ -122,7 +123,8 @@ class Assessment(Answer):
         if self.plan.steps:
             execution = build_execution(self.request.workers)
             evaluators = {self.profile.name: self.evaluator}
-            result = compare_steps(self.design.name, self.plan, evaluators, execution)
+            with share_workers():
+                result = compare_steps(self.design.name, self.plan, evaluators, execution)
         return score_steps(self.plan, result, Results(result, slo=self.request.slo).slo_results)
 
     @property

@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from itertools import product
 from typing import NamedTuple
 
 from sengu.experiments.advice.advise import estimate_full_year
@@ -15,10 +16,12 @@ from sengu.experiments.commands.base.studies import plan_years, simulate_study
 from sengu.experiments.estimate.analysis.model_estimates import ModelEstimates
 from sengu.experiments.estimate.analysis.promise import Promise
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.context import StudyContext
 from sengu.experiments.estimate.result import StudyResult
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S, Metric
+from sengu.experiments.results.summary import Point
 from sengu.experiments.scorecard.building import ScorecardBuilder
 from sengu.experiments.scorecard.scorecard import Scorecard
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
@@ -62,14 +65,19 @@ def compare_steps(
     columns = [_Column(name, "", ()), *changed]
 
     points = []
-    totals = {}
-    for profile, evaluator in evaluators.items():
+    totals: dict[Point, YearlyTotal] = {}
+    whole_years = 0
+    for (profile, evaluator), column in product(evaluators.items(), columns):
+        design = evaluator.variants.require(Scenario(column.settings))
+        rates = evaluator.variants.profile_for(design)
+        points.append(StudyPoint(column.name, design, profile, rates))
+        if whole_years:
+            continue
+
         with evaluator.workers.start(execution.workers, execution.dask):
-            for column in columns:
-                design = evaluator.variants.require(Scenario(column.settings))
-                rates = evaluator.variants.profile_for(design)
-                points.append(StudyPoint(column.name, design, profile, rates))
-                totals[column.name, profile] = estimate_full_year(evaluator, column.settings)
+            year = estimate_full_year(evaluator, column.settings)
+        totals[column.name, profile] = year
+        whole_years = year.sample_size if year.fallback else 0
 
     seed = evaluator.seeds.start
     study = Study(tuple(points), DEFAULT_YEARS, seed, life_runs=SERVICE_LIFE_YEARS)
@@ -77,8 +85,8 @@ def compare_steps(
     context = context.with_trials(try_faults(study, {}, execution.workers))
 
     # Whole years can only be paired with whole years.
-    if years := [year.sample_size for year in totals.values() if year.fallback]:
-        return simulate_study(replace(study, replications=min(years)), execution, context=context)
+    if whole_years:
+        return simulate_study(replace(study, replications=whole_years), execution, context=context)
 
     planned = plan_years(replace(study, estimator="annual"), execution)
     return StudyResult(planned, ModelEstimates(totals, long_split_brain_s), context)

@@ -9,6 +9,7 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
+from sengu.experiments.errors import RunFailed
 from sengu.sim.engine import Kernel
 from tests.support.claim_audit import small_design
 from tests.support.figure_texts import read_texts
@@ -140,7 +141,7 @@ def test_only_the_scorecard_simulates_further(is_fallback: bool, monkeypatch) ->
         assert answer.estimate.frame["downtime_min_per_year"].item() > 0
         assert answer.json()["steps"] and str(answer) and answer._repr_html_()
         assert len(answer.outcomes.frame) and answer.improved != answer.design
-        with pytest.raises(AssertionError, match="a simulation"):
+        with pytest.raises((AssertionError, RunFailed), match="a simulation"):
             answer.figure()
 
     downtime = answer.frame.query("metric == 'downtime_min_per_year'")
