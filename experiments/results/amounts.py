@@ -1,6 +1,6 @@
 """The numbers of one metric, as a sweep's table, conclusion and figure all write them.
 
-A time is "8.5 min" or "106 min", never "509 s" or "1 h 45 min", so that a reader can compare the
+A time is "8.5 min" or "106 min", never "509 s" or "1.8 h", so that a reader can compare the
 values of a column at a glance.
 """
 
@@ -8,15 +8,17 @@ from collections.abc import Iterable
 from typing import Final, NamedTuple
 
 from sengu.experiments.results.estimate_text import is_unseen, write_estimate, write_probability
-from sengu.experiments.results.formatting import format_seconds, short_number
+from sengu.experiments.results.formatting import (
+    DAYS_FROM_S,
+    HOURS_FROM_S,
+    MINUTES_FROM_S,
+    format_seconds,
+    short_number,
+)
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.statistics.interval import NONE_SEEN, UNDERSAMPLED, Interval
 
-_UNITS_S: Final = {"h": 3600.0, "min": 60.0, "s": 1.0}
-
-_MINUTES_FROM_S: Final = 90.0
-_HOURS_FROM_S: Final = 1000 * 60.0
-"""Heuristic: the largest time of a metric from which each unit is used."""
+_UNITS_S: Final = {"days": 86_400.0, "h": 3600.0, "min": 60.0, "s": 1.0}
 
 
 class Amount(NamedTuple):
@@ -48,10 +50,14 @@ class AmountFormat(NamedTuple):
         if metric.unit_s is None:
             return cls(metric, metric.unit.strip())
 
-        largest_s = metric.unit_s * max(values, default=0.0)
-        if largest_s >= _HOURS_FROM_S:
+        times_s = [metric.unit_s * value for value in values if value]
+        if times_s and min(times_s) >= DAYS_FROM_S:
+            return cls(metric, "days")
+
+        largest_s = max(times_s, default=0.0)
+        if largest_s >= HOURS_FROM_S:
             return cls(metric, "h")
-        return cls(metric, "min" if largest_s >= _MINUTES_FROM_S else "s")
+        return cls(metric, "min" if largest_s >= MINUTES_FROM_S else "s")
 
     def distinguish(self, pairs: Iterable[tuple[float, float]]) -> AmountFormat:
         """Return the format with a further digit, if the two values of a pair would look alike."""

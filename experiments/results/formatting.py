@@ -1,8 +1,8 @@
 """Human-readable formats for durations, counts and rates.
 
-Estimates have two significant digits. To format a confidence interval, pass one of these functions
-to `Interval.text`: ``downtime.text(format_minutes)``. For durations that must be parsed again, as
-in a design file, use `sim.clock.format_duration`.
+Estimates have two significant digits, and three from 100 min on. To format a confidence interval,
+pass one of these functions to `Interval.text`: ``downtime.text(format_minutes)``. For durations
+that must be parsed again, as in a design file, use `sim.clock.format_duration`.
 """
 
 import math
@@ -16,6 +16,11 @@ Formatter = Callable[[float], str]
 _MINUTE_S: Final = 60
 _HOUR_S: Final = 3600
 _DAY_S: Final = 86_400
+
+MINUTES_FROM_S: Final = 89.5
+HOURS_FROM_S: Final = 1000 * _MINUTE_S
+DAYS_FROM_S: Final = 2 * _DAY_S
+"""Heuristic: the duration from which each unit is used, in sentences, tables and figures alike."""
 
 
 def short_number(value: float, digits: int = 2) -> str:
@@ -40,25 +45,44 @@ def short_number(value: float, digits: int = 2) -> str:
 
 
 def format_seconds(seconds: float) -> str:
-    """Format an estimated duration: ``0.2 s``, ``7.5 min``, ``1 h 45 min``, ``20 years``."""
+    """Format an estimated duration: ``0.2 s``, ``7.5 min``, ``106 min``, ``20 years``."""
     if seconds < 0:
         return f"-{format_seconds(-seconds)}"
 
+    unit, size_s = choose_unit(seconds)
+    amount = seconds / size_s
+    if unit == "ms":
+        return f"{max(1, round(amount))} ms"
+    if unit in ("days", "years"):
+        return _format_with_noun(amount, unit.removesuffix("s"))
+    return f"{format_in_unit(round(amount, 1) if unit == 's' else amount)} {unit}"
+
+
+def choose_unit(seconds: float) -> tuple[str, float]:
+    """Return the unit for a duration, and its seconds.
+
+    Exactly so many hours or days are an input, such as an MTTR, and keep that unit.
+    """
     if 0 < seconds < 0.095:
-        return f"{max(1, round(1000 * seconds))} ms"
-    if seconds < 89.5:
-        return f"{short_number(round(seconds, 1))} s"
-    if seconds < 59.5 * _MINUTE_S:
-        return f"{short_number(seconds / _MINUTE_S)} min"
-    if seconds < 10 * _HOUR_S:
-        nearest_five_minutes = 5 * round(seconds / _MINUTE_S / 5)
-        hours, minutes = divmod(nearest_five_minutes, 60)
-        return f"{hours} h {minutes} min" if minutes else f"{hours} h"
-    if seconds < 23.5 * _HOUR_S:
-        return f"{seconds / _HOUR_S:.0f} h"
-    if seconds < 0.95 * YEAR_S:
-        return _format_with_noun(seconds / _DAY_S, "day")
-    return _format_with_noun(seconds / YEAR_S, "year")
+        return "ms", 0.001
+    if seconds < MINUTES_FROM_S:
+        return "s", 1.0
+    if seconds >= 0.95 * YEAR_S:
+        return "years", YEAR_S
+    if seconds >= DAYS_FROM_S or _is_multiple(seconds, _DAY_S):
+        return "days", _DAY_S
+    if seconds >= HOURS_FROM_S or _is_multiple(seconds, _HOUR_S):
+        return "h", _HOUR_S
+    return "min", _MINUTE_S
+
+
+def format_in_unit(amount: float) -> str:
+    """Format the number of a duration, without its unit: ``8.5``, ``106``."""
+    return short_number(amount, 3 if amount >= 100 else 2)
+
+
+def _is_multiple(seconds: float, unit_s: float) -> bool:
+    return math.isclose(seconds, unit_s * round(seconds / unit_s))
 
 
 def _format_with_noun(amount: float, noun: str) -> str:
@@ -156,7 +180,7 @@ def join_range(first: str, last: str) -> str:
 
     digits, _, unit = first.partition(" ")
     _, _, last_unit = last.partition(" ")
-    # Do not mistake the "h 35 min" of "1 h 35 min" for a unit.
+    # Do not mistake the "min 5 s" of "12 min 5 s" for a unit.
     shares_unit = unit == last_unit and " " not in unit
     if shares_unit or digits == "0":
         return f"{digits} to {last}"

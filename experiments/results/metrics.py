@@ -78,7 +78,7 @@ class Metric(NamedTuple):
         return bool(self.column) or self.is_additive
 
     def format(self, mean: float) -> str:
-        """Format a mean with its unit: ``1 h 45 min``, ``32,000``."""
+        """Format a mean with its unit: ``105 min``, ``32,000``."""
         if self.unit_s:
             return format_seconds(mean * self.unit_s)
         return short_number(mean) + self.unit

@@ -237,7 +237,7 @@ def build_effects_table(estimates: Sequence[Effect], metric: str) -> Table:
     amounts = AmountFormat.fit(MEASURES[metric], (end.mean.estimate for end in ends))
 
     def formatter(value: float) -> str:
-        """Write a value as the tornado does: ``77 min``, which ``1 h 15 min`` would blur."""
+        """Write a value as the tornado does: in the unit of the whole table."""
         return f"-{amounts.round(-value)}" if value < 0 else str(amounts.round(value))
 
     table = number_table(

@@ -1,10 +1,10 @@
 """The means of an annual estimate, each in its unit."""
 
-from typing import Final
+from functools import partial
 
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.results.estimate_text import EstimateText, write_estimate
-from sengu.experiments.results.formatting import short_number
+from sengu.experiments.results.formatting import choose_unit, format_in_unit, format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, Metric
 from sengu.experiments.results.wording import formatter_for
 
@@ -21,29 +21,18 @@ def write_mean(year: YearlyTotal, metric: Metric) -> EstimateText:
     return write_estimate(year.interval_of(metric), formatter_for(metric))
 
 
-_UNITS: Final = (
-    ("days", 86400.0, 1.5),
-    ("h", 3600.0, 1.5),
-    ("min", 60.0, 1.49),
-    ("s", 1.0, 0.095),
-)
-"""Heuristic: each unit, its seconds, and the least number that is written in it."""
-
-
 def write_downtime(year: YearlyTotal) -> EstimateText:
     """Write the mean downtime; its interval has the same unit, and does not repeat it."""
     mean = year.interval_of(DOWNTIME)
     if not mean.estimate or mean.is_undersampled:
         return write_mean(year, DOWNTIME)
 
-    unit, size_s = choose_unit(mean.estimate)
-    text = write_estimate(mean, lambda seconds: short_number(seconds / size_s))
-    return text._replace(estimate=f"{text.estimate} {unit}")
+    text = write_estimate(mean, partial(format_like, mean_s=mean.estimate, with_unit=False))
+    return text._replace(estimate=format_seconds(mean.estimate))
 
 
-def choose_unit(amount_s: float) -> tuple[str, float]:
-    """Return the unit for a duration, and its seconds."""
-    for unit, size_s, least in _UNITS:
-        if amount_s >= least * size_s:
-            return unit, size_s
-    return "ms", 0.001
+def format_like(seconds: float, mean_s: float, *, with_unit: bool = True) -> str:
+    """Format a bound in the unit in which `format_seconds` writes its mean."""
+    unit, size_s = choose_unit(mean_s)
+    number = format_in_unit(seconds / size_s)
+    return f"{number} {unit}" if with_unit else number

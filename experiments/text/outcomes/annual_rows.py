@@ -1,11 +1,12 @@
 """The annual rows of the outcome table. Each interval has the unit of its estimate."""
 
 from collections.abc import Iterator, Sequence
+from functools import partial
 from typing import Final
 
 from sengu.experiments.assessment.incidents.harm_groups import count_total_losses
 from sengu.experiments.estimate.analysis.first_year import list_erased_stores
-from sengu.experiments.estimate.annual.amounts import choose_unit, write_downtime, write_mean
+from sengu.experiments.estimate.annual.amounts import format_like, write_downtime, write_mean
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.phrases import join_first
 from sengu.experiments.results.estimate_text import write_probability
@@ -41,10 +42,7 @@ def format_rate_range(year: YearlyTotal) -> str:
     if not mean_s:
         return ""
 
-    unit, size_s = choose_unit(mean_s)
-    return format_wide_range(
-        year.rate_range_of(DOWNTIME), lambda seconds: f"{short_number(seconds / size_s)} {unit}"
-    )
+    return format_wide_range(year.rate_range_of(DOWNTIME), partial(format_like, mean_s=mean_s))
 
 
 def _write_risk(risk: Interval) -> str:

@@ -156,9 +156,9 @@ def test_the_python_api_reports_the_same_range() -> None:
     """If this fails, a notebook would show less than the terminal."""
     results = sengu.run(["sentinel-2-hosts", "sentinel-3-hosts"], "evidence-2026", years=3)
     summary = results.summary().of("sentinel-2-hosts")
-    bounds = "7.3 min to 6 h 10 min"
+    bounds = "7.3 to 368 min"
     assert bounds in results.summary().of("sentinel-3-hosts").range_told
-    assert f"with uncertain rates 1.9 min to 3 h 5 min {bounds}" in " ".join(str(results).split())
+    assert f"with uncertain rates 1.9 to 185 min {bounds}" in " ".join(str(results).split())
     interval = summary.estimate("class_down_min_per_year")
     assert interval is not None and interval.needed is None
     (ranking, *_) = results.compare()._rankings

@@ -140,6 +140,7 @@ def test_a_step_keeps_its_purchase_and_its_precaution():
     [
         (89, r"89 s \(8\d to 9\d\)"),
         (5280, r"88 min \(8\d to \d\d\)"),
+        (6360, r"106 min \(10\d to 1\d\d\)"),
         (36_000, r"10 h \(9\.\d to 10\)"),
     ],
 )
