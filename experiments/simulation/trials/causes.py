@@ -40,8 +40,9 @@ HarmKind = Literal["split brain", "lost writes", "outage", "lost redundancy"]
 _DETECTION: Final = "clients wait for {manager} to detect the failure"
 
 _DETECTION_STAGES: Final = ("detect", "agree")
+_REPLACEMENT_STAGES: Final = ("elect", "promote")
 
-_FAILOVER_STAGES: Final = (*_DETECTION_STAGES, "elect", "promote")
+_FAILOVER_STAGES: Final = (*_DETECTION_STAGES, *_REPLACEMENT_STAGES)
 """The stages in which a manager detects a failure and replaces the master."""
 
 _DELAYS: Final[dict[Stage, str]] = {
@@ -70,13 +71,14 @@ class _OutageCause(NamedTuple):
     """Two explanations of an outage. Which applies is known only at the end of the trial.
 
     ``without_failover`` is empty if it depends on what the faults did to the master of ``store``.
-    ``is_hang``: that master hangs.
+    ``is_hang``: that master hangs. ``is_replacing``: its manager has begun to replace it.
     """
 
     without_failover: Cause
     with_failover: Cause
     store: str = ""
     is_hang: bool = False
+    is_replacing: bool = False
 
 
 class _Outage(NamedTuple):
@@ -267,8 +269,13 @@ class CauseRecorder:
         first = self._first_master(manager)
         if _describe_read_only_successor(manager, first):
             return cause.with_failover
+        if self._measure_replacement_ns(cause.store) >= _LONG_NS:
+            text = f"{manager.title} is stuck in its failover for as long as the fault lasts"
+            return Cause(text, key=f"stuck-failover/{manager.title}")
         if cause.is_hang:
             return _describe_undetected_hang(manager, first)
+        if failover_s is not None:
+            return Cause("the failover ends only after the repair", key="late-failover")
 
         host = _host(first)
         targets = {fault.target.rpartition("@")[2] for fault in trial.config.faults}
@@ -279,6 +286,15 @@ class CauseRecorder:
 
         text = f"{manager.title} stops writes on {{}}, although that server has not failed"
         return Cause(text, (host,), key=f"needless-stop/{manager.title}")
+
+    def _measure_replacement_ns(self, store: str) -> int:
+        """Return how long users waited for a failover of a data store that had begun."""
+        total_ns = 0
+        for outage, lasted_ns in self._outages.totals_ns.items():
+            causes = [cause for _, cause in outage.by_store] if outage else []
+            if any(cause.is_replacing and cause.store == store for cause in causes):
+                total_ns += lasted_ns
+        return total_ns
 
     def _diagnose_outage(self) -> _Outage | None:
         """Return the current causes of the outage, or None if there is no outage."""
@@ -345,6 +361,7 @@ class CauseRecorder:
             with_failover=with_failover,
             store=manager.store.name,
             is_hang=master.alive and not master.running,
+            is_replacing=blocker.stage in _REPLACEMENT_STAGES,
         )
 
     def _diagnose_store(self, blocker: Blocker, manager: Manager) -> tuple[Cause, Cause]:
