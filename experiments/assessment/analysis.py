@@ -14,6 +14,7 @@ from typing import NamedTuple
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.findings.explanation import Explanation, build_explanation
 from sengu.experiments.assessment.findings.finding import Finding
+from sengu.experiments.assessment.findings.initial_placement import prefer_initial
 from sengu.experiments.assessment.findings.merging import is_notable, merge_causes
 from sengu.experiments.assessment.findings.ranking import rank_findings
 from sengu.experiments.assessment.findings.weaknesses import list_weaknesses, survey_placements
@@ -95,7 +96,9 @@ def analyse(
 
     verdict = judge_design(evaluator, outcomes, weaknesses, rated)
     ranked = rank_findings(weaknesses, rated, loss.finding if loss else None)
-    findings = [_add_source(finding, evaluator.rates) for finding in ranked]
+    findings = [
+        _add_source(prefer_initial(finding, evaluator), evaluator.rates) for finding in ranked
+    ]
     return Analysis(verdict=verdict, findings=findings)
 
 

@@ -4,7 +4,7 @@ A lane is a bar of states, with marks (log events) above it. Labels are placed i
 figure must have its final width.
 """
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from itertools import chain
 from typing import Final, NamedTuple
@@ -42,6 +42,7 @@ from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.simulation.timeline.timeline import Timeline, record_timeline
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import TrialConfig
+from sengu.experiments.simulation.trials.unserved import name_share, name_users
 from sengu.sim.clock import format_duration, to_seconds
 
 MAX_ROWS: Final = 8
@@ -93,6 +94,7 @@ def plot_timeline(
 
     Args:
         intervals: the columns lane, kind (a key of `style.STATE_STYLES`), state, start_s and end_s.
+            An optional column, share, has the share of the users that an outage affects.
         marks: the columns lane, time_s and label (such as `+switch-master`); may be empty.
         ax: the axes to draw on, which are also returned.
         origin_s: the time of the fault, shown as 0; by default the first start_s.
@@ -169,7 +171,12 @@ def _build_lane(
 
     interval_rows = intervals[intervals["lane"] == name].to_dict("records")
     bars = [
-        StateBar(state=row["state"], start=to_axis(row["start_s"]), end=to_axis(row["end_s"]))
+        StateBar(
+            state=row["state"],
+            start=to_axis(row["start_s"]),
+            end=to_axis(row["end_s"]),
+            share=row.get("share", 1.0),
+        )
         for row in interval_rows
     ]
 
@@ -306,19 +313,33 @@ def draw_timeline(
 
 
 def harm_title(
-    downtime_s: float, split_brain_s: float, writes_lost: float, *, brief: bool = False
+    downtime_s: float,
+    split_brain_s: float,
+    writes_lost: float,
+    by_share_s: Mapping[float, float],
+    *,
+    brief: bool = False,
 ) -> str:
     """Describe the impact: ``users down for 34 s, split brain for 5 min and 1,000 writes lost``.
 
+    ``by_share_s`` is the downtime of each share of the users, the longest first.
     A short split brain that loses no writes is omitted; it still appears in its lane.
     """
     loses_writes = writes_lost >= 1
     negligible_split_s = 0 if loses_writes else LONG_SPLIT_BRAIN_S
 
-    down, split = ("down", "split brain") if brief else ("users down for", "split brain for")
+    share = next(iter(by_share_s), 1.0)
+    down = f"{name_users(share)} down for"
+    if brief:
+        down = f"{name_share(share, is_short=True)} of users down" if share < 1 else "down"
+    split = "split brain" if brief else "split brain for"
+
     harms = []
     if downtime_s > 0:
-        harms.append(f"{down} {format_elapsed(downtime_s)}")
+        outage = f"{down} {format_elapsed(downtime_s)}"
+        if share < 1 and 1.0 in by_share_s:
+            outage += f" (all for {format_elapsed(by_share_s[1.0])})"
+        harms.append(outage)
     if split_brain_s > negligible_split_s:
         harms.append(f"{split} {format_elapsed(split_brain_s)}")
     if loses_writes:
@@ -339,7 +360,7 @@ def draw_trial(
 
     split_brain_s = trial.class_seconds().get("split-brain", 0.0)
     writes_lost = sum(harm.lost for harm in harm_of(trial))
-    amounts = (trial.total_downtime_s, split_brain_s, writes_lost)
+    amounts = (trial.total_downtime_s, split_brain_s, writes_lost, trial.downtime_by_share_s)
     ending = ""
     if trial.world.service.failing_applications:
         ending = "; not recovered when the trial ends"

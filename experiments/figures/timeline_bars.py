@@ -7,11 +7,12 @@ from typing import Final, NamedTuple
 lazy from matplotlib.axes import Axes
 
 from sengu.experiments.figures.size import is_print
-from sengu.experiments.figures.style import state_style
+from sengu.experiments.figures.style import NOMINAL, state_style
 from sengu.experiments.figures.text_size import space_px, text_width_px
 from sengu.experiments.figures.timeline_layout import Lane, Span, StateBar
 from sengu.experiments.figures.timeline_marks import LABEL_BACKGROUND
 from sengu.experiments.results.formatting import format_elapsed
+from sengu.experiments.simulation.trials.unserved import name_outage
 
 _STATE_LABELS: Final = {
     "good": "served",
@@ -48,14 +49,14 @@ def draw_lane_bars(
         middle, thickness: the position and the height of the bars on the y-axis.
         unit_s: the unit of the time axis, in seconds.
     """
-    labelled_states = set()
-    unlabelled_by_state: dict[str, list[StateBar]] = {}
+    labelled_names = set()
+    unlabelled_by_name: dict[str, list[StateBar]] = {}
     for bar, length_s in zip(lane.bars, _round_lengths_s(lane.bars, unit_s), strict=True):
         left_px, right_px = _widest_part_px(ax, bar, bands)
         width_px = right_px - left_px
         _draw_bar(ax, lane, bar, middle, thickness, is_narrow=width_px < space_px(ax))
 
-        text = _name_state(bar.state)
+        text = name = _name_state(bar)
         weight = "normal"
         if lane.is_harmful(bar):
             text += f" {format_elapsed(length_s)}"
@@ -64,15 +65,15 @@ def draw_lane_bars(
         if text_width_px(text, ax, weight=weight) + 2 * space_px(ax) <= width_px:
             centre = ax.transData.inverted().transform((left_px + width_px / 2, 0))[0]
             _label_bar(ax, lane, bar, (centre, middle), text, weight)
-            labelled_states.add(bar.state)
+            labelled_names.add(name)
         elif lane.is_harmful(bar):
-            unlabelled_by_state.setdefault(bar.state, []).append(bar)
+            unlabelled_by_name.setdefault(name, []).append(bar)
 
     notes = []
-    for state, bars in unlabelled_by_state.items():
-        total = _describe_total(state, bars, unit_s)
-        text = f"also {total}" if state in labelled_states else total
-        notes.append(_Note(bars[0].start, text, state_style(lane.kind, state).face))
+    for name, bars in unlabelled_by_name.items():
+        total = _describe_total(name, bars, unit_s)
+        text = f"also {total}" if name in labelled_names else total
+        notes.append(_Note(bars[0].start, text, state_style(lane.kind, bars[0].state).face))
     _draw_notes(ax, notes, middle + thickness / 2 + 0.15)
 
 
@@ -87,8 +88,8 @@ def _round_lengths_s(bars: Sequence[StateBar], unit_s: float) -> Iterator[float]
         yield length_s if has_tenths else round(before_s + length_s) - round(before_s)
 
 
-def _name_state(state: str) -> str:
-    return _STATE_LABELS.get(state, state)
+def _name_state(bar: StateBar) -> str:
+    return name_outage(bar.share) if bar.share < 1 else _STATE_LABELS.get(bar.state, bar.state)
 
 
 def _widest_part_px(ax: Axes, bar: StateBar, bands: Sequence[Span]) -> Span:
@@ -120,10 +121,14 @@ def _draw_bar(
     if lane.is_harmful(bar):
         zorder += 1
 
+    # An outage of some users fills their share of the bar, from its lower edge.
+    if bar.share < 1:
+        ax.barh(middle, bar.end - bar.start, thickness, left=bar.start, color=NOMINAL.face)
+
     ax.barh(
-        middle,
+        middle + (1 - bar.share) * thickness / 2,
         bar.end - bar.start,
-        thickness,
+        bar.share * thickness,
         left=bar.start,
         color=style.face,
         hatch=hatch or None,
@@ -140,7 +145,9 @@ def _label_bar(
 ) -> None:
     style = state_style(lane.kind, bar.state)
     background = None
-    if style.hatch and is_print(ax):
+    if bar.share < 1:
+        style = NOMINAL
+    if bar.share < 1 or (style.hatch and is_print(ax)):
         background = {"facecolor": style.face, "edgecolor": "none", "pad": 0.5}
 
     ax.text(
@@ -156,10 +163,10 @@ def _label_bar(
     )
 
 
-def _describe_total(state: str, bars: Sequence[StateBar], unit_s: float) -> str:
+def _describe_total(name: str, bars: Sequence[StateBar], unit_s: float) -> str:
     """Describe the bars of one state together: ``down 2.0 s in 2 intervals``."""
     total_s = sum(bar.end - bar.start for bar in bars) * unit_s
-    text = f"{_name_state(state)} {format_elapsed(total_s)}"
+    text = f"{name} {format_elapsed(total_s)}"
     if len(bars) > 1:
         text += f" in {len(bars)} intervals"
     return text

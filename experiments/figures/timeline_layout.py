@@ -36,11 +36,15 @@ _SERVER_RANK: Final = 1
 
 
 class StateBar(NamedTuple):
-    """An interval that a lane spends in one state, in the unit of the axis."""
+    """An interval that a lane spends in one state, in the unit of the axis.
+
+    In an outage, ``share`` is that of the users who are down.
+    """
 
     state: str
     start: float
     end: float
+    share: float = 1.0
 
 
 class Lane(NamedTuple):

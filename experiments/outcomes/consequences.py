@@ -13,7 +13,7 @@ from sengu.experiments.simulation.trials.causes import CauseRecorder, HarmKind
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.rejoining import list_reaped_checks
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
-from sengu.experiments.simulation.world.service_state import ServiceState
+from sengu.experiments.simulation.trials.unserved import EVERYBODY, UnservedPeriod, UnservedUsers
 from sengu.experiments.spec.fleet import Fleet
 from sengu.experiments.spec.parts import SideEffects
 from sengu.models.base.stores.cause import NO_CAUSE, Cause
@@ -51,27 +51,6 @@ _SMALL_UNDECIDED_S: Final = 1.0
 class _Period(NamedTuple):
     """A stretch of simulated time."""
 
-    start_ns: int
-    end_ns: int
-
-
-class UnservedUsers(NamedTuple):
-    """The share of users who are not served, and the hosts of their application instances.
-
-    ``hosts`` is empty if all instances are affected.
-    """
-
-    share: float
-    hosts: tuple[str, ...] = ()
-
-
-EVERYBODY: Final = UnservedUsers(1.0)
-
-
-class _UnservedPeriod(NamedTuple):
-    """A period in which the same users are not served; ``users`` is None while service is up."""
-
-    users: UnservedUsers | None
     start_ns: int
     end_ns: int
 
@@ -239,17 +218,12 @@ class ConsequenceRecorder:
         self._causes = CauseRecorder(trial)
         self._stages = trial.recorder.stages.record_intervals()
 
-        self._unserved = StateMeter[UnservedUsers | None](
-            world.kernel, "faults/unserved", partial(_find_unserved_users, service), None
-        )
-        self._unserved_history = self._unserved.record_intervals()
-
     def consequences(self, trial: Trial, *, passes: bool) -> Consequences:
         """Return a finished trial's consequences. Set ``passes`` if no fault needs a repair."""
         recovery = _Recovery(trial, passes=passes)
         stores = harm_of(trial)
         splits = self._split.finish(trial)
-        history = self._finish_unserved(trial)
+        history = trial.unserved.list_periods(trial.fault_ns, trial.world.kernel.now)
         unprotected = self._unprotected.finish(trial)
 
         outages = _join_outages(history)
@@ -287,15 +261,6 @@ class ConsequenceRecorder:
             side_effects=self._baseline.find_side_effects(trial.world),
         )
         return self._apply_to_fleet(result)
-
-    def _finish_unserved(self, trial: Trial) -> list[_UnservedPeriod]:
-        """Stop recording the unserved users, and return their history since the first fault."""
-        self._unserved.close()
-        return [
-            _UnservedPeriod(users, max(start_ns, trial.fault_ns), end_ns)
-            for users, start_ns, end_ns in self._unserved_history
-            if end_ns > trial.fault_ns
-        ]
 
     def _seconds_in(self, stages: tuple[Stage, ...]) -> float:
         """Return the downtime in some stages of an outage."""
@@ -376,7 +341,7 @@ class _Recovery:
         return self._needs_repair and period.start_ns < self._repair_ns <= period.end_ns
 
 
-def _join_outages(history: Iterable[_UnservedPeriod]) -> list[_Period]:
+def _join_outages(history: Iterable[UnservedPeriod]) -> list[_Period]:
     """Return the outages. One continues for as long as any users are not served."""
     outages = []
     for is_down, group in groupby(history, key=lambda period: period.users is not None):
@@ -386,7 +351,7 @@ def _join_outages(history: Iterable[_UnservedPeriod]) -> list[_Period]:
     return outages
 
 
-def _find_longest_unserved(history: Iterable[_UnservedPeriod]) -> UnservedUsers:
+def _find_longest_unserved(history: Iterable[UnservedPeriod]) -> UnservedUsers:
     """Return the users who were not served for the longest time in all."""
     totals_ns = Counter[UnservedUsers]()
     for users, start_ns, end_ns in history:
@@ -404,33 +369,6 @@ def _is_unwritable(world: World, store: str) -> bool:
                 return False
             has_client = True
     return has_client or not world.stores[store].writable_masters
-
-
-def _find_unserved_users(service: ServiceState) -> UnservedUsers | None:
-    """Return the users who are not served now; None while service is up."""
-    success_shares = service.success_shares
-    failing = service.failing_applications
-    if not failing:
-        return None
-
-    served = sum(success_shares[name] for name in failing) / len(failing)
-    share = round(1.0 - served, 2)
-
-    active = [
-        instance
-        for name in failing
-        for instance in service.applications[name]
-        if instance.is_in_rotation
-    ]
-    specs = service.design.applications
-    affected = [
-        instance for instance in active if instance.success_share < specs[instance.name].down_below
-    ]
-    if len(affected) == len(active):
-        return UnservedUsers(share)
-
-    hosts = {instance.process.host.name for instance in affected}
-    return UnservedUsers(share, hosts=tuple(sorted(hosts)))
 
 
 def _find_new_masters(trial: Trial) -> dict[str, str]:

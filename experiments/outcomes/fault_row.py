@@ -18,6 +18,7 @@ from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
+from sengu.experiments.simulation.trials.unserved import ALL_USERS, name_share
 
 NO_TIME, SOME_TIME, REPAIR, PERSON = range(4)
 """How an outage ends, from best to worst: there is none, by itself, by repair, by an operator."""
@@ -169,11 +170,6 @@ class FaultRow(NamedTuple):
         return f" ({', '.join(self.two_masters_of)})" if self.two_masters_of else ""
 
 
-ALL_USERS: Final = 0.95
-"""Heuristic: the share from which an outage affects all users."""
-
-_PARTS: Final = {1 / 4: "a quarter", 1 / 3: "a third", 1 / 2: "half", 2 / 3: "two thirds"}
-
 _NO_DURATION: Final = OutageDuration(NO_TIME, 0.0)
 
 NO_HARM: Final = FaultRow(
@@ -218,7 +214,7 @@ def fault_row(outcome: FaultOutcome | None) -> FaultRow:
         writes_lost=round(outcome.writes_lost) if outcome.writes_lost >= 1 else 0,
         returns=outcome.service,
         unprotected=unprotected,
-        share="" if affects_all_users else _share_in_words(share),
+        share=name_share(share),
         two_masters_of=outcome.two_masters_of,
         lost_of=tuple(outcome.writes_lost_of.items()),
         affects_all_users=affects_all_users,
@@ -240,14 +236,6 @@ def failover_row(outcome: FaultOutcome) -> FaultRow:
     if LONG < row.worst < SLOW:
         row = row._replace(worst=OutageDuration(SOME_TIME, round(early.down_worst_s)))
     return row
-
-
-def _share_in_words(share: float) -> str:
-    """Describe a share of the users as a simple fraction, or else as a percentage."""
-    for fraction, words in _PARTS.items():
-        if abs(share - fraction) < 0.01:
-            return words
-    return f"{share:.0%}"
 
 
 def _duration_of(

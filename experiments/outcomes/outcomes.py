@@ -24,7 +24,7 @@ class FaultCase(NamedTuple):
     @property
     def name(self) -> str:
         """The fault and any moved masters, such as ``down west with b as master``."""
-        return self.placement.qualify(self.outcome.fault)
+        return self.placement.qualify(self.outcome.fault, names_stores=self.outcome.several_stores)
 
 
 @dataclass(frozen=True)

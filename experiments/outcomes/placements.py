@@ -42,9 +42,14 @@ class Placement(NamedTuple):
         return {self.store: self.host, **dict(self.others)}
 
     @property
+    def hosts(self) -> list[str]:
+        """The hosts to which masters have moved."""
+        return list(dict.fromkeys(self.moves.values()))
+
+    @property
     def condition(self) -> str:
         """The moved masters as a suffix, such as `` while b is master``; it may be empty."""
-        hosts = self._list_hosts()
+        hosts = self.hosts
         if not hosts:
             return ""
 
@@ -54,8 +59,22 @@ class Placement(NamedTuple):
     @property
     def premise(self) -> str:
         """The moved masters as a phrase, such as ``with b as master``; it may be empty."""
-        hosts = self._list_hosts()
+        hosts = self.hosts
         return f"with {join_words(hosts)} as master" if hosts else ""
+
+    def describe(self, *, names_stores: bool) -> str:
+        """Return the `premise`; only with its stores does it distinguish the placements of several.
+
+        An example is ``with b as master of shop, and c of cache``.
+        """
+        if not (names_stores and self.moves):
+            return self.premise
+
+        clauses: list[str] = []
+        for host in self.hosts:
+            stores = join_words([store for store, new in self.moves.items() if new == host])
+            clauses.append(f"{host} of {stores}" if clauses else f"{host} as master of {stores}")
+        return f"with {', and '.join(clauses)}"
 
     @property
     def name(self) -> str:
@@ -63,16 +82,13 @@ class Placement(NamedTuple):
         moves = [f"{store} on {host}" for store, host in self.moves.items()]
         return (", ".join(moves) or "as designed") + self._suffix
 
-    def qualify(self, fault: str) -> str:
+    def qualify(self, fault: str, *, names_stores: bool) -> str:
         """Add the moved masters to the name of a fault: ``down west with b as master``."""
-        return f"{fault} {self.premise}{self._suffix}".rstrip()
+        return f"{fault} {self.describe(names_stores=names_stores)}{self._suffix}".rstrip()
 
     @property
     def _suffix(self) -> str:
         return f" ({UNTIL_MOVED})" if self.is_temporary else ""
-
-    def _list_hosts(self) -> list[str]:
-        return list(dict.fromkeys(self.moves.values()))
 
     def settings(self, design: DesignSpec) -> tuple[str, ...]:
         """Return the overrides that give a design this placement; empty if there are none."""

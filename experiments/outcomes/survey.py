@@ -11,12 +11,10 @@ from typing import Final, NamedTuple
 from sengu.experiments.cache.keys import hash_design
 from sengu.experiments.cache.memoize import cached
 from sengu.experiments.outcomes.consequences import (
-    EVERYBODY,
     RETURNS,
     ConsequenceRecorder,
     Consequences,
     Return,
-    UnservedUsers,
 )
 from sengu.experiments.outcomes.failure_modes import FailureMode
 from sengu.experiments.outcomes.symmetry import FaultScopes, equivalence_key, find_fleet_for
@@ -26,6 +24,7 @@ from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.simulation.trials.runner import TrialRunner
 from sengu.experiments.simulation.trials.slow_recovery import await_recovery
 from sengu.experiments.simulation.trials.trial import TrialConfig
+from sengu.experiments.simulation.trials.unserved import EVERYBODY, UnservedUsers
 from sengu.experiments.spec.catalogue import load_profile
 from sengu.experiments.spec.fleet import Fleet
 from sengu.experiments.spec.profile import PeopleSpec

@@ -4,11 +4,10 @@ from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import Enum
-from statistics import median
+from statistics import median, median_low
 from typing import Final
 
 from sengu.experiments.outcomes.consequences import LASTING_RETURNS, LONG_S, Consequences
-from sengu.experiments.outcomes.fault_row import ALL_USERS
 from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.results.margins import (
     LARGE_S,
@@ -22,6 +21,7 @@ from sengu.experiments.results.margins import (
 from sengu.experiments.results.metrics import WRITES_LOST
 from sengu.experiments.results.statistics.rates import proportion
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
+from sengu.experiments.simulation.trials.unserved import ALL_USERS
 
 NEW_SHARE: Final = 0.05
 """Heuristic: a harm that was never seen before is new if this share of the trials has it."""
@@ -200,6 +200,19 @@ class TrialSummary:
         """Whether most of its lasting outages stop all users."""
         shares = [trial.unserved.share for trial in self.select(Harm.DOWN)]
         return bool(shares) and median(shares) >= ALL_USERS
+
+    @property
+    def down_share(self) -> float:
+        """The usual share of the users in a lasting outage; 1 if there is no such outage."""
+        shares = [trial.unserved.share for trial in self.select(Harm.DOWN)]
+        return 1.0 if self.affects_all_users or not shares else median_low(shares)
+
+    @property
+    def waiting_share(self) -> float:
+        """The usual share of the users in a long outage that ends by itself; otherwise 1."""
+        recovering = [each for each in self.outcome.trials if each.serving not in LASTING_RETURNS]
+        long = [each for each in recovering if self.measure_wait_s(each) >= LONG_S]
+        return median_low(each.unserved.share for each in long) if self.wait_s >= LONG_S else 1.0
 
     @property
     def stops_all_users(self) -> bool:

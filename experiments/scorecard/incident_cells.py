@@ -8,6 +8,7 @@ from sengu.experiments.assessment.verdict.outcome_wording import (
     IN_ORDER_OF_TIME,
     format_trial_share,
     format_wait,
+    has_several_masters,
     has_wait,
     hits_moved_master,
     name_harm,
@@ -19,6 +20,7 @@ from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.trial_summary import FATAL, NEW_SHARE, Harm, TrialSummary
 from sengu.experiments.phrases import capitalise_first, join_words
 from sengu.experiments.results.formatting import short_number
+from sengu.experiments.simulation.trials.unserved import name_share
 from sengu.models.assembly.design.design import DesignSpec
 
 
@@ -41,9 +43,9 @@ def label_fault(targets: Sequence[tuple[Fault, DesignSpec]], placement: Placemen
 
     if placement == INITIAL:
         return label
-    if role and hits_moved_master(fault, placement):
+    if role and fault.sort == "host" and hits_moved_master(fault, placement):
         return f"{label}, after a failover"
-    return f"{label}, {placement.premise}"
+    return f"{label}, {placement.describe(names_stores=has_several_masters(design))}"
 
 
 def _name_master(fault: Fault, design: DesignSpec, placement: Placement) -> str:
@@ -79,6 +81,8 @@ def read_incident(trials: TrialSummary, mark: Mark = "") -> Incident:
     if has_wait(trials):
         # A master that is lost is a second one only when it runs again.
         later = [f"then {harm}" for harm in harms]
+        if share := name_share(trials.waiting_share):
+            later.insert(0, f"for {share} of the users")
         return Incident(trials.wait_s, "", [*later, *remarks], count, mark)
     return Incident(None, ", ".join(harms), [*_describe_end(trials, usual), *remarks], count, mark)
 

@@ -81,7 +81,8 @@ class Change(NamedTuple):
     @property
     def name(self) -> str:
         """The fault, and any masters that have moved before it."""
-        return self.placement.qualify(self.fault)
+        has_several = any(outcome.several_stores for outcome in (self.before, self.now) if outcome)
+        return self.placement.qualify(self.fault, names_stores=has_several)
 
     @property
     def kind(self) -> str:

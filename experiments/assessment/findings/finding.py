@@ -77,6 +77,7 @@ class Finding(NamedTuple):
         fatal_loss: a loss of a host or site that the design does not survive, for this cause.
         incident: the cause in an incident of the annual estimate, if no trial shows the harm.
         untimed_when: ``when`` without the duration of the fault; empty if it states none.
+        occurs_as_designed: the fault has this harm without its ``placement`` too.
     """
 
     harm: HarmKind
@@ -97,6 +98,7 @@ class Finding(NamedTuple):
     fatal_loss: Finding | None = None
     incident: IncidentCause | None = None
     untimed_when: str = ""
+    occurs_as_designed: bool = False
 
     # Its trials
 

@@ -18,6 +18,7 @@ from sengu.experiments.simulation.recording.driven_world import DrivenWorld
 from sengu.experiments.simulation.trials.causes import CauseRecorder, HarmKind
 from sengu.experiments.simulation.trials.fault_script import FaultCommand
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, attach_server_meters
+from sengu.experiments.simulation.trials.unserved import UnservedMeter
 from sengu.models.assembly.faults.options import FaultOptions
 from sengu.models.base.stores.cause import Cause
 from sengu.sim.faults import FaultOccurrence
@@ -108,6 +109,7 @@ class _IncidentRecorder:
             servers=attach_server_meters(world),
             start_ns=run.kernel.now,
             classes=[],
+            unserved=UnservedMeter(world, "faults/unserved"),
         )
         self._causes = CauseRecorder(self._trial)
         self._faults: dict[int, FaultCommand] = {}

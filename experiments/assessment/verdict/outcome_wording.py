@@ -14,6 +14,7 @@ from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.results.margins import MANY_WRITES
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
+from sengu.experiments.simulation.trials.unserved import name_outage, name_share
 from sengu.models.assembly.design.design import DesignSpec
 
 NO_OUTAGE: Final = "no outage"
@@ -37,14 +38,19 @@ def describe_placement(faults: Sequence[Fault], placement: Placement, design: De
     if not placement.moves:
         return ""
 
-    has_several_stores = sum(map(len, list_stores_by_master(design).values())) > 1
+    has_several_stores = has_several_masters(design)
     if not any(hits_moved_master(fault, placement) for fault in faults):
-        suffix = f", {placement.premise}"
+        suffix = f", {placement.describe(names_stores=has_several_stores)}"
     elif has_several_stores:
         suffix = f" as master of {join_words(list(placement.moves))}"
     else:
         suffix = " as master"
     return f"{suffix}, before a Sentinel moves" if placement.is_temporary else suffix
+
+
+def has_several_masters(design: DesignSpec) -> bool:
+    """Return whether a host's name alone leaves open which store's master has moved there."""
+    return sum(map(len, list_stores_by_master(design).values())) > 1
 
 
 def identify_role(fault: Fault, placement: Placement) -> object:
@@ -87,10 +93,16 @@ def has_wait(trials: TrialSummary) -> bool:
     return trials.outcome.mode.is_loss or trials.wait_s > SLOW_S or not trials.is_usually_fatal
 
 
-def name_harm(trials: TrialSummary, harm: Harm) -> str:
-    """Name a harm in a word or two."""
-    is_partial = harm is Harm.DOWN and not trials.affects_all_users
-    return "partly down" if is_partial else harm.value
+def describe_usual_wait(trials: TrialSummary) -> str:
+    """Describe the usual outage; a long one has its share, as in ``16 min for a third``."""
+    wait = format_wait(trials.wait_s)
+    share = name_share(trials.waiting_share)
+    return f"{wait} for {share}" if share else wait
+
+
+def name_harm(trials: TrialSummary, harm: Harm, *, is_short: bool = False) -> str:
+    """Name a harm in a few words, an outage of only some users with their share."""
+    return name_outage(trials.down_share, is_short=is_short) if harm is Harm.DOWN else harm.value
 
 
 def name_store(trials: TrialSummary, harm: Harm) -> str:
@@ -115,7 +127,7 @@ def _describe_usual(trials: TrialSummary, names_store: bool) -> str:
 
     phrases = [_describe_harm(trials, harm, names_store) for harm in harms]
     if has_wait(trials):
-        phrases.insert(0, format_wait(trials.wait_s))
+        phrases.insert(0, describe_usual_wait(trials))
 
     # A master that is lost is a second one only when it runs again.
     first, *later = phrases

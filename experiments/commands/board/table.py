@@ -200,7 +200,7 @@ class FaultTable:
             target = fault.host or fault.target
             suffix = describe_placement([fault], placement, design)
             row = {
-                "fault": placement.qualify(fault.name),
+                "fault": placement.qualify(fault.name, names_stores=len(design.stores) > 1),
                 "label": build_clause(fault, design).text + suffix,
                 "target": target,
                 "assumed": target in design.assumed_hosts,

@@ -199,7 +199,7 @@ def _label(group: Sequence[FaultCase]) -> str:
     name = f"{_name_kind(first)} {targets}"
     if len(name) > LONGEST_NAME and len(group) > 1:
         name = f"{first.fault} and {len(group) - 1} more"
-    return placement.qualify(name)
+    return placement.qualify(name, names_stores=first.several_stores)
 
 
 def _list_notes(drawn: Sequence[Sequence[FaultCase]], omitted_count: int) -> Iterator[str]:

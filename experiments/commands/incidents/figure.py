@@ -77,9 +77,11 @@ def draw_incident(
             raise NotDrawable(f"no name changed in {incident['id']}")
     marks = timeline.marks[timeline.marks["lane"].isin(set(intervals["lane"]))]
     lanes = Timeline(intervals, marks, timeline.origin_s, timeline.named)
-    harm = harm_title(*(float(incident[metric.column]) for metric in HARM), brief=True)
+    harm = _describe_harm(incident, timeline, brief=True)
     title = choose_title(
-        format_incident_title(incident), f"{incident['cause']}: {harm}", capitalise_first(harm)
+        format_incident_title(incident, timeline),
+        f"{incident['cause']}: {harm}",
+        capitalise_first(harm),
     )
     source = f"Incident {incident['id']}."  # The id has the design and the profile.
     if differs:
@@ -126,8 +128,14 @@ def _find_worst_incident(table: pd.DataFrame) -> dict[str, Any]:
     return {str(key): value for key, value in row.items()}
 
 
-def format_incident_title(incident: dict[str, Any]) -> str:
+def _describe_harm(incident: dict[str, Any], timeline: Timeline, *, brief: bool = False) -> str:
+    downtime_s, split_brain_s, writes_lost = (float(incident[metric.column]) for metric in HARM)
+    by_share_s = timeline.downtime_by_share_s
+    return harm_title(downtime_s, split_brain_s, writes_lost, by_share_s, brief=brief)
+
+
+def format_incident_title(incident: dict[str, Any], timeline: Timeline) -> str:
     """Return a title with the cause and the impact: ``Host crash (a01): users down for 12 min``."""
-    harm = harm_title(*(float(incident[metric.column]) for metric in HARM))
+    harm = _describe_harm(incident, timeline)
     target = f" ({incident['target']})" if incident["target"] else ""
     return f"{cause_label(incident['cause'])}{target}: {harm}"

@@ -88,7 +88,8 @@ class Replay(Answer):
         """
         target, differs = make_target(ax, size, subtitle, footnote, title), bool(self.difference)
         axes = draw_incident(self.incident, self.timeline, target, differs=differs)
-        return to_picture(axes, f"{format_incident_title(self.incident)} ({self.incident['id']})")
+        heading = format_incident_title(self.incident, self.timeline)
+        return to_picture(axes, f"{heading} ({self.incident['id']})")
 
     def parts(self) -> Iterable[str]:
         """Return the first `MAX_LINES` events of the trace."""

@@ -65,7 +65,8 @@ def list_columns(design: DesignSpec) -> list[str]:
     if any(store not in design.redis for store in design.stores):
         columns += [*_LOGGED_EVENTS, "db_name_gone", "db_name_back", "db_promoted"]
         columns += ["db_first_write", "db_failover", "db_final_master", "db_lost"]
-    return [*columns, "total_downtime_s", "outage_at_end", "swap_back", "split_brain_at_end"]
+    columns += ["total_downtime_s", "outage_at_end", "swap_back", "split_brain_at_end"]
+    return [*columns, "unserved_share"]
 
 
 def outcome(trial: Trial) -> Milestones:
@@ -74,6 +75,7 @@ def outcome(trial: Trial) -> Milestones:
     ``total_downtime_s`` is the downtime, and ``class_down_s`` the part of it outside a split brain.
     A column that ends in ``_at_end`` is present if that state outlasted the trial.
     ``lost_in_the_end`` counts the acknowledged writes that are lost, or will inevitably be lost.
+    ``unserved_share`` is present if only that share of the users was down for most of the downtime.
     """
     seconds = trial.class_seconds()
     final_class, *_ = trial.classes[-1]
@@ -99,6 +101,10 @@ def outcome(trial: Trial) -> Milestones:
         row["swap_back"] = rollback.at_s
     if final_class == "split-brain":
         row["split_brain_at_end"] = 1
+
+    share = next(iter(trial.downtime_by_share_s), 1.0)
+    if share < 1:
+        row["unserved_share"] = share
     return row
 
 

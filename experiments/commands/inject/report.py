@@ -7,7 +7,8 @@ from itertools import pairwise
 from typing import Final
 
 from sengu.experiments.commands.inject.outlook import Outlook, has_split_brain, is_degraded, is_down
-from sengu.experiments.phrases import join_words
+from sengu.experiments.phrases import capitalise_first, join_words
+from sengu.experiments.results.formatting import format_elapsed
 from sengu.experiments.simulation.timeline.marks import is_marked
 from sengu.experiments.simulation.trials.harm import (
     AffectedApplications,
@@ -16,6 +17,7 @@ from sengu.experiments.simulation.trials.harm import (
 )
 from sengu.experiments.simulation.trials.name_events import trace_names
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
+from sengu.experiments.simulation.trials.unserved import name_share, name_users
 from sengu.experiments.simulation.world.world import World
 from sengu.sim.clock import NS_PER_S, to_seconds
 from sengu.sim.trace import Record
@@ -96,11 +98,19 @@ class TrialReport:
         if not self.trial.total_downtime_s:
             return "Users were never down."
 
-        applications = self._affected.names
-        users = f"Users of {join_words(applications)}" if applications else "Users"
+        (share, _), *others = self.trial.downtime_by_share_s.items()
+        users = capitalise_first(name_users(share))
+        if applications := self._affected.names:
+            users += f" of {join_words(applications)}"
         verb = "are" if is_down(self.trial.world) else "were"
         duration = self.outlook.describe_duration(self.trial.total_downtime_s, is_down)
-        return f"{users} {verb} down {duration}."
+
+        text = f"{users} {verb} down {duration}."
+        if others:
+            other_share, other_s = max(others)
+            subject = name_share(other_share) or "all"
+            text += f" For {format_elapsed(other_s)} of that time, {subject} were down."
+        return text
 
     def format_events(self, *, complete: bool) -> Iterator[str]:
         """Yield a heading and a line for each main event, or for every event if ``complete``."""

@@ -4,13 +4,16 @@ import csv
 from collections.abc import Iterable, Sequence
 from io import StringIO
 from math import inf
+from statistics import median_high
 from typing import Final, NamedTuple
 
 import numpy as np
 from rich.table import Table
 
+from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.formatting import Formatter, format_elapsed
 from sengu.experiments.simulation.trials.event_log import Milestones
+from sengu.experiments.simulation.trials.unserved import name_users
 
 _SECONDS: Final = "{:,.1f}".format
 
@@ -111,7 +114,7 @@ def describe_user_impact(rows: Sequence[Milestones]) -> str:
 def _describe_single_trial(row: Milestones) -> str:
     downtime_s = float(row["total_downtime_s"])
     if downtime_s:
-        sentences = [f"Users were down for {format_elapsed(downtime_s)}."]
+        sentences = [f"{_name_affected([row])} were down for {format_elapsed(downtime_s)}."]
     else:
         sentences = ["Users were never down."]
 
@@ -128,19 +131,26 @@ def _describe_downtime(rows: Sequence[Milestones]) -> str:
     if not any(downtimes_s):
         return "Users were never down."
 
+    users = _name_affected(rows)
     median_s = float(np.median(downtimes_s))
     median = format_elapsed(median_s)
     unrecovered = sum("outage_at_end" in row for row in rows)
     if not unrecovered:
         worst = format_elapsed(max(downtimes_s))
-        return f"Users were down for {median} (median), {worst} at worst."
+        return f"{users} were down for {median} (median), {worst} at worst."
 
     if median_s >= _find_least_unfinished(rows, "total_downtime_s"):
         median = f"more than {median}"
     return (
-        f"Users were down for {median} (median). "
+        f"{users} were down for {median} (median). "
         f"They were still down at the end of {unrecovered} of {len(rows)} trials."
     )
+
+
+def _name_affected(rows: Sequence[Milestones]) -> str:
+    """Name the users who were down in the median trial with an outage."""
+    shares = [float(row.get("unserved_share", 1)) for row in rows if row["total_downtime_s"]]
+    return capitalise_first(name_users(median_high(shares)))
 
 
 def build_main_table(rows: Sequence[Milestones], title: str) -> Table:

@@ -27,6 +27,7 @@ from sengu.experiments.figures.drawings.scene import (
 )
 from sengu.experiments.figures.drawings.topology import Topology, build_topology, process_address
 from sengu.experiments.phrases import join_words
+from sengu.experiments.simulation.trials.unserved import ALL_USERS, name_users
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import HEALTHY_STYLES, Look, PlacedProgram, System
 
@@ -142,6 +143,9 @@ def build_initial_scene(drawing: Drawing) -> Scene:
 def service_status(scene: Scene) -> ProcessState:
     """Return the text and style of the status strip, which shows the state of the service."""
     status = _SERVICE_STATUS[scene.service]
+    if scene.service == "down" and scene.unserved_share < ALL_USERS:
+        return status._replace(word=f"{name_users(scene.unserved_share)} are down")
+
     split = [store for store, masters in scene.masters.items() if len(masters) > 1]
     if split and len(scene.masters) > 1:
         return status._replace(word=f"{status.word}: {join_words(split)}")

@@ -10,6 +10,7 @@ from typing import Final, Literal, NamedTuple
 from sengu.experiments.simulation.timeline.lanes import lower_lanes
 from sengu.experiments.simulation.timeline.states import STATES
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
+from sengu.experiments.simulation.trials.unserved import EVERYBODY, find_unserved_users
 from sengu.experiments.simulation.world.service_state import AvailabilityClass
 from sengu.experiments.simulation.world.world import World
 from sengu.models.assembly.design.design import DesignSpec
@@ -45,6 +46,7 @@ class Scene(NamedTuple):
 
     Attributes:
         service: the availability class, as users experience it.
+        unserved_share: in an outage, the share of the users who are down.
         hosts: the hosts that are not healthy.
         broken_links: the pairs of sites that are partitioned, each sorted.
         broken_routes: partitioned pairs of hosts that are not explained by ``hosts`` or a link.
@@ -58,6 +60,7 @@ class Scene(NamedTuple):
 
     at_s: float = 0.0
     service: AvailabilityClass = "good"
+    unserved_share: float = 1.0
     hosts: Mapping[str, HostState] = frozendict()
     broken_links: frozenset[AddressPair] = frozenset()
     broken_routes: frozenset[AddressPair] = frozenset()
@@ -95,6 +98,7 @@ class SceneRecorder:
         stores = world.stores
         return _infrastructure_scene(world)._replace(
             service=world.service.availability_class,
+            unserved_share=(find_unserved_users(world.service) or EVERYBODY).share,
             processes=dict(_process_states(world, self._lanes)),
             masters={
                 name: tuple(server.address for server in store.writable_masters)

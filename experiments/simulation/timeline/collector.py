@@ -4,6 +4,7 @@ from functools import partial
 
 from sengu.experiments.simulation.timeline.lanes import lower_lanes, upper_lanes
 from sengu.experiments.simulation.timeline.named_lanes import BlockerRecorder
+from sengu.experiments.simulation.trials.unserved import UnservedMeter
 from sengu.experiments.simulation.world.outage_stage import OutageStage
 from sengu.experiments.simulation.world.world import World
 from sengu.models.base.stores.failover import Manager
@@ -22,6 +23,7 @@ class Collector:
         """Start recording; with ``outage``, also which programs block users."""
         self.world = world
         self.blockers = None if outage is None else BlockerRecorder(world, outage)
+        self.unserved = UnservedMeter(world, "timeline/unserved")
         self.kinds: dict[str, str] = {}
         self.groups: dict[str, str] = {}
         self._bars: dict[str, list[tuple[str, int, int]]] = {}

@@ -3,7 +3,7 @@
 Their columns are those of :func:`sengu.experiments.figures.timeline.plot_timeline`.
 """
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 lazy import pandas as pd
@@ -13,6 +13,7 @@ from sengu.experiments.simulation.timeline.lanes import CLASS_LANE, SPLIT_BRAIN_
 from sengu.experiments.simulation.timeline.marks import LaneMap, MarkedEvent, collect_marks
 from sengu.experiments.simulation.timeline.named_lanes import find_named_lanes
 from sengu.experiments.simulation.timeline.selection import (
+    LaneInterval,
     clip_rows,
     is_eventful,
     merge_identical_lanes,
@@ -20,6 +21,7 @@ from sengu.experiments.simulation.timeline.selection import (
 )
 from sengu.experiments.simulation.trials.still_failing import describe_failures
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
+from sengu.experiments.simulation.trials.unserved import UnservedMeter, sum_by_share
 from sengu.sim.clock import NS_PER_S, to_seconds
 
 
@@ -28,12 +30,14 @@ class Timeline:
     """The lanes and marks of an incident. ``origin_s`` is the time shown as 0.
 
     ``named`` are the lanes of the programs that blocked users, and of scripts, by priority.
+    ``downtime_by_share_s`` has the downtime of each share of the users, the longest first.
     """
 
     intervals: pd.DataFrame
     marks: pd.DataFrame
     origin_s: float
     named: tuple[str, ...] = ()
+    downtime_by_share_s: Mapping[float, float] = frozendict()
 
 
 def record_timeline(config: TrialConfig) -> tuple[Trial, Timeline]:
@@ -125,13 +129,22 @@ def build_timeline(
 
     intervals = pd.DataFrame(
         [
-            (lane, kind, state, to_seconds(start), to_seconds(end))
-            for lane, kind, state, start, end in rows
+            (row.lane, row.kind, row.state, to_seconds(start), to_seconds(end), share)
+            for row in rows
+            for share, start, end in _divide_by_share(row, collector.unserved)
         ],
-        columns=["lane", "kind", "state", "start_s", "end_s"],
+        columns=["lane", "kind", "state", "start_s", "end_s", "share"],
     )
     table = pd.DataFrame(
         [(mark.lane, to_seconds(mark.time_ns), mark.label) for mark in marks if mark.lane in lanes],
         columns=["lane", "time_s", "label"],
     )
-    return Timeline(intervals, table, to_seconds(origin_ns), tuple(named))
+    by_share_s = sum_by_share(collector.unserved.list_parts(start_ns, end_ns))
+    return Timeline(intervals, table, to_seconds(origin_ns), tuple(named), by_share_s)
+
+
+def _divide_by_share(row: LaneInterval, meter: UnservedMeter) -> Sequence[tuple[float, int, int]]:
+    """Return the parts of a bar. In an outage, each has the share of the users who are down."""
+    if row.lane == CLASS_LANE and row.state == "down":
+        return meter.list_parts(row.start_ns, row.end_ns)
+    return [(1.0, row.start_ns, row.end_ns)]

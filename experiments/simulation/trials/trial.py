@@ -15,6 +15,7 @@ from sengu.experiments.cache.memoize import cached
 from sengu.experiments.simulation.recording.driven_world import RunConfig, build_run
 from sengu.experiments.simulation.recording.recorder import Recorder
 from sengu.experiments.simulation.trials.fault_script import FaultCommand, parse_fault
+from sengu.experiments.simulation.trials.unserved import UnservedMeter, sum_by_share
 from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.simulation.world.misled_clients import list_misled_clients
 from sengu.experiments.simulation.world.service_state import AvailabilityClass
@@ -125,6 +126,7 @@ class Trial:
     servers: dict[str, ServerMeter]
     start_ns: int
     classes: list[tuple[AvailabilityClass, int, int]]
+    unserved: UnservedMeter
 
     @property
     def fault_ns(self) -> int:
@@ -171,6 +173,11 @@ class Trial:
     def total_downtime_s(self) -> float:
         """The seconds of downtime in the trial, including downtime during a split brain."""
         return self.class_seconds().get("down", 0.0) + self.recorder.split_brain_downtime_s
+
+    @property
+    def downtime_by_share_s(self) -> dict[float, float]:
+        """That downtime, by the share of the users who were down; the longest comes first."""
+        return sum_by_share(self.unserved.list_parts(self.start_ns, self.end_ns))
 
     def since_start_s(self, at_ns: int) -> float:
         """Return a kernel time as seconds since the start of the script."""
@@ -261,6 +268,7 @@ def build_idle_trial(config: TrialConfig, *attach: Attach) -> Trial:
         servers=attach_server_meters(world),
         start_ns=rest_ns,
         classes=recorder.classes.record_intervals(),
+        unserved=UnservedMeter(world, "faults/unserved"),
     )
 
     _trace_calls(world)

@@ -19,6 +19,7 @@ from sengu.experiments.display.fields import Field, format_fields
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.outcomes.clauses import describe_fault
 from sengu.experiments.outcomes.placements import INITIAL
+from sengu.experiments.phrases import join_words
 from sengu.experiments.spec.fault_names import is_named_by_user
 from sengu.models.assembly.design.design import DesignSpec
 lazy from sengu.experiments.assessment.findings.finding import Finding
@@ -58,11 +59,16 @@ def describe_causes(finding: Finding) -> Iterator[str]:
     moved = [index for index, cause in enumerate(shown) if cause.stores in placement.moves]
     premise_index = moved[0] if len(moved) == 1 else 0
 
+    premise = ""
+    if placement.moves and finding.occurs_as_designed:
+        premise = f"also after a failover to {join_words(placement.hosts)}, "
+    elif placement.moves:
+        premise = f"{placement.premise}, "
+
     lines = []
     for index, (stores, text) in enumerate(shown):
         label = stores or ("Also" if index else "Cause")
-        premise = f"{placement.premise}, " if placement.moves and index == premise_index else ""
-        lines.append(f"{label}: {premise}{text}.")
+        lines.append(f"{label}: {premise if index == premise_index else ''}{text}.")
     if len(shown) < len(causes):
         lines.append(f"--all has {len(causes) - len(shown)} more causes.")
     if finding.is_idle_split:

@@ -19,6 +19,7 @@ from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import format_rate, format_seconds, short_number
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
+from sengu.experiments.simulation.trials.unserved import name_users
 from sengu.experiments.text.advice.before_after import (
     MAX_LOSSES,
     FaultEffect,
@@ -179,10 +180,9 @@ def _describe_harm(effect: FaultEffect, *, names_store: bool = True) -> str:
         adverb = "often " if trials.is_usual(harm) else "sometimes "
 
     if harm is Harm.SLOW:
-        return f"users {adverb}wait over {format_seconds(SLOW_S)}"
+        return f"{name_users(trials.waiting_share)} {adverb}wait over {format_seconds(SLOW_S)}"
     if harm is Harm.DOWN:
-        users = "users" if trials.affects_all_users else "some users"
-        return f"{users} are {adverb}down"
+        return f"{name_users(trials.down_share)} are {adverb}down"
 
     store = name_store(trials, harm) if names_store else ""
     if harm is Harm.TWO_MASTERS:
@@ -199,7 +199,7 @@ def _describe_growth(effect: FaultEffect) -> str:
         return f"{short_number(trials.writes_lost)} writes are lost"
 
     instead = f" instead of {format_wait(before.wait_s)}" if round(before.wait_s) else ""
-    return f"users wait {format_wait(trials.wait_s)}{instead}"
+    return f"{name_users(trials.waiting_share)} wait {format_wait(trials.wait_s)}{instead}"
 
 
 def _rate(effect: FaultEffect) -> str:

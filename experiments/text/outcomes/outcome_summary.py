@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 from sengu.experiments.assessment.verdict.outcome_wording import (
     IN_ORDER_OF_TIME,
     NOT_APPLICABLE,
-    format_wait,
+    describe_usual_wait,
     has_wait,
     name_harm,
 )
@@ -24,6 +24,7 @@ from sengu.experiments.outcomes.trial_summary import FATAL, Harm, TrialSummary
 from sengu.experiments.phrases import join_first, join_words
 from sengu.experiments.results.wording import MAX_STORES
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
+from sengu.experiments.simulation.trials.unserved import name_share
 from sengu.experiments.text.outcomes.outcome_rows import Case, DesignTrials, Row
 from sengu.experiments.text.outcomes.outcome_table import Line, OutcomeTable, describe_duration
 from sengu.models.assembly.design.design import DesignSpec
@@ -190,7 +191,7 @@ def _rank(trials: TrialSummary) -> tuple[object, ...]:
 def _list_recovery_texts(trials: TrialSummary) -> Iterator[str]:
     """Yield the texts for trials that usually recover, the most complete first."""
     fatal = [harm for harm in FATAL if trials.is_notable(harm)]
-    wait = format_wait(trials.wait_s)
+    wait = describe_usual_wait(trials)
     if fatal:
         addition = f"sometimes {name_harm(trials, fatal[0])}"
     elif trials.loses_writes:
@@ -223,29 +224,42 @@ def _list_fatal_texts(
             yield f"{name} if {hosts} is master"
         yield f"{name} at worst"
 
-    is_loss = worst.outcome.mode.is_loss
+    # The design as it is written leaves some users down, and another placement all of them.
+    initial = cases[INITIAL]
+    if worst.stops_all_users and initial.is_usual(Harm.DOWN) and not initial.affects_all_users:
+        for harm in (Harm.DATA_LOST, Harm.TWO_MASTERS):
+            if any(trials.is_usual(harm) for trials in cases.values()):
+                yield f"{name_share(initial.down_share, is_short=True)}+ down, {harm.value}"
+        yield f"{name_harm(initial, Harm.DOWN)}, or all"
+
     if len(harms) > 1:
         first, second = (name_harm(worst, harm) for harm in harms[:2])
-        if is_loss:
-            yield f"{first}, then {second}"
-        else:
-            yield from (f"{first}, with {second}", f"{first}, {second}")
+        link = "then" if worst.outcome.mode.is_loss else "with"
+        yield f"{first}, {link} {second}"
+        yield f"{first}, {second}"
+        yield f"{name_harm(worst, harms[0], is_short=True)}, {second}"
 
     for trials in cases.values():
         for harm in FATAL:
             if trials.is_usual(harm) and harm not in harms:
-                either, other = sorted((gravest, harm), key=IN_ORDER_OF_TIME.index, reverse=True)
-                yield f"{either.value}, or {other.value}"
+                yield from _list_alternatives({gravest: worst, harm: trials})
 
     for harm in FATAL:
         if worst.is_notable(harm) and harm not in harms:
             yield f"{name}, maybe {name_harm(worst, harm)}"
 
     if has_wait(worst) and round(worst.wait_s):
-        yield f"{format_wait(worst.wait_s)}, then {name}"
+        yield f"{describe_usual_wait(worst)}, then {name}"
     if worst.loses_writes and harms == [Harm.DOWN]:
         yield f"{name}, writes lost"
     yield name if worst.is_nearly_certain(gravest) else f"often {name}"
+
+
+def _list_alternatives(cases: Mapping[Harm, TrialSummary]) -> Iterator[str]:
+    """Yield the texts for harms that each occur in another placement, the most complete first."""
+    harms = sorted(cases, key=IN_ORDER_OF_TIME.index, reverse=True)
+    for is_short in (False, True):
+        yield ", or ".join(name_harm(cases[harm], harm, is_short=is_short) for harm in harms)
 
 
 def _list_master_hosts(placements: Sequence[Placement]) -> str:

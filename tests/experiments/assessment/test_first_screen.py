@@ -157,7 +157,7 @@ def test_the_verdict_has_a_partition_after_a_failover():
     verdict, _ = analyse(evaluator, outcomes, find_weaknesses(evaluator, outcomes), None)
     rows = outcome_rows(SHOP, verdict)
     assert "down" not in rows["east-west is cut"]
-    assert "partly down" in rows["east-west is cut, with b as master"]
+    assert "half down" in rows["east-west is cut, with b as master"]
 
 
 @pytest.mark.parametrize(

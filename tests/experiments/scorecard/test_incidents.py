@@ -6,6 +6,7 @@ import pytest
 
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.scorecard.incident_cells import read_incident
+from sengu.experiments.simulation.trials.unserved import EVERYBODY
 
 
 def summarise(waits_s):
@@ -17,6 +18,7 @@ def summarise(waits_s):
             late_outage_s=0.0,
             before_repair_s=wait_s,
             writes_lost=0.0,
+            unserved=EVERYBODY,
         )
         for wait_s in waits_s
     ]

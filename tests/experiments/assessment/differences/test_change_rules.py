@@ -14,7 +14,7 @@ from sengu.experiments.assessment.differences.changes import (
     is_serious,
     worsened_harm,
 )
-from sengu.experiments.outcomes.consequences import UnservedUsers
+from sengu.experiments.simulation.trials.unserved import UnservedUsers
 from tests.support.single_faults import make_outcome, make_trial
 
 REPAIR = "after repair"

@@ -9,9 +9,9 @@ from sengu.experiments.assessment.differences.regressions import (
     Regression,
     find_regression,
 )
-from sengu.experiments.outcomes.consequences import UnservedUsers
 from sengu.experiments.outcomes.failure_modes import UPGRADE
 from sengu.experiments.outcomes.placements import INITIAL
+from sengu.experiments.simulation.trials.unserved import UnservedUsers
 from tests.support.single_faults import make_outcome, make_trial
 
 DESIGN = sengu.parse_design("{hosts: [a], redis: {db: [a]}, applications: {web: [a]}}").spec

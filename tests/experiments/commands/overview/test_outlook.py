@@ -87,8 +87,8 @@ def read_statements(before, after=None, coverage=()):
         ([DOWN] * 3 + [QUICK], [QUICK], "often down"),
         ([QUICK], [DOWN], "down if it is on b"),
         ([QUICK], [SPLIT], "two masters if it is on b"),
-        ([SPLIT], [DOWN], "two masters, or down"),
-        ([HALF_DOWN], [SPLIT], "two masters, or down"),
+        ([SPLIT], [DOWN], "two masters, or half down"),
+        ([HALF_DOWN], [SPLIT], "two masters, or half down"),
     ],
 )
 def test_a_row_has_the_worst_placement_and_one_addition(initial, moved, text):
@@ -129,7 +129,7 @@ def test_of_many_stores_the_worst_have_a_row():
     [
         ("hang c", [QUICK], [DOWN], "users are down when c hangs"),
         ("hang c", [QUICK], [DOWN] + [QUICK] * 3, "users are sometimes down when c hangs"),
-        ("hang c", [QUICK], [HALF_DOWN], "some users are down when c hangs"),
+        ("hang c", [QUICK], [HALF_DOWN], "half of the users are down when c hangs"),
         ("hang c", [QUICK], [SLOW], "users wait over 5 min when c hangs"),
         ("hang c", [QUICK], [outage(90)], "users wait 1.5 min instead of 20 s when c hangs"),
         ("hang c", [QUICK], [LOSS], "4,000 writes are lost when c hangs"),
@@ -185,8 +185,8 @@ def test_the_steps_are_blamed_only_for_a_loss_that_was_survived():
     (remaining,) = read_statements(final, final)
     (worse,) = read_statements(judge({"down west": [NONE]}, {"down west": [HALF_DOWN]}), final)
 
-    assert remaining == "Remaining When west is lost, some users are down."
-    assert worse == "Worse With the changes, some users are down when west is lost."
+    assert remaining == "Remaining When west is lost, half of the users are down."
+    assert worse == "Worse With the changes, half of the users are down when west is lost."
 
 
 def test_without_steps_the_fatal_faults_are_listed():

@@ -66,7 +66,7 @@ def read(*verdicts, **options):
             "20 s; down in 1 of 30 trials; over 5 min in 1 of 10 trials",
         ),
         ([QUICK] * 98 + [SLOW, DOWN], "20 s; down in 1 of 100 trials"),
-        ([HALF_DOWN], "partly down"),
+        ([HALF_DOWN], "half down"),
         (
             [SPLIT] * 3 + [SLOW],
             "20 s, then two masters in 3 of 4 trials; over 5 min in 1 of 4 trials",
