@@ -16,7 +16,10 @@ from sengu.models.assembly.design.design import DesignSpec
 
 
 def build_finding(
-    outcome: FaultOutcome, design: DesignSpec, harm: HarmKind | None = None
+    outcome: FaultOutcome,
+    design: DesignSpec,
+    harm: HarmKind | None = None,
+    placement: Placement = INITIAL,
 ) -> Finding | None:
     """Return one fault or chain as a finding, by default of its worst harm; None if harmless."""
     if harm is None:
@@ -25,7 +28,7 @@ def build_finding(
             return None
         harm = harms[0]
 
-    return describe_harm(outcome, harm, design)
+    return describe_harm(outcome, harm, design, placement)
 
 
 def describe_harm(

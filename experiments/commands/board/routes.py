@@ -14,13 +14,13 @@ from sengu.experiments.assessment.findings.finding import SHOWN
 from sengu.experiments.commands.assess.assessment import Assessment
 from sengu.experiments.commands.assess.computation import advise_in_full, explain_year, judge_faults
 from sengu.experiments.commands.assess.request import AssessmentRequest
-from sengu.experiments.commands.base.prices import read_prices
 from sengu.experiments.commands.board.edits import apply_edit
 from sengu.experiments.commands.board.playback import record_playback
 from sengu.experiments.commands.board.steps import serialise_plan
 from sengu.experiments.commands.board.table import (
     FaultTable,
     list_faults_in_order,
+    parse_placement,
     serialise_finding,
 )
 from sengu.experiments.commands.board.view import describe_design
@@ -28,6 +28,7 @@ from sengu.experiments.commands.board.year import (
     build_yearly_rows,
     describe_yearly_change,
     list_main_rates,
+    read_price_fields,
 )
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.review.question import review
@@ -65,19 +66,26 @@ def _handle_open(board: BoardState, body: Body, send: Send) -> None:
         ]
         send({"starters": cards})
         return
-    prices = [board.prices.format_argument(price) if price else "" for price in board.prices[:2]]
-    send({"text": board.original, "session": {"prices": prices, **board.session}})
+    send({"session": board.session.open(_read_tab(body))})
 
 
 def _handle_start(board: BoardState, body: Body, send: Send) -> None:
     if not board.original and body["name"] in STARTERS:
-        board.text = board.original = Design.of(body["name"]).text
+        board.begin(Design.of(body["name"]).text)
     _handle_open(board, body, send)
 
 
 def _handle_remember(board: BoardState, body: Body, send: Send) -> None:
-    if body["sent"] >= board.session.get("sent", 0):
-        board.remember({**body["session"], "sent": body["sent"]})
+    board.session.update(_read_tab(body), body["session"], body["sent"])
+
+
+def _handle_leave(board: BoardState, body: Body, send: Send) -> None:
+    board.simulator.leave(_read_tab(body))
+
+
+def _read_tab(body: Body) -> str:
+    """Return the id of the browser tab that sent a request."""
+    return str(body.get("tab", ""))
 
 
 def _handle_view(board: BoardState, body: Body, send: Send) -> None:
@@ -126,8 +134,8 @@ def _build_profile(board: BoardState, body: Body, design: Design) -> ProfileSpec
 
 def _handle_faults(board: BoardState, body: Body, send: Send) -> None:
     designs, simulator = _load_designs(board, body), board.simulator
-    map_over = simulator.make_mapper(body["sent"])
-    simulator.cancel_years(*(design.spec for design in designs))
+    map_over = simulator.make_mapper(_read_tab(body), body["sent"])
+    simulator.cancel_years(_read_tab(body), *(design.spec for design in designs))
     profile = _build_profile(board, body, designs[0])
     FaultTable(designs, send).simulate(map_over, simulator.seeds, profile)
 
@@ -136,7 +144,7 @@ def _assess(board: BoardState, body: Body) -> Assessment:
     """Assess the active design; its table and its annual estimate are usually in the cache."""
     design = board.design(body["text"])
     profile = Profile.of(board.select_profile(design), _read_rate_settings(body))
-    map_over = board.simulator.make_mapper(body["sent"])
+    map_over = board.simulator.make_mapper(_read_tab(body), body["sent"])
 
     faults = list_faults_in_order(design.spec, profile.spec)
     outcomes = survey_with(map_over, design.spec, faults, board.simulator.seeds)
@@ -147,7 +155,7 @@ def _assess(board: BoardState, body: Body) -> Assessment:
 
     year = None
     if not splits_without_faults(design.spec):
-        *_, year = board.simulator.estimate_year(design.spec, profile.spec)
+        *_, year = board.simulator.estimate_year(_read_tab(body), design.spec, profile.spec)
     return explain_year(assessment, year)
 
 
@@ -175,37 +183,49 @@ def _handle_steps(board: BoardState, body: Body, send: Send) -> None:
     send(serialise_plan(assessment.plan, assessment.outlook))
 
 
+def _handle_prices(board: BoardState, body: Body, send: Send) -> None:
+    """Send the error of each price field; it is empty for a valid one."""
+    _, errors = read_price_fields(body["prices"])
+    send({"errors": errors})
+
+
 def _handle_year(board: BoardState, body: Body, send: Send) -> None:
     """Send the annual figures of the design and its baseline, using the page's rates and prices."""
-    prices = read_prices(*(price or 0 for price in body["prices"]))
+    prices, _ = read_price_fields(body["prices"])
+    estimate_year = partial(board.simulator.estimate_year, _read_tab(body))
     design, *baseline = _load_designs(board, body)
     profile = board.select_profile(design)
     edited_profile = _build_profile(board, body, design)
     build_rows = partial(build_yearly_rows, prices=prices, profile=edited_profile)
     rates, current = [], None
-    for estimate in board.simulator.estimate_year(design.spec, profile.spec):
+    for estimate in estimate_year(design.spec, profile.spec):
         rates = [*list_main_rates(estimate, profile.spec, body["rates"])]
         current = estimate
         if edited_profile != profile.spec:  # Rescaled figures have no distribution of years.
             current = estimate.rescale_to(list_sources(design.spec, edited_profile))
         send({"columns": [build_rows(design.spec, current)], "rates": rates})
     if edited_profile != profile.spec:
-        *_, current = board.simulator.estimate_year(design.spec, edited_profile)
+        *_, current = estimate_year(design.spec, edited_profile)
         send({"columns": [build_rows(design.spec, current)], "rates": rates})
     assert current is not None
     rows = build_rows(design.spec, current)
     for earlier in baseline:
-        *_, before = board.simulator.estimate_year(earlier.spec, edited_profile)
+        *_, before = estimate_year(earlier.spec, edited_profile)
         columns = [rows, build_rows(earlier.spec, before)]
         send({"columns": columns, "verdict": describe_yearly_change(current, before)})
 
 
 def _handle_play(board: BoardState, body: Body, send: Send) -> None:
-    """Send a playback. Its ``settings`` move the masters, for a row after a failover."""
-    design = board.design(body["text"]).apply_change(tuple(body.get("settings", ()))).spec
+    """Send a playback. Its ``placement`` moves the masters, for a row after a failover."""
+    design = board.design(body["text"])
+    placement = parse_placement(body.get("placement") or {})
+    settings = placement.settings(design.spec)
+    if placement.moves and not settings:
+        raise ValueError(f"This design cannot run {placement.premise}.")
+
     work = partial(
         record_playback,
-        design,
+        design.apply_change(settings).spec,
         tuple(body["orders"]),
         int(body["seed"]),
         small=body["small"],
@@ -215,15 +235,16 @@ def _handle_play(board: BoardState, body: Body, send: Send) -> None:
 
 
 def _handle_review(board: BoardState, body: Body, send: Send) -> None:
-    # The page's commands name the design, so it gets the name of a file that has this text.
-    name = board.name_file(body["text"])
-    design = board.design(body["text"]).named(name)
-    host, minute = body["prices"]
-    settings = [PROFILE_PREFIX + setting for setting in _read_rate_settings(body)]
-    options = {"settings": settings, "host_costs": host or 0, "minute_costs": minute or 0}
+    design = board.load_with_settings(body["text"])
+    prices, _ = read_price_fields(body["prices"])
+    options = {
+        "settings": [PROFILE_PREFIX + setting for setting in _read_rate_settings(body)],
+        "host_costs": prices.format_argument(prices.host),
+        "minute_costs": prices.format_argument(prices.minute),
+    }
     work = partial(_render_review, design, board.select_profile(design), **options)
     page = board.simulator.call("review", work)
-    send({"page": page, "file": name})
+    send({"page": page, "file": design.name})
 
 
 def _render_review(design: Design, profile: Profile, **options: Any) -> str:
@@ -243,10 +264,12 @@ ROUTES: Final[Mapping[str, Route]] = {
         _handle_open,
         _handle_start,
         _handle_remember,
+        _handle_leave,
         _handle_view,
         _handle_faults,
         _handle_findings,
         _handle_steps,
+        _handle_prices,
         _handle_year,
         _handle_play,
         _handle_review,

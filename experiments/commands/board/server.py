@@ -73,9 +73,8 @@ def open_board(
     Design.of(design, for_design)
     text = apply_settings(design.text, for_design) if for_design else design.text
     owns_file = is_path(design.word) and Path(design.word).is_file()
-    board = new_board(
-        design.name, text, Path(design.word) if owns_file else NEW_FILE, owns_file=owns_file
-    )
+    file = Path(design.word) if owns_file else NEW_FILE
+    board = new_board(design.name, text, file, owns_file=owns_file, design_settings=for_design)
     board.select_profile(design)  # Report an invalid profile before the page opens.
     return board
 
@@ -183,7 +182,7 @@ class _Handler(BaseHTTPRequestHandler):
         except ValueError as error:
             self._send({"error": str(error)})
         except OutdatedError:
-            self._send({"error": "The board is closing, or is in use in another tab."})
+            self._send({"error": "The board is closing, or a later request replaced this one."})
         except ConnectionError:
             raise
         except Exception as error:

@@ -1,7 +1,8 @@
 """The board's worker processes, and the cache of their results.
 
 Single faults run in one pool. The yearly estimate takes longer and runs in a second pool, at low
-priority. A request holds the process lock except while it waits for a worker.
+priority. A request holds the process lock except while it waits for a worker. Each browser tab
+cancels only its own work.
 """
 
 import threading
@@ -51,7 +52,9 @@ class Simulator:
         self._shutdown_threads: list[threading.Thread] = []
         self._batches: OrderedDict[object, Future[Any]] = OrderedDict()
         self._years: dict[tuple[str, str], list[Future[YearlyTotal]]] = {}
-        self._latest_sent_at, self._is_closed = 0.0, False
+        self._latest_sent_at: dict[str, float] = {}
+        self._awaited_years: dict[str, tuple[str, str]] = {}
+        self._is_closed = False
 
     def close(self) -> None:
         """Stop all work, and wait for the workers to exit."""
@@ -66,34 +69,50 @@ class Simulator:
         """Run a function in the named pool, and return its result."""
         return self._wait(pool, self._get_pool(pool).submit(function))
 
-    def make_mapper(self, sent_at: float) -> MapInOrder:
-        """Return a parallel, caching ``map`` for a request, and cancel earlier requests."""
-        if sent_at < self._latest_sent_at:
+    def make_mapper(self, tab: str, sent_at: float) -> MapInOrder:
+        """Return a parallel, caching ``map`` for a request, and cancel the tab's earlier ones."""
+        if sent_at < self._latest_sent_at.get(tab, 0.0):
             raise OutdatedError
-        self._latest_sent_at = sent_at
-        return partial(self._map, sent_at)
+        self._latest_sent_at[tab] = sent_at
+        return partial(self._map, tab, sent_at)
 
-    def estimate_year(self, design: DesignSpec, profile: ProfileSpec) -> Iterator[YearlyTotal]:
+    def leave(self, tab: str) -> None:
+        """Cancel the requests of a closed tab. Its annual estimate may still serve a reload."""
+        self._latest_sent_at.pop(tab, None)
+        self._awaited_years.pop(tab, None)
+
+    def estimate_year(
+        self, tab: str, design: DesignSpec, profile: ProfileSpec
+    ) -> Iterator[YearlyTotal]:
         """Yield a rough annual estimate, then a precise one; skip the first if both are ready."""
         key = make_fingerprint(design), profile.model_dump_json()
         if key not in self._years:
-            self.cancel_years()
-            submit, estimate = (
-                self._get_pool("year").submit,
-                partial(estimate_year, design, profile),
-            )
-            self._years[key] = [submit(partial(estimate, rough=True)), submit(estimate)]
+            self.cancel_years(tab)
+            pool = self._get_pool("year")
+            estimate = partial(estimate_year, design, profile)
+            self._years[key] = [pool.submit(partial(estimate, rough=True)), pool.submit(estimate)]
+
+        self._awaited_years[tab] = key
         futures = self._years[key]
         for future in futures[1:] if futures[1].done() else futures:
             yield self._wait("year", future)
 
-    def cancel_years(self, *exempt: DesignSpec) -> None:
-        """Cancel any unfinished annual estimate, unless it is for one of the given designs."""
-        for key, futures in [*self._years.items()]:
-            is_running = not all(future.done() for future in futures)
-            if is_running and key[0] not in map(make_fingerprint, exempt):
+    def cancel_years(self, tab: str, *exempt: DesignSpec) -> None:
+        """Cancel the unfinished annual estimates, unless one is for the given designs.
+
+        They share their workers, so all of them continue while another tab waits for one.
+        """
+        running = [
+            key
+            for key, futures in self._years.items()
+            if not all(future.done() for future in futures)
+        ]
+        fingerprints = {*map(make_fingerprint, exempt)}
+        awaited = [key for other, key in self._awaited_years.items() if other != tab]
+        if running and not any(key in awaited or key[0] in fingerprints for key in running):
+            for key in running:
                 del self._years[key]
-                self._stop_pool("year")
+            self._stop_pool("year")
 
     def _get_pool(self, name: str) -> Pool:
         if self._is_closed:
@@ -126,13 +145,13 @@ class Simulator:
             raise
 
     def _map[R, T](
-        self, sent_at: float, function: Callable[[T], R], items: Iterable[T]
+        self, tab: str, sent_at: float, function: Callable[[T], R], items: Iterable[T]
     ) -> Iterator[R]:
         """Map in order, queueing only a few items so that a later request need not wait long."""
         pending: deque[Future[R]] = deque()
         design, design_key = None, ""
         for item in items:
-            if sent_at != self._latest_sent_at:
+            if sent_at != self._latest_sent_at.get(tab):
                 raise OutdatedError
             submit = partial(self._get_pool("faults").submit, partial(function, item))
             if isinstance(item, TrialBatch):

@@ -1,20 +1,23 @@
 """The state of a board: the design file, its unsaved variants, the profile and the prices."""
 
 import warnings
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from difflib import unified_diff
 from functools import lru_cache
 from io import StringIO
 from itertools import count
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
 from sengu.experiments.api.design_types import ProfileLike
 from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.commands.base.prices import NO_PRICES, Prices
+from sengu.experiments.commands.board.sessions import SharedSession
 from sengu.experiments.commands.board.simulator import Simulator
 from sengu.experiments.results.atomic_write import atomic_write
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.site_kinds import KINDS, infer_site_kind
 from sengu.sim.encoding import decode_text
 
@@ -31,7 +34,7 @@ class BoardState:
         profile: the failure profile; None selects the one that matches the design's sites.
         owns_file: whether ``file`` holds this design, and may be overwritten without asking.
         settings: overrides of the profile.
-        session: the page's variants, undo history, rates and prices, stored for a reload.
+        design_settings: the overrides of the design that ``text`` already contains.
     """
 
     name: str
@@ -42,14 +45,20 @@ class BoardState:
     simulator: Simulator = field(default_factory=Simulator)
     settings: Sequence[str] = ()
     prices: Prices = NO_PRICES
-    session: Mapping[str, Any] = field(default_factory=dict)
+    design_settings: Sequence[str] = ()
 
     def __post_init__(self) -> None:
         self.parse = lru_cache(_CACHED_DESIGNS)(self._parse)
         self._load_profile = lru_cache(lambda kind: Profile.of(kind or self.profile, self.settings))
         self.saved = self._read_file() if self.owns_file else None
-        self.original = self.text
         self._opened = self.saved
+        self.begin(self.text)
+
+    def begin(self, text: str) -> None:
+        """Start the session with its original design."""
+        prices = [self.prices.format_argument(price) if price else "" for price in self.prices[:2]]
+        self.text = self.original = text
+        self.session = SharedSession(text, prices)
 
     def _parse(self, text: str) -> tuple[Design, list[str]]:
         """Return the design and its warnings, which the page shows; raises SpecError."""
@@ -76,26 +85,20 @@ class BoardState:
         kind = self.select_site_kind(design)
         return self._load_profile(kind and KINDS[kind].profile)
 
-    def remember(self, session: Mapping[str, Any]) -> None:
-        """Store a page's session. It keeps the variants that only another tab has seen."""
-        variants = session.get("variants", [])
-        seen = {
-            text
-            for variant in (*variants, *session.get("discarded", ()))
-            for text in (variant["text"], *variant.get("past", ()), *variant.get("future", ()))
-        }
-
-        stored = self.session.get("variants", ())
-        unseen = [variant for variant in stored if variant["text"] not in seen]
-        self.session = {**session, "variants": [*variants, *unseen]}
-
     def save_drafts(self) -> Iterator[Path]:
-        """Write each unsaved variant to a new file next to the design file, and yield the paths."""
-        variants = (variant["text"] for variant in self.session.get("variants", ()))
+        """Write each unsaved variant to a new file next to the design file, and yield the paths.
+
+        The original is the last of them, if its file has been replaced.
+        """
+        on_disk = self._read_file()
+        texts = [text for text in (self.text, *self.session.list_texts()) if text != self.original]
+        if self._opened and on_disk != self._opened:
+            texts.append(self.original)
+
         names = (f"{self.file.stem}-unsaved{f'-{n}' * (n > 1)}.yaml" for n in count(1))
         unused = (path for path in map(self.file.with_name, names) if not path.exists())
-        for text in dict.fromkeys([self.text, *variants, self.session.get("invalid") or ""]):
-            if text.strip() and text not in (self.saved, self.original):
+        for text in dict.fromkeys(texts):
+            if text.strip() and text != on_disk:
                 _write_file(path := next(unused), text)
                 yield path
 
@@ -126,8 +129,25 @@ class BoardState:
         return {"saved": str(self.file)}
 
     def name_file(self, text: str) -> str:
-        """Return the name of the design file if it holds a text, or else that of its export."""
-        return self.file.name if text == self._read_file() else f"{self.file.stem}-variant.yaml"
+        """Return the name of the design file if it gives a text, or else that of its export.
+
+        The original is the file as it was opened, with the ``design_settings``.
+        """
+        on_disk = self._read_file()
+        is_original = text == self.original and on_disk is not None and on_disk == self._opened
+        has_file = text == on_disk or (is_original and bool(self.design_settings))
+        return self.file.name if has_file else f"{self.file.stem}-variant.yaml"
+
+    def load_with_settings(self, text: str) -> Design:
+        """Return a design under the name of its file, with each override that it still follows."""
+        design = self.design(text)
+        kept = []
+        for setting in self.design_settings:
+            with suppress(SpecError):  # An edit has removed what it sets.
+                if design.apply_change([setting]).spec == design.spec:
+                    kept.append(setting)
+
+        return design.apply_change(kept).named(self.name_file(text))
 
     def diff(self, old: str, new: str) -> str:
         """Return the unified diff between two versions of the file."""

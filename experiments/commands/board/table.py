@@ -30,7 +30,8 @@ from sengu.experiments.outcomes.fault import lose_host
 from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.survey import FaultOutcome, sort_worst_first, survey_with
-from sengu.experiments.results.formatting import short_number
+from sengu.experiments.outcomes.trial_summary import TrialSummary
+from sengu.experiments.results.formatting import Formatter, format_seconds, short_number
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.text.outcomes.fault_table import select_harmful
@@ -50,7 +51,7 @@ _LONG_S: Final = 120.0
 """Heuristic: an outage of at least this duration is shown in the strong colour."""
 
 _TYPICAL: Final = 0.8
-"""Heuristic: a cell shows only the longest outage if the median is at least this fraction of it."""
+"""Heuristic: a cell omits the worst trial if the median is at least this fraction of it."""
 
 
 def list_faults_in_order(design: DesignSpec, profile: ProfileSpec) -> list[FailureMode]:
@@ -191,10 +192,8 @@ class FaultTable:
                 evaluator.trials.replay_one(scenario, mode) for evaluator, _ in self._judged
             ]
             shown = self._select_trials(outcomes, placement)
-            cells = [
-                outcome and _serialise_cell(outcome, placement.settings(spec))
-                for outcome, spec in zip(shown, self._designs, strict=True)
-            ]
+            current = shown[0]
+            finding = current and build_finding(current, self._designs[0], placement=placement)
 
             fault = mode.fault
             target = fault.host or fault.target
@@ -204,9 +203,9 @@ class FaultTable:
                 "label": build_clause(fault, design).text + suffix,
                 "target": target,
                 "assumed": target in design.assumed_hosts,
-                "cells": cells,
+                "cells": [outcome and _serialise_cell(outcome, placement) for outcome in shown],
                 "verdict": self._judge(shown, placement) if len(shown) > 1 else "",
-                "finding": None,
+                "finding": finding and serialise_finding(finding),
             }
             yield max(outcome.severity for outcome in shown if outcome), row
 
@@ -238,36 +237,64 @@ class FaultTable:
 def _list_harms(outcome: FaultOutcome) -> Iterator[tuple[str, str]]:
     """Yield each impact of a fault as (CSS classes, text)."""
     row = fault_row(outcome)
+    trials = TrialSummary(outcome)
+
     is_blip = not row.affects_all_users and row.worst.is_brief and row.worst.seconds <= _BLIP_S
     if row.worst.ends and not is_blip:
-        typical, worst = row.down, row.worst
-        is_typical = typical.ends == worst.ends and typical.seconds >= _TYPICAL * worst.seconds
-        text = f"{row.share} down {worst.text if is_typical else row.downtime_cell}".strip()
+        worst = row.worst
+        duration = row.downtime_cell
+        if worst.is_brief:
+            duration = _describe_spread(round(trials.wait_s), worst.seconds, format_seconds)
+        text = f"{row.share} down {duration}".strip()
         yield "down brief" if worst.is_brief and worst.seconds < _LONG_S else "down", text
-    if row.two_masters.ends:
-        text = f"2 masters{row.stores_suffix} {row.two_masters.text}"
-        yield "split-brain brief" if row.two_masters.is_brief else "split-brain", text
+
+    split = row.two_masters
+    if split.ends:
+        duration = split.text
+        if split.is_brief:
+            duration = _describe_spread(round(trials.split_brain_s), split.seconds, format_seconds)
+        text = f"2 masters{row.stores_suffix} {duration}"
+        yield "split-brain brief" if split.is_brief else "split-brain", text
+
     if row.writes_lost:
-        yield "lost-writes", f"{short_number(row.writes_lost)} lost"
+        lost = _describe_spread(round(trials.writes_lost), row.writes_lost, short_number)
+        yield "lost-writes", f"{lost} lost"
     if row.unprotected:
         yield "at-risk", "no redundancy"
 
 
-def _serialise_cell(outcome: FaultOutcome, settings: Sequence[str] = ()) -> Json:
+def _describe_spread(usual: float, worst: float, number: Formatter) -> str:
+    """Write the median of a harm, as the outcome table does, and the worst trial if it differs."""
+    if usual >= _TYPICAL * worst:
+        return number(usual)
+    return f"{number(usual)} (up to {number(worst)})" if usual else f"up to {number(worst)}"
+
+
+def _serialise_cell(outcome: FaultOutcome, placement: Placement = INITIAL) -> Json:
     return {
         "harms": [*_list_harms(outcome)],
-        "trial": _serialise_trial(outcome, outcome.worst_seed, settings),
+        "trial": _serialise_trial(outcome, outcome.worst_seed, placement),
     }
 
 
-def _serialise_trial(outcome: FaultOutcome, seed: int, settings: Sequence[str]) -> Json:
-    """Return what the page needs to play a trial; ``settings`` move the masters."""
+def _serialise_trial(outcome: FaultOutcome, seed: int, placement: Placement) -> Json:
+    """Return what the page needs to play a trial, also in a later version of the design."""
     return {
         "orders": outcome.orders,
         "seed": seed,
-        "settings": settings,
+        "placement": {"moves": [*placement.moves.items()], "is_temporary": placement.is_temporary},
         "operators": outcome.mode.operators,
     }
+
+
+def parse_placement(fields: Json) -> Placement:
+    """Return the placement of a trial that the page asks for."""
+    moves = [(str(store), str(host)) for store, host in fields.get("moves", ())]
+    if not moves:
+        return INITIAL
+
+    (store, host), *others = moves
+    return Placement(store, host, tuple(others), bool(fields.get("is_temporary")))
 
 
 def _make_finding_key(finding: Finding) -> str:
@@ -277,7 +304,7 @@ def _make_finding_key(finding: Finding) -> str:
 
 def serialise_finding(finding: Finding, *, is_rated: bool = False) -> Json:
     """Return a finding for the page; ``is_rated`` is as for `format_findings`."""
-    trial = _serialise_trial(finding.outcome, finding.seed, finding.settings)
+    trial = _serialise_trial(finding.outcome, finding.seed, finding.placement)
     return {
         "key": _make_finding_key(finding),
         "heading": finding.heading if is_rated else finding.title,

@@ -4,10 +4,12 @@ When the user changes an MTBF, the incidents are reweighted immediately, and the
 """
 
 from collections import defaultdict
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
 from typing import Any, Final
 
 from sengu.experiments.advice.steps.step import list_paid_hosts
+from sengu.experiments.api.arguments import ArgumentError
+from sengu.experiments.commands.base.prices import Prices, read_prices
 from sengu.experiments.estimate.analysis.model_estimates import ModelEstimates
 from sengu.experiments.estimate.annual.amounts import write_mean
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
@@ -35,11 +37,31 @@ from sengu.experiments.text.estimates.assumed_rates import (
 )
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import parse_duration, to_seconds
-lazy from sengu.experiments.commands.base.prices import Prices
 
 _MAIN_RATES: Final = 4
 _MTBFS: Final = ("1d", "7d", "30d", "90d", "1y", "3y", "10y", "30y", "100y")
 """Heuristic: the number of editable rates on the page, and the MTBF values offered for each."""
+
+
+def read_price_fields(fields: Sequence[object]) -> tuple[Prices, list[str]]:
+    """Return the prices of a host and of a minute, and each field's error. An invalid one is 0."""
+    values: list[object] = []
+    errors = []
+    for field in fields:
+        try:
+            read_prices(field or 0, 0)
+        except ArgumentError:
+            values.append(0)
+            errors.append("Enter a price such as 1200 or 1200 EUR.")
+        else:
+            values.append(field or 0)
+            errors.append("")
+
+    host, minute = values
+    try:
+        return read_prices(host, minute), errors
+    except ArgumentError:
+        return read_prices(host, 0), ["", "Use the currency of the host's price."]
 
 
 def build_yearly_rows(

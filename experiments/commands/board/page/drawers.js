@@ -2,9 +2,15 @@
 import { $, button, fill, heading, hint, make, row, select } from "./dom.js";
 import { drawAdvice } from "./advice.js";
 import { analyse } from "./answer.js";
-import { edit, onView, remember, replaceText, session, view } from "./session.js";
+import { request } from "./requests.js";
+import { active, dropDraft, edit, onView, refresh, remember } from "./session.js";
+import { session, submitDraft, view } from "./session.js";
 
 const TYPING_PAUSE_MS = 400;
+const PRICES = [
+  ["host-price", "Host, per year", "1200 EUR"],
+  ["minute-price", "Downtime, per minute", "300 EUR"],
+];
 const toggles = [...document.querySelectorAll("[data-drawer]")];
 
 /** Open the named drawer and close the others. An empty name closes all drawers. */
@@ -65,12 +71,23 @@ function renderRate({ path, cause, meaning, values }) {
   return make("div", {}, row(field), hint(meaning));
 }
 
+/** Show the error of each price below its field. The annual figures ignore such a price. */
+function checkPrices() {
+  request("prices", { prices: session.prices }, ({ errors }) =>
+    PRICES.forEach(([id], index) => {
+      $(id).ariaInvalid = String(Boolean(errors[index]));
+      Object.assign($(`${id}-error`), { textContent: errors[index], hidden: !errors[index] });
+    }));
+}
+
 function renderPrice([id, label, placeholder], index) {
-  const onchange = (event) => setAssumption(session.prices, index, event.target.value);
-  const value = session.prices[index];
-  return row(
-    make("label", {}, label, make("input", { id, value, placeholder, size: 9, onchange })),
-  );
+  const onchange = (event) => {
+    setAssumption(session.prices, index, event.target.value);
+    checkPrices();
+  };
+  const input = make("input", { id, value: session.prices[index], placeholder, size: 9, onchange });
+  const error = { id: `${id}-error`, className: "problem error", role: "alert", hidden: true };
+  return make("div", {}, row(make("label", {}, label, input)), make("p", error));
 }
 
 /** Draw the most important rates, which are known once the annual estimate has arrived. */
@@ -88,19 +105,16 @@ function drawRates(rates) {
 }
 
 function drawAssumptions() {
-  const prices = [
-    ["host-price", "Host, per year", "1200 EUR"],
-    ["minute-price", "Downtime, per minute", "300 EUR"],
-  ];
   const rates = make("div", { id: "rates" });
   fill(
     $("assumptions"),
     heading("Failure rates"),
     rates,
     heading("Prices"),
-    ...prices.map(renderPrice),
+    ...PRICES.map(renderPrice),
   );
   drawRates([]);
+  if (session.prices.some(Boolean)) checkPrices();
 }
 
 /** Rebuild the controls, and restore the keyboard focus. */
@@ -110,50 +124,46 @@ function redraw(draw) {
   if (name) document.getElementsByName(name)[0]?.focus();
 }
 
-function showYamlError({ error, line }) {
-  $("yaml-error").hidden = !error;
-  $("yaml-error").textContent = `${line ? `Line ${line}: ` : ""}${error}`;
+/** Show the active variant's text. A draft stays, whatever else changes, until it is discarded. */
+function drawSource() {
+  const { text, draft } = active(), { error, line } = active().error ?? {};
+  if ($("yaml").value !== (draft ?? text)) $("yaml").value = draft ?? text;
+  $("yaml-error").hidden = $("drop-draft").hidden = !error;
+  $("yaml-error").textContent = error ? `${line ? `Line ${line}: ` : ""}${error}` : "";
   $("yaml").ariaInvalid = String(Boolean(error));
-  if (error) $("save").disabled = true;
 }
 
-let typing = null, typed = null;
-
-/** Keep a text that is no valid design, so that a reload does not lose it. */
-function keepInvalid(error) {
-  showYamlError(error);
-  session.invalid = typed;
-  remember();
-}
+let typing = null;
 
 /** Send the text of the editor, if it is still waiting for a pause in the typing. */
 export function flushTyping() {
-  if (typing === null) return Promise.resolve();
   clearTimeout(typing);
+  const isWaiting = typing !== null && typeof active().draft === "string";
   typing = null;
-  return replaceText(typed = $("yaml").value, keepInvalid);
+  return isWaiting ? submitDraft(drawSource) : Promise.resolve();
 }
 
-/** Put an invalid text of the stored session back into the editor. */
-export function restoreInvalid(text) {
-  openDrawer("source");
-  $("yaml").value = text;
-  $("yaml").oninput();
+function awaitPause() {
+  clearTimeout(typing);
+  typing = setTimeout(flushTyping, TYPING_PAUSE_MS);
 }
 
 $("yaml").oninput = () => {
-  clearTimeout(typing);
+  active().draft = $("yaml").value;
   $("save").disabled = true; // until the server has accepted the text
-  typing = setTimeout(flushTyping, TYPING_PAUSE_MS);
+  awaitPause();
+};
+$("drop-draft").onclick = () => {
+  dropDraft();
+  refresh();
 };
 
 onView(() => {
   redraw(drawSettings);
   drawAssumptions();
-  showYamlError({});
-  session.invalid = null;
-  if (view.text !== typed) $("yaml").value = view.text;
-  typed = null;
+  drawSource();
+  const isUnchecked = typeof active().draft === "string" && !active().error;
+  if (isUnchecked) awaitPause();
 });
 $("year").addEventListener("rates", ({ detail }) => drawRates(detail));
 for (const toggle of toggles) {

@@ -25,15 +25,24 @@ async function exportPng() {
   canvas.toBlob((png) => download(".png", png));
 }
 
-function exportReview() {
+/** The number of reviews that are being simulated. Their notice outlasts any edit. */
+let exportCount = 0;
+
+function countExports(change) {
+  exportCount += change;
+  $("exporting").hidden = !exportCount;
+}
+
+async function exportReview() {
   const { rates, prices } = session;
-  notify("Running the simulations for the review. You can keep working.", "notice");
-  request("review", { text: active().text, rates, prices }, ({ page, file }) => {
+  countExports(1);
+  await request("review", { text: active().text, rates, prices }, ({ page, file }) => {
     const isSaved = file === view.file;
     const hint = `The review's commands need ${file}: export this variant as YAML.`;
     notify(isSaved ? "" : hint, "notice");
     download(isSaved ? "-review.html" : "-variant-review.html", page);
   });
+  countExports(-1);
 }
 
 const exportYaml = () => download("-variant.yaml", active().text);

@@ -1,11 +1,11 @@
 // The board's entry point: restores the session, and binds the keyboard.
 import { $, notify } from "./dom.js";
 import "./dragging.js";
-import { flushTyping, openDrawer, restoreInvalid } from "./drawers.js";
+import { flushTyping, openDrawer } from "./drawers.js";
 import { offerStarters } from "./files.js";
 import { step, stop } from "./player.js";
 import { request } from "./requests.js";
-import { begin, redo, refresh, session, undo } from "./session.js";
+import { active, redo, refresh, session, undo } from "./session.js";
 import "./variants.js";
 
 addEventListener("keydown", (event) => {
@@ -26,11 +26,11 @@ addEventListener("keydown", (event) => {
 });
 $("message").onclick = () => notify("");
 
-function open({ starters, text, session: stored }) {
+function open({ starters, session: stored }) {
   if (starters) return offerStarters(starters, (name) => request("start", { name }, open));
-  begin(text);
   Object.assign(session, stored);
-  refresh().then(() => stored.invalid && restoreInvalid(stored.invalid));
+  if (active().error) openDrawer("source");
+  refresh();
 }
 
 request("open", {}, open);

@@ -9,8 +9,13 @@ const PLAYBACK_MS = 14000;
 /** The time of the first fault in a trial; it matches `BEGINS_NS` in `failure_modes.py`. */
 const FIRST_FAULT_S = 60;
 
-/** The faults that are played: `{orders, label, seed}`, and a table row's `fault` and `variant`. */
+/**
+ * The faults that are played: `{orders, label, seed, placement}`, and a table row's `fault` and
+ * `variant`.
+ */
 let script = null;
+/** The text of the design in which they were simulated, and the faults that are requested next. */
+let playedText = "", pending = null;
 /** The server's recording of those faults: `{frames, steps, lanes, lost}`. */
 let recording = null;
 /** The position on the track, from 0 to 1, and the position at which each frame starts. */
@@ -129,23 +134,41 @@ function highlightRow(fault) {
   }
 }
 
-/** Simulate faults and play them, from the start or from a time in seconds. */
-export function play(requested, from_s = -Infinity, onError = undefined) {
+/**
+ * Simulate faults and play them: from the start, or `from_s` seconds, or `from` a position on the
+ * track. The playback waits there if it `isPaused`.
+ */
+export function play(requested, { from_s = -Infinity, from, isPaused, onError } = {}) {
   const { text } = requested.variant ?? active();
-  const { orders, seed, settings, operators } = requested;
-  const body = { text, orders, seed, settings, operators, small: isNarrow() };
+  const { orders, seed, placement, operators } = requested;
+  const body = { text, orders, seed, placement, operators, small: isNarrow() };
   notify("");
   highlightRow(requested.fault);
   const start = (received) => {
     [script, recording, starts] = [requested, received, layOut(received.frames)];
+    [playedText, pending] = [text, null];
     $("playback").hidden = false;
     $("invitation").hidden = true;
     drawTimeline();
-    seek(starts[Math.max(0, recording.frames.findIndex((frame) => frame.from_s >= from_s))]);
-    if (!matchMedia("(prefers-reduced-motion)").matches) resume();
+    const first = recording.frames.findIndex((frame) => frame.from_s >= from_s);
+    jump(from ?? starts[Math.max(0, first)]);
+    if (!isPaused && !matchMedia("(prefers-reduced-motion)").matches) resume();
     $("stage").scrollIntoView({ block: "nearest" });
   };
+  pending = requested;
   return request("play", body, start, onError);
+}
+
+/** If a row's fault is being played, switch to the trial that the complete table has for it. */
+export function followRow(rows) {
+  const current = pending ?? script;
+  if (!current?.fault || current.variant) return;
+  const trial = rows.find(({ fault }) => fault === current.fault)?.cells[0]?.trial;
+  const isPaused = !pending && !animation;
+  const identify = ({ orders, seed }) => JSON.stringify([orders, seed]);
+  if (trial && current.isCarriedOver && identify(trial) !== identify(current)) {
+    play({ ...current, ...trial, isCarriedOver: false }, { isPaused, onError: stop });
+  }
 }
 
 const injectionTime = () => recording ? Math.max(0, Math.round(currentTime())) : 0;
@@ -160,9 +183,9 @@ export function inject(kind, targets, durationSuffix, label) {
   const orders = targets.map((target) => `${kind} ${target} ${when}`);
   if (!recording) return play({ orders, label, seed: 0 });
   const both = `${script.label}; at ${formatTime(at)}: ${label}`;
-  const { seed, settings, operators } = script;
-  const added = { orders: [...script.orders, ...orders], label: both, seed, settings, operators };
-  return play(added, at);
+  const { seed, placement, operators } = script;
+  const added = { orders: [...script.orders, ...orders], label: both, seed, placement, operators };
+  return play(added, { from_s: at });
 }
 
 /** End the playback, and show the healthy design. */
@@ -171,7 +194,7 @@ export function stop() {
   pause();
   notify("");
   highlightRow(null);
-  script = recording = null;
+  script = recording = pending = null;
   $("playback").hidden = true;
   $("invitation").hidden = false;
   delete $("stage").dataset.service;
@@ -184,13 +207,21 @@ export function stop() {
 
 /** Redraw the design. Replay the same faults, unless their target no longer exists. */
 function restart() {
-  const previous = script;
+  const previous = pending ?? script;
+  if (recording && !previous.variant && playedText === active().text) return redraw();
   stop();
-  if (previous && !previous.variant) play(previous, -Infinity, stop);
+  if (previous && !previous.variant) play({ ...previous, isCarriedOver: true }, { onError: stop });
+}
+
+/** Redraw the design or the playback at the current size, without moving in time. */
+function redraw() {
+  if (pending) play(pending, { onError: stop });
+  else if (script) play(script, { from: position, isPaused: !animation, onError: stop });
+  else stop();
 }
 
 onView(restart);
-onNarrowChange(() => view && restart());
+onNarrowChange(() => view && redraw());
 
 $("play").onclick = () => {
   if (animation) return pause();

@@ -2,7 +2,18 @@
 import { notify } from "./dom.js";
 
 const TOKEN = new URLSearchParams(location.search).get("key");
+/** Identifies this browser tab, so that the server keeps its work apart from that of others. */
+const TAB = crypto.randomUUID();
 const running = new Map();
+
+function buildOptions(body) {
+  // The server may handle requests out of order, so each carries the time it was sent.
+  const sent = performance.timeOrigin + performance.now();
+  const json = JSON.stringify({ ...body, tab: TAB, sent });
+  return { method: "POST", headers: { "X-Key": TOKEN }, body: json };
+}
+
+addEventListener("pagehide", () => fetch("/leave", { ...buildOptions({}), keepalive: true }));
 
 export function cancel(route) {
   running.get(route)?.abort();
@@ -18,13 +29,10 @@ export async function request(route, body, onMessage, onError = ({ error }) => n
   cancel(route);
   const controller = new AbortController(), { signal } = controller;
   running.set(route, controller);
-  // The server may handle requests out of order, so each carries the time it was sent.
-  const json = JSON.stringify({ ...body, sent: performance.timeOrigin + performance.now() });
-  const options = { method: "POST", headers: { "X-Key": TOKEN }, body: json };
   const unreachable = () => {
     if (!signal.aborted) notify("The board is not responding. Is the command still running?");
   };
-  const response = await fetch(`/${route}`, { ...options, signal }).catch(unreachable);
+  const response = await fetch(`/${route}`, { ...buildOptions(body), signal }).catch(unreachable);
   if (!response) return false;
   if (!response.ok) {
     onError({ error: await response.text() });

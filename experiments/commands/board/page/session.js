@@ -4,7 +4,10 @@ import { request } from "./requests.js";
 
 const UNDO_STEPS = 50;
 
-/** `variants[0]` is the design as it was opened, and is never edited. */
+/**
+ * `variants[0]` is the design as it was opened, and is never edited. A variant's `draft` is a typed
+ * text that the server has not accepted, and `error` says why.
+ */
 export const session = {
   variants: [],
   discarded: [],
@@ -30,15 +33,17 @@ export function baseline() {
 
 export const remember = () => request("remember", { session }, () => {});
 
-export function begin(text) {
-  const variants = [{ name: "Original", text, past: [], future: [] }];
-  Object.assign(session, { variants, active: 0, baseline: 0 });
+/** Add a copy of the active variant, and make it the active one. It takes over any draft. */
+export function fork() {
+  const { text, draft, error } = active(), id = crypto.randomUUID();
+  dropDraft();
+  session.variants.push({ id, name: "", text, past: [], future: [], draft, error });
+  session.active = session.variants.length - 1;
 }
 
-/** Add a copy of the active variant, and make it the active one. */
-export function fork() {
-  session.variants.push({ name: "", text: active().text, past: [], future: [] });
-  session.active = session.variants.length - 1;
+export function dropDraft() {
+  delete active().draft;
+  delete active().error;
 }
 
 /** Request the view of a design; `onAccepted` gets its text before the listeners run. */
@@ -80,7 +85,19 @@ export function editText(text, edit, onEdited = () => {}) {
 
 export const edit = (edit) => editText(active().text, edit);
 
-export const replaceText = (text, onError) => load({ text }, record, onError);
+/** Make the active variant's draft its text, if that is a valid design. */
+export function submitDraft(onError) {
+  const variant = active(), text = variant.draft;
+  const accept = (accepted) => {
+    if (variant.draft === text) dropDraft();
+    record(accepted);
+  };
+  return load({ text }, accept, (error) => {
+    variant.error = error;
+    remember();
+    onError();
+  });
+}
 
 function moveInHistory(from, to) {
   if (!from.length) return;

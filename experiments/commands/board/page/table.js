@@ -2,7 +2,7 @@
 import { $, fill, make } from "./dom.js";
 import { mark } from "./drawing.js";
 import { selectFinding } from "./finding.js";
-import { play } from "./player.js";
+import { followRow, play } from "./player.js";
 import { baseline, view } from "./session.js";
 
 const [head, body] = $("faults").querySelectorAll("thead, tbody");
@@ -22,7 +22,9 @@ function affectedParts({ target }) {
 function playRow(data, side) {
   const { trial } = data.cells[side], variant = side ? baseline() : null;
   const { fault, label } = data;
-  if (!side && data.finding) selectFinding(data.finding);
+  const effect = data.cells[0] ? "no notable harm" : "no such fault";
+  const heading = `If ${label}: ${effect} in this variant.`;
+  selectFinding(data.finding ?? { key: fault, heading, details: [] });
   play({ ...trial, fault, variant, label: side ? `Before: ${label}` : label });
 }
 
@@ -94,6 +96,7 @@ export function drawTable({ rows, tried, complete }) {
   $("progress").textContent = `${tried} single faults simulated` +
     (complete ? ". The others are harmless, or have the same effect as a row above." : " so far …");
   if (!complete) return;
+  followRow(rows);
   for (const [fault, node] of nodes) {
     if (!node.classList.contains("stale")) continue;
     node.remove();

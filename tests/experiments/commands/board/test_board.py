@@ -15,15 +15,21 @@ from typing import Any
 import pytest
 
 import sengu
+from sengu.experiments.commands.base.planning import StudyRequest
 from sengu.experiments.commands.base.prices import NO_PRICES
+from sengu.experiments.commands.board import routes
 from sengu.experiments.commands.board.edits import apply_edit
+from sengu.experiments.commands.board.playback import record_playback
 from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.server import LOOPBACK, Server, open_board
 from sengu.experiments.commands.board.simulator import OutdatedError, Simulator
 from sengu.experiments.commands.board.state import BoardState
+from sengu.experiments.commands.board.table import _list_harms
+from sengu.experiments.commands.review.plan import plan_page
 from sengu.experiments.workers.pool import InlineExecutor
-from sengu.sim.process_lock import PROCESS_LOCK
+from sengu.sim.process_lock import PROCESS_LOCK, suspend_lock
 from tests.support.chromium import CHROMIUM, Tab
+from tests.support.made_up_trials import outage, outcomes_of
 
 DESIGN = """\
 hosts: {db1: fra, db2: ber, w: office, app1: fra}
@@ -76,10 +82,11 @@ def send(server: Server, path: str, body: str | None, headers: dict[str, str]) -
 
 
 @pytest.fixture
-def server(tmp_path: Path, few_trials: None) -> Iterator[Server]:
+def server(request: pytest.FixtureRequest, tmp_path: Path, few_trials: None) -> Iterator[Server]:
+    text = getattr(request, "param", DESIGN)
     file = tmp_path / "shop.yaml"
-    file.write_text(DESIGN)
-    server = Server((LOOPBACK, 0), make_board(DESIGN, file, profile=PROFILE))
+    file.write_text(text)
+    server = Server((LOOPBACK, 0), make_board(text, file, profile=PROFILE))
     threading.Thread(target=server.serve_forever, args=[0.02], daemon=True).start()
     yield server
     server.shutdown()
@@ -140,7 +147,10 @@ def test_every_unsaved_variant_is_written_on_exit(tmp_path: Path) -> None:
     board.text = "invalid, and still being typed"
     drafts = [*board.save_drafts()]
     moved = DESIGN.replace("office", "fra")
-    board.text, board.session = DESIGN, {"variants": [{"text": DESIGN}, {"text": moved}]}
+    board.text = DESIGN
+    session = ask(board, "/open")["session"]
+    session["variants"].append({"id": "moved", "name": "", "text": moved})
+    board.session.update("", session, 0)
     drafts += board.save_drafts()
     assert [draft.read_text() for draft in drafts] == ["invalid, and still being typed", moved]
     assert file.read_text() == DESIGN
@@ -155,7 +165,7 @@ def test_the_board_opens_without_a_design(
     Path("empty.yaml").write_text("\n")
     board = open_board(files, None, (), NO_PRICES)
     name, *_ = ask(board, "/open")["starters"][0]
-    text = ask(board, "/start", name=name)["text"]
+    text = ask(board, "/start", name=name)["session"]["variants"][0]["text"]
     board.simulator.close()
     assert board.save(text) == {"saved": [*files, "my-design.yaml"][0]}
     assert sengu.design(board.file).spec == sengu.design(name).spec
@@ -166,31 +176,87 @@ def test_a_superseded_request_changes_nothing() -> None:
     table would hang.
     """
     board = make_board(TWO_SITES)
+    session = ask(board, "/open")["session"]
     for sent in (2, 1):
-        ROUTES["/remember"](board, {"session": {"active": sent}, "sent": sent}, print)
-    assert board.session["active"] == 2
-    newer = board.simulator.make_mapper(2)
+        body = {"session": session | {"rates": {"crash": sent}}, "sent": sent}
+        ROUTES["/remember"](board, body, print)
+    assert ask(board, "/open")["session"]["rates"] == {"crash": 2}
+    newer = board.simulator.make_mapper("", 2)
     with pytest.raises(OutdatedError):
         ask(board, "/faults", sent=1)
     with PROCESS_LOCK:
         assert [*newer(abs, [-1])] == [1]
 
 
-def test_a_second_tab_loses_no_variant() -> None:
-    """If this fails, a click in an older tab would drop the variants that the first has made."""
-    original = {"text": DESIGN, "past": [], "future": []}
-    edited = {"text": "edited", "past": [DESIGN], "future": []}
-    further = {"text": "further", "past": [DESIGN, "edited"], "future": []}
-    board = make_board(DESIGN)
+def test_a_second_tab_cancels_no_work_of_the_first() -> None:
+    """If this fails, the first tab stays without annual figures."""
+    stopped: list[bool] = []
+    pool = InlineExecutor()
+    pool.submit = lambda work: Future()  # type: ignore[method-assign, assignment]
+    pool.stop_work = lambda: stopped.append(True)  # type: ignore[method-assign]
+    simulator = Simulator(1, lambda *count, **options: pool)
+    simulator._wait = lambda name, future: None  # type: ignore[method-assign, assignment]
+    first, second = (sengu.design(text).spec for text in (DESIGN, TWO_SITES))
+    profile = sengu.profile(PROFILE).spec
 
-    def remember(*variants: object, discarded: object = ()) -> list[str]:
-        board.remember({"variants": variants, "discarded": discarded})
-        return [variant["text"] for variant in board.session["variants"]]
+    map_over = simulator.make_mapper("first", 1)
+    next(simulator.estimate_year("first", first, profile))
+    simulator.make_mapper("second", 2)
+    simulator.cancel_years("second", second)
+    next(simulator.estimate_year("second", second, profile))
+    assert len([*map_over(abs, [1])]) == 1
+    assert not stopped
 
-    remember(original, edited)
-    assert remember(original) == [DESIGN, "edited"]
-    assert remember(original, further) == [DESIGN, "further"]
-    assert remember(original, discarded=[further]) == [DESIGN]
+    simulator.leave("first")
+    with pytest.raises(OutdatedError):
+        next(map_over(abs, [1]))
+    simulator.cancel_years("second")
+    assert stopped
+
+
+def test_an_invalid_price_leaves_the_annual_figures(few_trials: None) -> None:
+    """If this fails, a typing error in a price removes all figures, and names no field."""
+    board = make_board(DESIGN, profile=PROFILE)
+    (rows,) = ask(board, "/year", prices=["abc", "300 EUR"])["columns"]
+    assert rows["downtime"] and rows["cost"][0].endswith("EUR")
+
+    def list_invalid(*prices: str) -> list[bool]:
+        return [bool(error) for error in ask(board, "/prices", prices=prices)["errors"]]
+
+    assert list_invalid("abc", "300 EUR") == [True, False]
+    assert list_invalid("1200 USD", "300 EUR") == [False, True]
+    assert list_invalid("1200", "") == [False, False]
+
+
+def test_the_review_gets_every_override(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """If this fails, the command on an exported review gives other figures than its page."""
+    reviewed: list[Any] = []
+    monkeypatch.setattr(routes, "_render_review", lambda *specs, **options: reviewed.append(specs))
+    file = tmp_path / "shop.yaml"
+    file.write_text(TWO_SITES)
+    quorum, rate = "sentinel.shop.quorum=1", "profile.faults.crash.every.mean=3y"
+    board = open_board([file], PROFILE, [quorum, rate], NO_PRICES)
+    board.simulator.close()
+    board.simulator = make_inline_simulator()
+
+    assert ask(board, "/review")["file"] == "shop.yaml"
+    design, profile = reviewed.pop()
+    plan = plan_page(design, profile, StudyRequest(None, 0, None, ()).choose_method())
+    assert plan.overrides == [quorum, rate]
+    assert plan.command.startswith(f"sengu review shop.yaml --set {quorum} ")
+    assert f"--set {rate}" in plan.command
+
+    edited = apply_edit(board.original, {"settings": ["sentinel.shop.quorum=3"]})
+    assert ask(board, "/review", text=edited)["file"] == "shop-variant.yaml"
+    design, _ = reviewed.pop()
+    assert not design.overrides and design.spec.sentinel["shop"].quorum == 3
+
+
+def test_a_cell_has_the_median_and_names_the_worst_trial() -> None:
+    """If this fails, the board says 9,100 lost writes where the review says 5,300."""
+    trials = [outage(wait_s, lost=lost) for wait_s, lost in ((30, 4000), (32, 5300), (34, 9100))]
+    (outcome,) = outcomes_of(sengu.design(TWO_SITES), {"cut east-west": trials})
+    assert [text for _, text in _list_harms(outcome)] == ["down 32 s", "5,300 (up to 9,100) lost"]
 
 
 def test_a_saved_variant_is_not_overwritten_unasked(tmp_path: Path) -> None:
@@ -210,7 +276,11 @@ def test_a_row_after_a_failover_is_shown_and_played() -> None:
     """If this fails, the board would call a fatal loss harmless, or play it as harmless."""
     board = make_board(TWO_SITES)
     rows = {row["fault"]: row for row in ask(board, "/faults")["rows"]}
-    (cell,) = rows["down west with b as master"]["cells"]
+    row = rows["down west with b as master"]
+    assert "1 of 3 Sentinels is left" in dict(row["finding"]["details"])["Cause"]
+    assert len({each["label"] for each in rows.values()}) == len(rows)
+
+    (cell,) = row["cells"]
     assert dict(cell["harms"])["down"].startswith("down until repaired")
 
     frames = ask(board, "/play", **cell["trial"], small=False)["frames"]
@@ -410,6 +480,15 @@ window.press = (label) =>
 """
 
 
+def await_stored(tab: Tab, server: Server, part: str) -> None:
+    """Wait until the server has stored a text that contains a part."""
+    for _ in range(1000):
+        if any(part in text for text in [*server.board.session.list_texts()]):
+            return
+        tab.find("new Promise((done) => setTimeout(done, 20))")
+    raise AssertionError(f"never stored: {part}")
+
+
 @pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
 def test_an_editing_session_in_the_browser(server: Server, tmp_path: Path) -> None:
     """If this fails, the page would not respond to the user's actions."""
@@ -514,6 +593,10 @@ def test_the_steps_are_applied_in_order_in_the_browser(server: Server, tmp_path:
         applied = "[...document.querySelectorAll('#advice .step button')].map((b) => b.textContent)"
         tab.wait(f"{applied}.every((label) => label == 'Applied')")
         changed = sengu.design(tab.find("yaml()")).spec
+
+        tab.wait("document.body.dataset.phase == 'year'", 120)
+        advised = tab.find("text('#advice tr:nth-child(2) td:last-child')").replace("\xa0", " ")
+        assert advised.startswith(tab.find("text('#year tbody td:last-child b')") + " (")
         assert not tab.complaints
 
     steps = ask(server.board, "/steps", sent=1e20)["steps"]
@@ -558,8 +641,186 @@ def test_no_work_is_lost_in_the_browser(server: Server, tmp_path: Path) -> None:
 
         tab.type("[unfinished")
         tab.wait("!document.querySelector('#yaml-error').hidden")
-        while not server.board.session.get("invalid"):
-            tab.find("new Promise((done) => setTimeout(done, 20))")
+        await_stored(tab, server, "[unfinished")
         tab.open(server.address)
         tab.find(HELPERS)
         tab.wait("yaml().includes('[unfinished') && !document.querySelector('#yaml-error').hidden")
+
+
+def open_page(tab: Tab, server: Server) -> None:
+    """Load the page again, and wait for its design."""
+    tab.open(server.address)
+    tab.find(HELPERS)
+    tab.wait("yaml() != ''", 60)
+
+
+def replace_yaml(tab: Tab, text: str) -> None:
+    """Type over the whole text of the design."""
+    if tab.find("document.querySelector('#source').hidden"):
+        tab.click("[data-drawer=source]")
+    tab.find("document.querySelector('#yaml').select()")
+    tab.type(text)
+
+
+@pytest.fixture
+def without_analysis(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Simulate nothing, for a test of editing."""
+    for route in ("/faults", "/year", "/findings"):
+        monkeypatch.setitem(ROUTES, route, lambda board, body, send: None)
+
+
+@pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
+@pytest.mark.parametrize("server", [TWO_SITES], indirect=True, ids=["two sites"])
+def test_a_playback_follows_the_design_in_the_browser(
+    server: Server, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """If this fails, a row that says 8 s plays an outage of half an hour, after the changes."""
+    outages_s = []
+
+    def record(*arguments: Any, **options: Any) -> Any:
+        playback = record_playback(*arguments, **options)
+        down = [frame for frame in playback["frames"] if frame["service"] == "down"]
+        outages_s.append(sum(frame["to_s"] - frame["from_s"] for frame in down))
+        return playback
+
+    monkeypatch.setattr(routes, "record_playback", record)
+    monkeypatch.setitem(ROUTES, "/year", lambda board, body, send: None)
+    monkeypatch.setitem(ROUTES, "/findings", lambda board, body, send: None)
+    steps = ["hosts.c.site=north", "redis.shop.replicas=[b, c]"]
+    improved = apply_edit(TWO_SITES, {"settings": [*steps, "redis.shop.min-replicas-to-write=1"]})
+    row = "[data-fault='down west with b as master']"
+
+    with Tab(server.address, tmp_path / "profile", width=1200, height=650) as tab:
+        tab.find(HELPERS)
+        tab.wait("document.body.dataset.phase == 'year'", 60)
+        tab.click(f"{row} th")
+        tab.wait("text('#status').includes('with b as master')")
+        assert outages_s[-1] > 1800
+        assert "1 of 3 Sentinels is left" in tab.find("text('#finding')")
+
+        # The drawer leaves room only for the small drawing.
+        tab.click("#next")
+        shown = "[text('#play'), document.querySelector('#time').value]"
+        paused, drawing = tab.find(shown), json.dumps(tab.find("text('#drawing')"))
+        tab.click("[data-drawer=source]")
+        tab.wait(f"text('#drawing') != {drawing}")
+        assert tab.find(shown) == paused and paused[0] == "Play"
+
+        replace_yaml(tab, improved)
+        tab.wait("!comparison.hidden && document.body.dataset.phase == 'year'", 60)
+        tab.wait(
+            "text('#status').includes('with b as master') && text('#drawing').includes('north')"
+        )
+        assert outages_s[-1] < 60
+        assert tab.find(f"document.querySelector({json.dumps(row)}).ariaSelected") == "true"
+
+        tab.click(f"{row} th")
+        bottom = "document.querySelector('#finding').lastChild.getBoundingClientRect().bottom"
+        assert tab.find(f"{bottom} <= document.querySelector('#faults').offsetTop"), "clipped"
+        assert not tab.complaints
+
+
+@pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
+@pytest.mark.usefixtures("without_analysis")
+def test_two_tabs_keep_each_others_work_in_the_browser(server: Server, tmp_path: Path) -> None:
+    """If this fails, a click in one tab drops a variant, a name or a price of the other."""
+
+    def set_timeout(tab: Tab, value: str) -> None:
+        replace_yaml(tab, f"{DESIGN}# {value}\n")
+        tab.wait("!document.querySelector('#save').disabled")
+        await_stored(tab, server, f"# {value}")
+
+    def show_original(tab: Tab) -> None:
+        tab.click("#variants button")
+        tab.wait(f"yaml() == {json.dumps(DESIGN)}")
+
+    with Tab("data:,", tmp_path / "one") as first, Tab("data:,", tmp_path / "two") as second:
+        open_page(first, server)
+        set_timeout(first, "5s")
+        set_timeout(first, "15s")
+
+        open_page(second, server)
+        second.click("#variants button:nth-child(2)")
+        second.find("document.querySelector('#menu input').select()")
+        second.type("slower")
+        second.find("press('Rename')")
+        second.wait("text('#variants').includes('slower')")
+        show_original(second)
+        second.click("[data-drawer=assumptions]")
+        second.find("document.querySelector('#host-price').focus()")
+        second.type("abc")
+        second.click("#title")
+        second.wait("!document.querySelector('#host-price-error').hidden")
+        second.find("document.querySelector('#host-price').select()")
+        second.type("900 EUR")
+        second.click("#title")
+        second.wait("document.querySelector('#host-price-error').hidden")
+        set_timeout(second, "5s")
+
+        show_original(first)
+        first.click("#variants button:nth-child(2)")
+        first.wait("yaml().includes('# 15s')")
+        set_timeout(first, "20s")
+        open_page(second, server)
+        assert second.find("document.querySelectorAll('#variants [aria-pressed]').length") == 3
+        assert "slower" in second.find("text('#variants')")
+        assert second.find("document.querySelector('#host-price').value") == "900 EUR"
+        assert not first.complaints and not second.complaints
+
+    drafts = {draft.read_text() for draft in server.board.save_drafts()}
+    assert drafts == {f"{DESIGN}# 5s\n", f"{DESIGN}# 20s\n"}
+
+
+@pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
+@pytest.mark.usefixtures("without_analysis")
+def test_closing_keeps_the_replaced_original_in_the_browser(server: Server, tmp_path: Path) -> None:
+    """If this fails, saving a variant leaves no copy of the original, although its tab stayed."""
+    with Tab("data:,", tmp_path / "profile") as tab:
+        open_page(tab, server)
+        tab.drag("[data-host=w]", "[data-site=fra]")
+        tab.wait("yaml().includes('w: fra')")
+        tab.click("#save")
+        tab.wait("text('#message').startsWith('Saved')")
+
+    assert "w: fra" in server.board.file.read_text()
+    assert [draft.read_text() for draft in server.board.save_drafts()] == [DESIGN]
+
+
+@pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
+@pytest.mark.usefixtures("without_analysis")
+def test_an_edit_keeps_invalid_yaml_in_the_browser(
+    server: Server, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """If this fails, a new host in the drawing erases typed text, or the notice of an export."""
+    is_exported = threading.Event()
+
+    def export(board: BoardState, body: object, send: object) -> None:
+        with suspend_lock():
+            is_exported.wait(60)
+
+    monkeypatch.setitem(ROUTES, "/review", export)
+    typed = f"{DESIGN}[unfinished"
+    is_kept = f"yaml() == {json.dumps(typed)} && !document.querySelector('#yaml-error').hidden"
+
+    with Tab("data:,", tmp_path / "profile") as tab:
+        open_page(tab, server)
+        tab.click("#export")
+        tab.find("press('Review page (HTML)')")
+        replace_yaml(tab, typed)
+        tab.wait(is_kept)
+
+        tab.click("#add-host")
+        tab.find("press('Add')")
+        tab.wait("!!document.querySelector('[data-host=host1]')")
+        assert tab.find(is_kept)
+        assert not tab.find("exporting.hidden")
+        is_exported.set()
+        tab.wait("exporting.hidden")
+
+        await_stored(tab, server, "host1")
+        assert typed in [draft.read_text() for draft in server.board.save_drafts()]
+        tab.click("#undo")
+        tab.wait(f"!document.querySelector('[data-host=host1]') && {is_kept}")
+        tab.click("#drop-draft")
+        tab.wait(f"yaml() == {json.dumps(DESIGN)}")
+        assert not tab.complaints

@@ -87,7 +87,7 @@ def read_statements(before, after=None, coverage=()):
         ([DOWN] * 3 + [QUICK], [QUICK], "often down"),
         ([QUICK], [DOWN], "down if it is on b"),
         ([QUICK], [SPLIT], "two masters if it is on b"),
-        ([SPLIT], [DOWN], "two masters, or half down"),
+        ([SPLIT], [DOWN], "two masters, or down"),
         ([HALF_DOWN], [SPLIT], "two masters, or half down"),
     ],
 )
