@@ -11,7 +11,7 @@ review                  write a page for a design review
 open_study              the Results of a study saved on disk
 resume                  continue an interrupted study
 sensitivity             rank parameters by their effect; returns Sensitivity
-inject                  inject faults at given times; returns Trials
+inject                  inject faults at given times; returns Trials, or FaultSweep with vary
 faults                  the effect of each single fault on a design; returns Faults
 tune                    recommend timeouts; returns Tuning
 learn                   fit a Profile to your outage history: exports, lists, boot records
@@ -55,6 +55,7 @@ lazy from sengu.experiments.commands.incidents.shrinking import Shrunk
 lazy from sengu.experiments.commands.incidents.stored_run import NotReproduced
 lazy from sengu.experiments.commands.inject.answer import Trials
 lazy from sengu.experiments.commands.inject.question import inject
+lazy from sengu.experiments.commands.inject.sweep_answer import FaultSweep
 lazy from sengu.experiments.commands.learn.question import learn
 lazy from sengu.experiments.commands.overview.question import assess
 lazy from sengu.experiments.commands.plan.answer import Plan
@@ -88,6 +89,7 @@ __all__ = [
     "Estimates",
     "FaultChains",
     "FaultChanges",
+    "FaultSweep",
     "Faults",
     "Findings",
     "IncidentError",

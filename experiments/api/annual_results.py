@@ -10,8 +10,7 @@ lazy import pandas as pd
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.arguments import ArgumentTypeError
 from sengu.experiments.estimate.analysis.sweep.grid import (
-    parse_durations_s,
-    parse_numeric_values,
+    list_swept_columns,
 )
 from sengu.experiments.estimate.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
@@ -137,7 +136,7 @@ class AnnualResults(Answer):
                 values.append(point.swept_values)
                 stores.append(store)
                 rows.append(_build_store_row(harm.numbers))
-        labels = pd.DataFrame(names | _list_swept_columns(values) | {"store": stores})
+        labels = pd.DataFrame(names | list_swept_columns(values) | {"store": stores})
         columns = None if rows else list(_build_store_row({}))
         return labels.join(pd.DataFrame(rows, columns=columns, dtype=float))
 
@@ -164,7 +163,7 @@ class AnnualResults(Answer):
         numbers = pd.DataFrame(rows, dtype=float)
         values = [point.swept_values for point in points]
         marks = _mark_undersampled(points, numbers.columns)
-        return pd.DataFrame(names | _list_swept_columns(values)).join(numbers).assign(**marks)
+        return pd.DataFrame(names | list_swept_columns(values)).join(numbers).assign(**marks)
 
 
 def _mark_undersampled(
@@ -216,15 +215,3 @@ def _build_store_row(numbers: Mapping[str, Interval]) -> dict[str, float | None]
         prefixes.append("split_brain_risk")
     row = _build_row(numbers)
     return {column: value for column, value in row.items() if column.startswith(tuple(prefixes))}
-
-
-def _list_swept_columns(points: Sequence[Mapping[str, str]]) -> dict[str, Sequence[Any]]:
-    """Return the values of each swept setting; a duration also gets a column in seconds."""
-    columns: dict[str, Sequence[Any]] = {}
-    for name in next(iter(points), {}):
-        texts = [point[name] for point in points]
-        if seconds := parse_durations_s(texts):
-            columns |= {name: texts, f"{name}_s": seconds}
-        else:
-            columns[name] = parse_numeric_values(texts) or texts
-    return columns

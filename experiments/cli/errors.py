@@ -30,6 +30,8 @@ _READERS: Final = "sengu.experiments.config_files."
 _WRITE_FAILURES: Final = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO)
 """The errors for which the disk is to blame, and not the path that the user gave."""
 
+_FAULT_SWEEP: Final = "sengu inject DESIGN --fault FAULT --vary PATH=V1,V2,..."
+
 
 class UsageError(SenguError):
     """Raised for an invalid command line."""
@@ -68,6 +70,9 @@ def _report_usage_error(error: Exception, message: str) -> int:
     # This option accepts any string, so it can only be wrong by being missing.
     if parameter is not None and parameter.name == "faults":
         message += _suggest_fault(_find_design(context))
+    is_sweep = getattr(context, "info_name", "") == "sweep"
+    if is_sweep and getattr(error, "option_name", "") == "--fault":
+        message = "--fault is not an option. To sweep one fault, run: " + _FAULT_SWEEP
     return _print_error(
         f"{getattr(context, 'command_path', 'sengu')}: {' '.join(message.split())}", 2
     )

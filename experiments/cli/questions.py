@@ -116,7 +116,7 @@ def _build_command(question: Question) -> Callable[..., None]:
         }
         _check_options(options, passed, raw)
         for file in outputs:
-            _check_file_option(file, files)
+            _check_file_option(file, files, passed)
         # For an omitted optional argument, the question chooses the value.
         values: dict[str, Any] = {
             option.name: None for option in options if option.type.is_optional
@@ -268,8 +268,12 @@ def _check_options(
             refuse_repeated_paths(option.flag, raw[option.name])
 
 
-def _check_file_option(file: FileOption, inputs: Any) -> None:
-    """Raise UsageError if a file option does not apply to these inputs."""
+def _check_file_option(file: FileOption, inputs: Any, passed: Sequence[Argument]) -> None:
+    """Raise UsageError if a file option does not apply to these inputs and options."""
+    for option in passed:
+        if remedy := file.excludes.get(option.flag):
+            raise UsageError(f"{file.flag} cannot be combined with {option.flag}; {remedy}")
+
     if file.of_files:
         sources = as_list(inputs)
         if not Path(sources[0]).is_dir() and is_design(sources):

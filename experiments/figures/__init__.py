@@ -1,7 +1,8 @@
 """Figures: one module for each kind, with a ``plot_*`` function that takes data and an `ax`.
 
 The kinds are scorecard, nines, ccdf, distributions, waterfall, timeline, tornado, curve, heat,
-pareto, paired, convergence, differences, dns_names, load and profile. These modules are shared:
+pareto, paired, convergence, differences, dns_names, load and profile; trial_dots and
+failover_shares draw the sweep of one fault. These modules are shared:
 
     palette          the colours, each with one meaning; also used by the review page and the board
     style            the matplotlib style, and how each state is drawn

@@ -54,8 +54,10 @@ class CurveAxis(NamedTuple):
     is_turned: bool = False
 
 
-def plan_axis(ax: Axes, ticks: Sequence[Tick], panels: int) -> CurveAxis:
+def plan_axis(ax: Axes, ticks: Sequence[Tick], panels: int, *, linear: bool = False) -> CurveAxis:
     """Return the layout of the x-axis, before ``ax`` is split into this number of panels.
+
+    With ``linear``, even a wide range is logarithmic only if its labels need that.
 
     Raises NoRoom if the values are no numbers, and their labels do not fit side by side.
     """
@@ -69,6 +71,9 @@ def plan_axis(ax: Axes, ticks: Sequence[Tick], panels: int) -> CurveAxis:
         return CurveAxis(evenly, labels, is_numeric=False)
 
     to_scale = dict(zip(labels, map(float, numbers), strict=True))
+    if linear and _labels_fit(ax, labels, to_scale, width_px, is_log=False):
+        return CurveAxis(to_scale, labels)
+
     is_log = 0 < _LOG_FROM_RATIO * min(numbers) < max(numbers)
     if _labels_fit(ax, labels, to_scale, width_px, is_log=is_log):
         return CurveAxis(to_scale, labels, is_log=is_log)

@@ -71,7 +71,7 @@ class TrialSummary:
 
         recovering = [trial for trial in outcome.trials if trial.serving not in LASTING_RETURNS]
         waits_s = [self.measure_wait_s(trial) for trial in recovering] or [0.0]
-        self.waits_s = sorted(_split_at_gaps(waits_s), key=lambda group: (-len(group), -group[0]))
+        self.waits_s = split_at_gaps(waits_s)
         self.wait_s = median(self.waits_s[0])
         self.longest_wait_s = max(waits_s)
 
@@ -238,11 +238,12 @@ class TrialSummary:
         return lowest > other_highest
 
 
-def _split_at_gaps(waits_s: Iterable[float]) -> list[list[float]]:
+def split_at_gaps(waits_s: Iterable[float]) -> list[list[float]]:
+    """Return sorted groups of outages that wide gaps separate; the largest group comes first."""
     shortest_s, *longer_s = sorted(waits_s)
     groups = [[shortest_s]]
     for wait_s in longer_s:
         if _GAP_S.is_exceeded(wait_s - groups[-1][-1], wait_s):
             groups.append([])
         groups[-1].append(wait_s)
-    return groups
+    return sorted(groups, key=lambda group: (-len(group), -group[0]))

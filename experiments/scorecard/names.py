@@ -1,6 +1,5 @@
 """The names of a scorecard's designs, settings, values and conditions."""
 
-import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
@@ -13,12 +12,11 @@ from sengu.experiments.text.parameter_names import (
     name_failure_pattern,
     name_value,
     shorten_name,
+    spell_value,
 )
 
 MAX_TITLE: Final = 40
 """Heuristic: a longer title describes a design instead of naming it, and fits no headline."""
-
-_DURATION: Final = re.compile(r"^([\d.]+)(ms|s|min|h|d|y)$")
 
 
 @dataclass(frozen=True)
@@ -38,7 +36,7 @@ class Names:
     def label(self, option: Option) -> str:
         """Return the heading of a column: a design's title, or the swept values."""
         if option.values:
-            labels = [_spell(label) for label in option.values.values()]
+            labels = [spell_value(label) for label in option.values.values()]
             return " / ".join(labels)
 
         titles = self.titles.values()
@@ -49,7 +47,7 @@ class Names:
         """Name an option in a sentence that has named its settings already."""
         if not option.values:
             return f"“{self.label(option)}”"
-        return " and ".join(quote_label(_spell(label)) for label in option.values.values())
+        return " and ".join(quote_label(spell_value(label)) for label in option.values.values())
 
     def name_fully(self, option: Option, keys: Sequence[str] = ()) -> str:
         """Name an option with its settings, or only with ``keys``: ``check interval 10 s``."""
@@ -57,7 +55,7 @@ class Names:
         for key in keys or option.values:
             value = option.values[key]
             pattern = name_failure_pattern(key, value)
-            names.append(pattern or name_value(self._shorten(key), _spell(value)))
+            names.append(pattern or name_value(self._shorten(key), spell_value(value)))
         return join_words(names) or self.name(option)
 
     def name_setting(self, key: str) -> str:
@@ -66,12 +64,16 @@ class Names:
 
     def assign(self, option: Option, preposition: str, keys: Sequence[str] = ()) -> str:
         """Name each setting, or only ``keys``, before its value: ``the quorum to 2``."""
-        values = {key: quote_label(_spell(option.values[key])) for key in keys or option.values}
+        values = {
+            key: quote_label(spell_value(option.values[key])) for key in keys or option.values
+        }
         return join_words([f"{self.name_setting(k)} {preposition} {v}" for k, v in values.items()])
 
     def name_condition(self, choice: Choice) -> str:
         """Name the condition of a choice: ``under cloud-2015``, ``with failure rates × 10``."""
-        rates = [name_value(self.words[key], _spell(value)) for key, value in choice.rates.items()]
+        rates = [
+            name_value(self.words[key], spell_value(value)) for key, value in choice.rates.items()
+        ]
         return f"with {join_words(rates)}" if rates else f"under {label_name(choice.profile)}"
 
     def _shorten(self, key: str) -> str:
@@ -79,8 +81,3 @@ class Names:
         names = [shorten_name(name) for name in self.words.values()]
         name = shorten_name(self.words[key])
         return name if names.count(name) == 1 else self.words[key]
-
-
-def _spell(label: str) -> str:
-    """Write a duration as the cells do, with a space before its unit."""
-    return _DURATION.sub(r"\1 \2", label)

@@ -17,6 +17,9 @@ from sengu.models.assembly.systems import SYSTEMS
 _FAULT_SETTING: Final = re.compile(r"([^.]+)\.(every|mtbf|lasts|mttr)(?:\.(\w+))?")
 """A fault, the key of its rate or its duration, and optionally a parameter of that distribution."""
 
+_DURATION: Final = re.compile(r"^([\d.]+)(ms|s|min|h|d|y)$")
+
+
 _HOSTS_ENTRY: Final = "hosts-file.entries."
 
 _PLACEMENT: Final = re.compile(r"hosts\.([^.]+)(?:\.site)?")
@@ -26,7 +29,13 @@ _RECONNECT: Final = "clients reconnect after a read-only error"
 
 _SCALE: Final = "factor on all failure rates"
 
+FAULT_LASTS: Final = "fault.lasts"
+"""The path of the duration of an injected fault."""
+
+FAULT_DURATION: Final = "fault duration"
+
 _PHRASES: Final = {
+    FAULT_LASTS: FAULT_DURATION,
     "leaves-on-read-only": _RECONNECT,
     "consul-template.order": "/etc/hosts order",
     "swaps.every": "time between switchovers",
@@ -164,3 +173,8 @@ def _phrase_value(name: str, value: str) -> str:
 def name_as_noun(name: str) -> str:
     """Return a setting's name as it stands within a sentence."""
     return f"“{name}”" if name == _RECONNECT else f"the {name}"
+
+
+def spell_value(label: str) -> str:
+    """Write a duration as tables do, with a space before its unit."""
+    return _DURATION.sub(r"\1 \2", label)

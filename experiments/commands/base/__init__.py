@@ -7,6 +7,7 @@ profile_choice.py   the profile of a command that was given none
 client_paths.py     how applications find their masters, as lines and as JSON rows
 prices.py           the cost of a host and of a minute of downtime
 planning.py         builds a study from arguments; studies.py runs, resumes or extends it
+variations.py       reads ``--vary``; current_values.py finds the values that change nothing
 fault_trials.py     tries the single faults of its designs
 cache_keys.py       the cache keys of whole answers
 outputs.py          output files and directories, and the overwrite guard

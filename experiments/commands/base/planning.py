@@ -4,12 +4,12 @@ The commands and the Python functions share this module, so they raise the same 
 for a file or an override, ArgumentError for an argument.
 """
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from sengu.experiments.api.argument_types import Share, Varied
+from sengu.experiments.api.argument_types import Share
 from sengu.experiments.api.arguments import (
     ArgumentError,
     as_list,
@@ -19,8 +19,8 @@ from sengu.experiments.api.arguments import (
     read_long_split_brain,
 )
 from sengu.experiments.api.design_types import DesignLike, ProfileLike
-from sengu.experiments.api.designs import Design, Profile, format_yaml_value, list_arguments
-from sengu.experiments.estimate.analysis.sweep.grid import GridPoint, Variation, read_variation
+from sengu.experiments.api.designs import Design, Profile, list_arguments
+from sengu.experiments.estimate.analysis.sweep.grid import GridPoint
 from sengu.experiments.estimate.annual_goal import MODELLED_GOALS
 from sengu.experiments.estimate.frequent_faults import describe_frequent_faults
 from sengu.experiments.estimate.profile_targets import fit_profile
@@ -196,36 +196,6 @@ def build_swept_study(
     pairs = zip(study.points, grid, strict=True)
     points = tuple(replace(point, values=swept.values) for point, swept in pairs)
     return replace(study, points=points)
-
-
-def read_variations(vary: Varied, name: str = "vary") -> list[Variation]:
-    """Parse the paths to vary and their values; ``name`` is the argument's name, used in errors."""
-    if not vary:
-        raise ArgumentError(name, "there is nothing to vary")
-    if not isinstance(vary, Mapping):
-        try:
-            return [read_variation(text) for text in as_list(vary)]
-        except ValueError as error:
-            raise ArgumentError(name, str(error)) from None
-    for path in vary:
-        if "=" in path:
-            raise ArgumentError(
-                name, f"'{path[:60]}': a path cannot contain '='; pass values separately"
-            )
-    return [_read_values(path, values, name) for path, values in vary.items()]
-
-
-def _read_values(path: str, values: object, argument: str) -> Variation:
-    """Read the values of one path: a list, or a dict that names them."""
-    names: tuple[str, ...] = ()
-    if isinstance(values, Mapping) and values.keys().isdisjoint(("distribution", "law")):
-        names = tuple(str(name).strip() for name in values)
-        if not names or not all(names) or len(set(names)) < len(names):
-            raise ArgumentError(argument, f"'{path[:60]}': each value needs a name of its own")
-        values = list(values.values())
-
-    texts = tuple(format_yaml_value(value, path) for value in as_list(values))
-    return Variation(path, texts, names)
 
 
 def _read_precision(error_share: float, metrics: Sequence[str], years: int) -> Precision:

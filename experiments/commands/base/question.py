@@ -65,6 +65,7 @@ class FileOption(NamedTuple):
             For a directory, a method that takes its path.
         kind: the kind of path.
         of_files: whether it applies only to configuration files, and not to a design.
+        excludes: the flags that it cannot be combined with, each with what to do instead.
     """
 
     typed: str
@@ -72,6 +73,7 @@ class FileOption(NamedTuple):
     attribute: str
     kind: Output = Output.FILE
     of_files: bool = False
+    excludes: Mapping[str, str] = frozendict()
 
     @property
     def flag(self) -> str:
@@ -263,6 +265,8 @@ def _suggest_argument(name: str, known: Sequence[str], arguments: Sequence[Argum
     """Return a hint for an unknown argument, which may be a flag, or another library's name."""
     by_flag = {argument.flag: argument.name for argument in arguments}
     own = by_flag.get(f"--{name.replace('_', '-')}") or _FOREIGN_ARGUMENTS.get(name)
+    if name in ("fault", "faults") and "vary" in known and "faults" not in known:
+        return "; to sweep one fault, call inject(design, fault, vary={path: values})"
     if own is None and "vary" in known and not get_close_matches(name, known, cutoff=0.8):
         return "; to vary a setting, pass vary={path: values}"
     return f"; did you mean '{own}'?" if own in known else did_you_mean(name, known)

@@ -108,6 +108,16 @@ def outcome(trial: Trial) -> Milestones:
     return row
 
 
+def read_impact(row: Milestones) -> dict[str, object]:
+    """Return the columns of a data frame that give the impact of a trial on users."""
+    return {
+        "total_downtime_s": row["total_downtime_s"],
+        "split_brain_s": row.get("split_brain_s", 0.0),
+        "writes_lost": row.get("lost_in_the_end", 0.0),
+        "recovered": "outage_at_end" not in row,
+    }
+
+
 def _measure_store_milestones(trial: Trial, log: EventLog, store: Store) -> Milestones:
     """Return the ``db_`` columns: the failover of a store that is not Redis."""
     events = {column: log.first(name) for column, name in _LOGGED_EVENTS.items()}

@@ -23,7 +23,7 @@ _HARMS: Final[dict[str, tuple[str, Formatter]]] = {
     "lost_in_the_end": ("acknowledged writes lost", "{:,.0f}".format),
 }
 
-_UNFINISHED: Final = {
+UNFINISHED: Final = {
     "total_downtime_s": "outage_at_end",
     "class_down_s": "class_down_at_end",
     "split_brain_s": "split_brain_at_end",
@@ -86,8 +86,15 @@ def compute_quantiles(rows: Sequence[Milestones]) -> list[ColumnQuantiles]:
 
 def _find_least_unfinished(rows: Sequence[Milestones], column: str) -> float:
     """Return the least value of a harm that outlasted its trial; infinite if none did."""
-    cut_short = [row for row in rows if column in row and _UNFINISHED.get(column) in row]
+    cut_short = [row for row in rows if column in row and UNFINISHED.get(column) in row]
     return min((float(row[column]) for row in cut_short), default=inf)
+
+
+def find_median_trial(rows: Sequence[Milestones]) -> int:
+    """Return the number of the trial with the median downtime; the other harms break ties."""
+    harms = [[float(row.get(column, 0)) for column in _HARMS] for row in rows]
+    ranking = sorted(range(len(rows)), key=harms.__getitem__)
+    return ranking[len(rows) // 2]
 
 
 def columns(rows: Sequence[Milestones]) -> list[str]:

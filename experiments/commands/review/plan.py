@@ -13,10 +13,10 @@ from sengu.experiments.commands.base.planning import (
     MAX_YEARS_TO_DECIDE,
     StudyRequest,
     build_study,
-    read_variations,
 )
 from sengu.experiments.commands.base.prices import NO_PRICES, Prices
 from sengu.experiments.commands.base.profile_choice import choose_profile_name
+from sengu.experiments.commands.base.variations import read_variations
 from sengu.experiments.commands.review.included import IncludedStudy
 from sengu.experiments.commands.review.inputs import name_inputs, name_source
 from sengu.experiments.commands.run.promises import SloRequest

@@ -23,9 +23,9 @@ from sengu.experiments.api.design_types import DesignLike, ProfileLike
 from sengu.experiments.commands.base.planning import (
     StudyRequest,
     build_varied_study,
-    read_variations,
 )
 from sengu.experiments.commands.base.studies import simulate_study
+from sengu.experiments.commands.base.variations import read_variations
 from sengu.experiments.commands.run.answer import Results, guess_profile
 from sengu.experiments.display.number_table import (
     ROUGH_NOTE,

@@ -9,19 +9,19 @@ from sengu.experiments.api.argument_types import Varied
 from sengu.experiments.api.arguments import ArgumentError, attribute_errors_to
 from sengu.experiments.api.design_types import DesignLike, ProfileLike
 from sengu.experiments.api.designs import Design, Profile, caption_design
+from sengu.experiments.commands.base.current_values import find_current
 from sengu.experiments.commands.base.planning import (
     StudyRequest,
     build_swept_study,
-    read_variations,
 )
 from sengu.experiments.commands.base.studies import simulate_study
+from sengu.experiments.commands.base.variations import read_variations, refuse_conflicts
 from sengu.experiments.commands.run.answer import Results, guess_profile
 from sengu.experiments.commands.run.metric_names import (
     find_swept_metric,
     require_stores,
     split_metrics,
 )
-from sengu.experiments.commands.sweep.current import find_current
 from sengu.experiments.commands.sweep.tables import (
     choose_columns,
     render_differences,
@@ -50,14 +50,12 @@ from sengu.experiments.figures.plot_options import join_metrics
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.scorecard.table import format_grid
-from sengu.experiments.spec.catalogue import read_path
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.plan import Study
 from sengu.experiments.text.estimates.assumed_rates import describe_mistakes
 from sengu.experiments.text.estimates.latent_faults import describe_study_latent_faults
 from sengu.experiments.text.estimates.load_table import render_balances
 from sengu.experiments.text.estimates.missing_operators import describe_missing_operators
-from sengu.models.base.override import parse_override
 
 
 def run_sweep(
@@ -77,7 +75,7 @@ def run_sweep(
     notes = Notes()
     metrics = _read_metrics(metric)
     paths = [variation.path for variation in variations]
-    _refuse_conflicts(request.settings, paths)
+    refuse_conflicts(request.settings, paths)
     _refuse_profiles(profile, paths)
 
     profile_notes: list[str] = []
@@ -125,16 +123,6 @@ def _read_metrics(argument: str | None) -> list[Metric]:
     if names is None:
         return []
     return [find_swept_metric(name) for name in split_metrics(names)]
-
-
-def _refuse_conflicts(settings: Sequence[str], paths: Sequence[str]) -> None:
-    """Raise ArgumentError if a path is both set and varied."""
-    for setting in settings:
-        if read_path(setting) in map(read_path, paths):
-            path = parse_override(setting).path
-            raise ArgumentError(
-                "settings", f"{path[:200]} is also given with --vary; remove one of the two"
-            )
 
 
 def _refuse_profiles(profile: object, paths: Sequence[str]) -> None:

@@ -22,7 +22,7 @@ from sengu.experiments.api.arguments import (
 from sengu.experiments.api.configs import check_design
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.commands.base.design_input import DesignInput
-from sengu.experiments.commands.base.planning import read_variations
+from sengu.experiments.commands.base.variations import read_variations
 from sengu.experiments.commands.tune.choices import (
     BEST,
     CURRENT,

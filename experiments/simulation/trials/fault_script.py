@@ -117,6 +117,26 @@ def parse_fault(text: str, names: TargetNames) -> FaultCommand:
         raise ValueError(f"fault '{' '.join(words)}': {error}") from None
 
 
+def set_duration(text: str, duration: str) -> str:
+    """Return a fault command with another duration; `parse_fault` validates it.
+
+    Raises ValueError if the fault is instantaneous.
+    """
+    verb, *_ = text.split() or [""]
+    if verb not in FAULT_KINDS:
+        return text
+
+    keyword = _duration_keyword(verb)
+    if keyword is None:
+        raise ValueError(f"{verb} is instantaneous, so it has no duration")
+    return f"{remove_duration(text)} {keyword} {duration}"
+
+
+def remove_duration(text: str) -> str:
+    """Return a fault command without the clause that gives its duration."""
+    return re.sub(r"\s+(for|after)\s+\S+", "", text)
+
+
 def usage(kind: str, target_type: TargetType) -> str:
     """Return an example command for a fault kind, with optional clauses in brackets."""
     fault_kind = FAULT_KINDS[kind]

@@ -9,7 +9,7 @@ import pytest
 from sengu import design
 from sengu.experiments.api.designs import design as design_of
 from sengu.experiments.cli import main
-from sengu.experiments.commands.inject.answer import plan_trials
+from sengu.experiments.commands.inject.planning import plan_trials
 from sengu.experiments.commands.inject.question import inject
 from sengu.experiments.simulation.timeline.timeline import record_timeline
 from sengu.experiments.workers import process_map

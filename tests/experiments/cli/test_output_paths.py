@@ -42,7 +42,7 @@ def test_unwritable_file_is_reported_before_the_work(
     monkeypatch.chdir(tmp_path)
     Path("file").touch()
     monkeypatch.setattr("sengu.experiments.study.chunk_work.simulate_all", None)
-    monkeypatch.setattr("sengu.experiments.commands.inject.answer.run_trial", None)
+    monkeypatch.setattr("sengu.experiments.commands.inject.running.run_trial", None)
     assert main([*words, option, stem + suffix]) == 2
     captured = capsys.readouterr()
     assert captured.out == ""

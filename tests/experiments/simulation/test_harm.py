@@ -7,7 +7,7 @@ import pytest
 
 import sengu
 from sengu.experiments.assessment.findings.finding_builder import build_finding
-from sengu.experiments.commands.inject.answer import plan_trials
+from sengu.experiments.commands.inject.planning import plan_trials
 from sengu.experiments.commands.inject.remarks import list_remarks
 from sengu.experiments.commands.inject.report import TrialReport
 from sengu.experiments.outcomes.failure_modes import possible_faults

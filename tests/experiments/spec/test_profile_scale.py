@@ -5,8 +5,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 import sengu
+from sengu.experiments.commands.base.current_values import find_current
 from sengu.experiments.commands.review.assumptions import list_profile_entries
-from sengu.experiments.commands.sweep.current import find_current
 from sengu.experiments.estimate.analysis.sweep.grid import Variation
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.statistics.unknown_rates import has_uncertain_rate, rate_bounds

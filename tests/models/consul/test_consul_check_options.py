@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 import sengu
-from sengu.experiments.commands.inject.answer import plan_trials
+from sengu.experiments.commands.inject.planning import plan_trials
 from sengu.experiments.simulation.trials.trial import Trial, run_trial
 from sengu.models.consul.spec import CheckSpec, DnsConfigSpec, SoaSpec
 from sengu.sim.clock import from_seconds, to_seconds

@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 import sengu
-from sengu.experiments.commands.inject.answer import plan_trials
+from sengu.experiments.commands.inject.planning import plan_trials
 from sengu.experiments.outcomes.consequences import simulate_consequences
 
 HOSTS = {"zone1": ["a", "web"], "zone2": ["b"]}

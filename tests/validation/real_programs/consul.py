@@ -12,7 +12,7 @@ from typing import Any, Final, NamedTuple
 
 from ruamel.yaml import YAML
 
-from sengu.experiments.commands.inject.answer import plan_trials
+from sengu.experiments.commands.inject.planning import plan_trials
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import Trial, build_idle_trial, inject_faults
 from sengu.experiments.simulation.world.world import World

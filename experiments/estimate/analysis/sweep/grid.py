@@ -172,6 +172,18 @@ def parse_durations_s(texts: Sequence[str]) -> Sequence[float] | None:
     return parse_numeric_values(texts) if has_unit else None
 
 
+def list_swept_columns(points: Sequence[Mapping[str, str]]) -> dict[str, Sequence[Any]]:
+    """Return the values of each swept setting; a duration also gets a column in seconds."""
+    columns: dict[str, Sequence[Any]] = {}
+    for name in next(iter(points), {}):
+        texts = [point[name] for point in points]
+        if seconds := parse_durations_s(texts):
+            columns |= {name: texts, f"{name}_s": seconds}
+        else:
+            columns[name] = parse_numeric_values(texts) or texts
+    return columns
+
+
 def group_into_lines(summaries: Sequence[DesignSummary], name: str) -> list[list[DesignSummary]]:
     """Group the points into lines that differ only in the parameter ``name``."""
     lines: dict[tuple[object, ...], list[DesignSummary]] = {}

@@ -6,12 +6,12 @@ import pytest
 
 import sengu
 from sengu.experiments.commands.inject import answer
-from sengu.experiments.commands.inject.answer import plan_trials
 from sengu.experiments.commands.inject.other_seeds import (
     MAX_SEEDS,
     describe_other_seeds,
     run_other_seeds,
 )
+from sengu.experiments.commands.inject.planning import plan_trials
 from sengu.experiments.simulation.trials.event_log import Milestones
 from sengu.experiments.simulation.trials.trial import run_trial
 from tests.support.paths import TESTS

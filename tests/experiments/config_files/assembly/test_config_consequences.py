@@ -8,7 +8,7 @@ import pytest
 import sengu
 from sengu.experiments.api.configs import check_configs, check_design
 from sengu.experiments.assessment.verdict.verdict import design_verdict
-from sengu.experiments.commands.inject.answer import plan_trials
+from sengu.experiments.commands.inject.planning import plan_trials
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.lint import RULES
 from sengu.experiments.config_files.base.findings import Breach, Rule

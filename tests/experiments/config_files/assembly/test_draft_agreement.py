@@ -9,7 +9,7 @@ import pytest
 
 import sengu
 from sengu.experiments.api.configs import check_configs, check_design, read_deployment
-from sengu.experiments.commands.inject.answer import plan_trials
+from sengu.experiments.commands.inject.planning import plan_trials
 from sengu.experiments.config_files.assembly.lint import RULES
 from sengu.experiments.config_files.programs.mysqlfailover.reader import MYSQLFAILOVER_FILES
 from sengu.experiments.simulation.trials.trial import run_trial
