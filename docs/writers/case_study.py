@@ -12,8 +12,8 @@ _IMAGES: Final = ROOT / "docs/images"
 _FIGURES: Final[dict[str, tuple[str | None, ...]]] = {
     "01-failure-distributions": (None, "shapes.png", None),
     "02-sentinel-quorum": ("quorums.png",),
-    "03-mysqlfailover-pings": ("pings.png",),
-    "04-consul-check-interval": ("intervals.png",),
+    "03-mysqlfailover-pings": (None, None, "pings.png"),
+    "04-consul-check-interval": (None, None, "intervals.png", None, None),
     "05-hosts-order": ("orders.png",),
     "09-clean-lab-against-cloud": ("cloud.png", "short-partition.png"),
     "10-repair": ("10-repair.png", "conclusion.png"),
