@@ -32,7 +32,10 @@ NAMES = [
 MAX_BYTES = 200_000
 
 SAFE_FORMATS = {"text/plain", "text/html", "text/markdown", "image/png", "stdout"}
-SAFE_TAGS = {"div", "p", "b", "small", "br", "img", "table", "thead", "tbody", "tr", "th", "td"}
+SAFE_TAGS = {
+    *("div", "p", "span", "b", "small", "br", "img"),
+    *("table", "colgroup", "col", "thead", "tbody", "tr", "th", "td"),
+}
 """Output that JupyterLab shows in an untrusted notebook; see its ``apputils/src/sanitizer.ts``."""
 
 # Ignore Jupyter's own warnings from kernel start-up and shutdown.
