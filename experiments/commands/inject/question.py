@@ -72,7 +72,7 @@ def inject(
         ),
         FileOption(
             "--figure FILE",
-            "Draw the trials against the values of --vary; without it, the timeline.",
+            "Draw the result of --vary, or else the timeline: .png, .svg or .pdf.",
             "figure",
             Output.PICTURE,
         ),
