@@ -9,7 +9,7 @@ from sengu.experiments.assessment.findings.finding_builder import describe_harm
 from sengu.experiments.assessment.findings.finding_wording import name_harm
 from sengu.experiments.assessment.findings.initial_placement import prefer_initial
 from sengu.experiments.commands.board.playback import record_playback
-from sengu.experiments.commands.inject.answer import plan_trials
+from sengu.experiments.commands.inject.planning import plan_trials
 from sengu.experiments.commands.inject.report import TrialReport
 from sengu.experiments.estimate.annual.amounts import format_mean, write_downtime
 from sengu.experiments.figures.panel_unit import PanelUnit
