@@ -18,7 +18,7 @@ from sengu.experiments.estimate.analysis.model_estimates import ModelEstimates
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.estimate.conclusion.judging import conclude
-from sengu.experiments.results.formatting import short_number
+from sengu.experiments.results.formatting import format_in_unit, short_number
 from sengu.experiments.results.metrics import DOWNTIME, HARM, LONG_SPLIT_BRAIN_S, WRITES_LOST
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.text.estimates.annual_table import format_estimate
@@ -54,11 +54,11 @@ def test_every_output_prints_the_same_annual_figures(
 
     main([str(design), "--profile", str(profile), "--workers", "1"])
     terminal = " ".join(capsys.readouterr().out.split())
-    for harm in (DOWNTIME, WRITES_LOST):
+    for harm, number in ((DOWNTIME, format_in_unit), (WRITES_LOST, short_number)):
         interval = year.interval_of(harm)
         unit, printed = read_row(terminal, harm.name)
         values = (interval.estimate, interval.low, interval.high)
-        assert printed == [short_number(value / unit) for value in values], terminal
+        assert printed == [number(value / unit) for value in values], terminal
 
     main([str(design), "--profile", str(profile), "--workers", "1", "--all"])
     report = " ".join(capsys.readouterr().out.split())
