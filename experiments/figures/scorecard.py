@@ -101,7 +101,11 @@ class _Layout(NamedTuple):
             remarks.append(cell.bounds)
         if cell.rate_bounds:
             remarks.append(f"other rates: {cell.rate_bounds}")
-        return [self._fit(cell.text, value), *(self._fit(remark, note) for remark in remarks)]
+
+        # The text of a tile stays inside its border.
+        border_ems = 1.4 * _PADDING_EMS if cell.is_lasting else 0.0
+        layout = self._replace(column_ems=self.column_ems - border_ems)
+        return [layout._fit(cell.text, value), *(layout._fit(remark, note) for remark in remarks)]
 
     def _fit(self, text: str, style: _Text) -> _Text:
         return self.wrap(text, self.column_ems - 2.6 * _PADDING_EMS, style)

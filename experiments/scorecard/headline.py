@@ -4,7 +4,7 @@ It names only metrics that its figure or table may show, and quotes the numbers 
 value that the real program lacks is never chosen, and a tie never says "Change".
 """
 
-from collections.abc import Sequence
+from collections.abc import Sequence, Set
 from dataclasses import dataclass
 from typing import NamedTuple
 
@@ -136,6 +136,9 @@ class HeadlineWriter:
         for step in steps:
             if cost := self._select(_list_deciding(step.costs)):
                 return self._state_potential(opening, step, cost)
+        for step in steps:
+            if lesser := next((each for each in step.gains if each.metric in self.shown), None):
+                return self._state_potential(opening, step, lesser)
         return Headline(f"{opening}; no other would clearly change {self._name_shown()}")
 
     def _state_potential(self, opening: str, step: Step, change: Change) -> Headline:
@@ -251,17 +254,26 @@ class HeadlineWriter:
 
     def _find_cost(self, step: Step) -> Headline | None:
         """Return the main cost of a step as a phrase, such as ``more downtime``."""
-        if fatal := set(step.end.fatal_hosts) - set(step.start.fatal_hosts):
-            inputs = self.points.inputs.get(step.end.name)
-            is_master = inputs is None or not fatal.isdisjoint(hosts_of_masters(inputs.design))
-            if any(loss.name in fatal for loss in step.fatal):
-                return Headline("no failover" if is_master else "a single point of failure")
+        fatal = set(step.end.fatal_hosts) - set(step.start.fatal_hosts)
+        if any(loss.name in fatal for loss in step.fatal):
+            return Headline(self._name_fatal_loss(step.end, fatal))
 
         if cost := self._select(_list_deciding(step.costs)):
             return Headline(_compare(cost), reasons=[cost])
         if doubt := self._select(step.doubts):
             return Headline(f"perhaps {_compare(doubt)}", reasons=[doubt])
         return None
+
+    def _name_fatal_loss(self, option: Option, hosts: Set[str]) -> str:
+        """Name what the death of some hosts does. Two masters show that a failover came late."""
+        inputs = self.points.inputs.get(option.name)
+        if inputs and hosts.isdisjoint(hosts_of_masters(inputs.design)):
+            return "a single point of failure"
+
+        deaths = [row for row in self.incidents if row.fault in {f"down {host}" for host in hosts}]
+        column = self._main.options.index(option)
+        is_late = any(row.cells[column].has_two_masters for row in deaths)
+        return "a lasting outage" if is_late else "no failover"
 
     def _give_reason(self, step: Step, change: Change) -> str:
         """Quote a change; under several conditions, its levels differ, so say where it holds."""

@@ -84,7 +84,13 @@ def read_incident(trials: TrialSummary, mark: Mark = "") -> Incident:
         if share := name_share(trials.waiting_share):
             later.insert(0, f"for {share} of the users")
         return Incident(trials.wait_s, "", [*later, *remarks], count, mark)
-    return Incident(None, ", ".join(harms), [*_describe_end(trials, usual), *remarks], count, mark)
+
+    ends = list(_describe_end(trials, usual))
+    if usual == [Harm.DOWN] and not trials.is_nearly_certain(Harm.DOWN):
+        # A share of the trials must not follow a share of the users: "half down in 1 of 2".
+        harms = [name_harm(trials, Harm.DOWN)]
+        ends = [f"{ends[0]}, {_format_share(len(trials.select(Harm.DOWN)), trials)}"]
+    return Incident(None, ", ".join(harms), [*ends, *remarks], count, mark)
 
 
 def _describe_harm(trials: TrialSummary, harm: Harm) -> str:

@@ -7,6 +7,7 @@ from the reference, and then the cases of the most basic faults; none repeats an
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
+from itertools import zip_longest
 from typing import Final
 
 from sengu.experiments.assessment.verdict.outcome_wording import has_wait
@@ -218,8 +219,12 @@ def _compare(before: TrialSummary | None, after: TrialSummary | None) -> Mark:
 
 def _waits_differ(before: TrialSummary, after: TrialSummary) -> bool:
     """Apply the sign test to the outages of the trials with the same seed."""
-    pairs = zip(before.outcome.trials, after.outcome.trials, strict=False)
-    gaps_s = [after.measure_wait_s(new) - before.measure_wait_s(old) for old, new in pairs]
+    old_s = map(before.measure_wait_s, before.outcome.trials)
+    new_s = map(after.measure_wait_s, after.outcome.trials)
+    if before.longest_wait_s and after.longest_wait_s:
+        gaps_s = [new - old for old, new in zip(old_s, new_s, strict=False)]
+    else:  # A fault without any outage has got no further trials.
+        gaps_s = [new - old for old, new in zip_longest(old_s, new_s, fillvalue=0.0)]
     less = sum(gap_s < 0 for gap_s in gaps_s)
     more = sum(gap_s > 0 for gap_s in gaps_s)
     return len(gaps_s) < _MIN_TESTED or SignTestCounts(less, more, len(gaps_s)).is_significant()

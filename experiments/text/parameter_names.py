@@ -167,6 +167,8 @@ def _phrase_value(name: str, value: str) -> str:
         return f"{name.removeprefix(_SITE_OF)} in {value}"
     if name == _SCALE:
         return f"failure rates \N{MULTIPLICATION SIGN} {value}"
+    if name.endswith(" distribution"):
+        return f"{quote_label(value)} for {name.removesuffix(' distribution')}"
     return _RECONNECT_LABELS.get(value, "") if name == _RECONNECT else ""
 
 

@@ -235,3 +235,18 @@ def test_a_name_never_shows_json():
     )
     assert label_name(name) == "two-regions, host-crash.mtbf=(Weibull, shape 3), x=2"
     assert label_name("reconnect, 2s checks") == "reconnect, 2s checks"
+
+
+@pytest.mark.parametrize(
+    ("harm", "cost"), [("down", "no failover"), ("down, two masters", "a lasting outage")]
+)
+def test_a_late_failover_is_not_called_absent(harm, cost):
+    """A headline would deny the failover whose second master its own column shows."""
+    incidents = {
+        "quorum=2": Incident(30.0, "", (), 30),
+        "quorum=3": Incident(None, harm, ["until the repair"], 8, "worse"),
+    }
+    options = {"settings": ["quorum"], "current": {"quorum": "2"}}
+    options["incidents"] = [IncidentRow("Host a dies", "down a", "as designed", incidents)]
+    sweep = build({"quorum=2": TODAY, "quorum=3": QUORUM_3}, **options)
+    assert scorecard_of(sweep, WORDS).headline.endswith(f" but {cost}")

@@ -6,6 +6,7 @@ import pytest
 
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.scorecard.incident_cells import read_incident
+from sengu.experiments.scorecard.incident_rows import Case
 from sengu.experiments.simulation.trials.unserved import EVERYBODY
 
 
@@ -37,3 +38,13 @@ def test_a_second_kind_of_wait_is_named_with_its_share(waits_s, wait_s, remarks)
     """A median of 36 s would hide failovers that take minutes, or one of 160 s match no trial."""
     incident = read_incident(summarise(waits_s))
     assert (incident.wait_s, incident.remarks) == (wait_s, remarks)
+
+
+def test_a_fault_without_an_outage_needs_no_further_trials():
+    """The same new outage would be marked in one row, and not in the next."""
+    reference = summarise([0] * 8)
+    changed = summarise([0, 0, 0, *[11] * 27])
+    row = SimpleNamespace(
+        cells=[SimpleNamespace(trials={None: each}) for each in (reference, changed)]
+    )
+    assert Case(row, None).marks == ["", "worse"]
