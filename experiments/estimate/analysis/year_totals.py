@@ -1,7 +1,7 @@
 """The annual harm of each fault in whole years, for the commands that take a `YearlyTotal`."""
 
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise
 from typing import Final
@@ -40,7 +40,6 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN_DOWNTIME,
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
-    Metric,
 )
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.statistics.clustering import design_effect, widen_for_clustering
@@ -92,9 +91,8 @@ class SimulatedYears(HarmDistribution):
             years=summary.runs, times=times, rows=np.arange(times.size), shares=np.zeros(0)
         )
 
-        self.means = _read_totals(summary.estimate) | _read_stores(summary)
-        store_ranges = _read_stores(summary, "_with_unknown_rates")
-        self.rate_ranges = _read_totals(summary.rate_range) | store_ranges
+        self.means = _read_intervals(summary)
+        self.rate_ranges = _read_intervals(summary, "_with_unknown_rates")
         self.unseen_overlaps = {
             metric.harm: metric.scale * summary.overlap_harm(metric).unseen for metric in HARM
         }
@@ -179,24 +177,16 @@ def _read_tables(stored: StoredYears, tables: Sequence[str]) -> list[list[Row]]:
     return rows_by_table
 
 
-def _read_totals(read: Callable[[Metric], Interval | None]) -> dict[str, Interval]:
-    """Return the intervals of a summary, by harm."""
+def _read_intervals(summary: DesignSummary, suffix: str = "") -> dict[str, Interval]:
+    """Return the intervals of a summary and of its data stores, by harm."""
     intervals = {}
     for metric in (*ESTIMATED, CLASS_DOWN):
-        interval = read(metric)
-        if interval is not None:
-            intervals[metric.harm] = interval.scaled(metric.scale)
-    return intervals
-
-
-def _read_stores(summary: DesignSummary, suffix: str = "") -> dict[str, Interval]:
-    """Return the intervals of a summary's data stores, by harm."""
-    intervals = {}
-    for name, store in summary.stores.items():
-        for column in _STORE_COLUMNS:
-            interval = store.estimate(f"{column}_per_year{suffix}")
-            if interval is not None:
-                intervals[f"{column}:{name}"] = interval
+        name = metric.number + suffix
+        if total := summary.estimate(name):
+            intervals[metric.harm] = total.scaled(metric.scale)
+        for store, harm in summary.stores.items():
+            if part := harm.estimate(name):
+                intervals[metric.of_store(store).harm] = part
     return intervals
 
 

@@ -190,10 +190,6 @@ class YearlyTotal:
         parts = self.intervals_by_cause(metric)
         return {cause: part.scaled(1 / metric.scale) for cause, part in parts.items()}
 
-    def is_undersampled(self, harm: Metric | str) -> bool:
-        """Return `Interval.is_undersampled` of a mean."""
-        return self.interval_of(harm).is_undersampled
-
     def _sampling_interval(self, harm: str) -> Interval:
         if self.distribution is not None and harm in self.distribution.means:
             return self.distribution.means[harm]

@@ -25,20 +25,12 @@ from sengu.experiments.results.metrics import (
     Metric,
 )
 from sengu.experiments.results.named_values import LazyValues
-from sengu.experiments.results.statistics.interval import INCIDENT, Interval
+from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
 
 _DATA_METRICS: Final = (SPLIT_BRAIN, WRITES_LOST)
 
 _DETECTING: Final = [MEASURED.index(f"stage:{stage}") for stage in ("detect", "agree")]
-
-
-class AnnualSummary(DesignSummary):
-    """The summary of an annual estimate; ``runs`` is the number of simulated incidents."""
-
-    @property
-    def observation(self) -> str:
-        return INCIDENT
 
 
 def minutes_by_stage(year: YearlyTotal) -> dict[str, Interval]:
@@ -51,7 +43,7 @@ def minutes_by_stage(year: YearlyTotal) -> dict[str, Interval]:
 
 def summarise_year(
     design: str, profile: str, year: YearlyTotal, long_split_brain_s: float = LONG_SPLIT_BRAIN_S
-) -> AnnualSummary:
+) -> DesignSummary:
     """Summarise an estimate of the model, under the names that summaries of whole years use."""
     assert isinstance(year.distribution, DrawnYears)
     numbers = {f"{metric.column}_per_year": year.interval_of(metric) for metric in MODELLED}
@@ -74,7 +66,7 @@ def summarise_year(
     if detection is not None:
         derived[DETECTION_TIME.number] = detection
 
-    return AnnualSummary(
+    return DesignSummary(
         design=design,
         profile=profile,
         runs=year.sample_size,
@@ -88,6 +80,7 @@ def summarise_year(
         downtime_by_cause=_split_by_cause(year, DOWNTIME),
         long_split_brain_s=long_split_brain_s,
         risk_by_cause=year.risk_by_cause(long_split_brain_s),
+        is_modelled=True,
     )
 
 

@@ -4,58 +4,27 @@ import math
 from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
-from sengu.experiments.estimate.analysis.fault_costs import FaultCost, list_fault_costs
-from sengu.experiments.estimate.analysis.year_totals import SimulatedYears
-from sengu.experiments.estimate.annual.estimate import YearlyTotal
-from sengu.experiments.estimate.annual.summary import minutes_by_stage, summarise_year
-from sengu.experiments.results.metrics import DOWNTIME, HARM, LONG_SPLIT_BRAIN_S, SPLIT_BRAIN_RISK
-from sengu.experiments.results.statistics.interval import INCIDENT, Interval
+from sengu.experiments.estimate.analysis.fault_costs import FaultCost
+from sengu.experiments.results.metrics import DOWNTIME, HARM, SPLIT_BRAIN_RISK
+from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.text.estimates.annual_table import remark_on_year
-from sengu.experiments.version import program_version
 
 _RATE_RANGE: Final = "_with_unknown_rates"
 """The ending of the key of an interval that allows for uncertain failure rates."""
-
-
-def year_to_json(
-    design: str,
-    profile: str,
-    year: YearlyTotal,
-    seed: int,
-    long_split_brain_s: float = LONG_SPLIT_BRAIN_S,
-) -> dict[str, object]:
-    """Return the JSON of one design's estimate, in the shape of ``sengu run --json``."""
-    stages: Mapping[str, Interval] = {}
-    if isinstance(year.distribution, SimulatedYears):
-        summary = year.distribution.summary
-    else:
-        summary = summarise_year(design, profile, year, long_split_brain_s)
-        stages = minutes_by_stage(year)
-
-    point = point_to_json(summary, stages, list_fault_costs(year))
-    return {
-        "version": program_version(),
-        "seed": seed,
-        "points": [point | {"design": design, "profile": profile}],
-        "conclusion": {},
-        "notes": list(remark_on_year(year)),
-    }
 
 
 def point_to_json(
     summary: DesignSummary, stages: Mapping[str, Interval], faults: Sequence[FaultCost]
 ) -> dict[str, Any]:
     """Return one point, without swept values, differences or an SLO."""
-    is_annual = summary.observation == INCIDENT
     sample = {"runs": summary.runs, "failed": summary.failed}
     stores = summary.stores.items()
     return {
         "design": summary.design,
         "profile": summary.profile,
         "values": {},
-        "method": "annual" if is_annual else "years",
-        "sample": {"incidents": summary.runs} if is_annual else sample,
+        "method": "annual" if summary.is_modelled else "years",
+        "sample": {"incidents": summary.runs} if summary.is_modelled else sample,
         "long_split_brain_s": summary.long_split_brain_s,
         "metrics": _numbers_to_json(summary.numbers),
         "stores": {name: _numbers_to_json(store.numbers) for name, store in stores},
