@@ -135,7 +135,8 @@ def _build_command(question: Question) -> Callable[..., None]:
             if subject.takes_configs:
                 files = _load_design(files, {name: raw[name] or [] for name in _CONFIG_OPTIONS})
             with stream_output(silent=as_json) as printed:
-                answer = question.ask(*(files if subject.is_variadic else [files]), **values)
+                subjects = files if subject.is_variadic else [files]
+                answer = question.run_command(*subjects, **values)
                 views = (view.attribute for view in question.prints if raw[view.attribute])
                 if as_json:
                     show_json(add_provenance(answer.json(), provenance))

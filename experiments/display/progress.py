@@ -2,6 +2,7 @@
 
 import sys
 import time
+import warnings
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
@@ -24,6 +25,7 @@ from sengu.experiments.display.terminal import (
 )
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.workers.pace import Pace, TaskProgress
+from sengu.models.base.spec.remarks import user_stacklevel
 lazy from sengu.experiments.study.execution import Execution
 
 _MIN_ANNOUNCED_S: Final = 10.0
@@ -162,6 +164,12 @@ def print_status(message: str) -> None:
     """Print a status line on stderr, unless only the result is wanted (``--json``)."""
     if _LISTENER.get():
         print_to_stderr(f"sengu: {message}")
+
+
+def warn_caller(message: str) -> None:
+    """Warn a Python caller of a failure that a command reports with its exit status."""
+    if not is_command_line():
+        warnings.warn(message, UserWarning, stacklevel=user_stacklevel())
 
 
 def is_command_line() -> bool:

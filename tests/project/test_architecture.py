@@ -54,6 +54,18 @@ def test_every_question_is_a_command() -> None:
     }
 
 
+def test_only_the_display_asks_who_calls() -> None:
+    """A result would depend on whether Python, a terminal or ``--json`` asked for it."""
+    experiments = ROOT / "experiments"
+    asking = {
+        file.relative_to(experiments).as_posix()
+        for file in experiments.rglob("*.py")
+        if re.search(r"\bis_(command_line|printing)\b", file.read_text())
+    }
+    # That module rewords errors for Python.
+    assert {path for path in asking if not path.startswith("display/")} == {"api/arguments.py"}
+
+
 def test_each_versioned_option_exists() -> None:
     """After an option is renamed, it would be offered to versions that lack it."""
     schema = DesignSpec.model_json_schema(by_alias=True)

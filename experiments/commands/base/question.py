@@ -146,6 +146,7 @@ class Question(NamedTuple):
 
     Attributes:
         function: the undecorated function; its errors are worded for the command line.
+        command: what the command calls with the same arguments; usually ``function`` itself.
         examples: commands for the help.
         also: other names that users may type, for "did you mean" suggestions.
         typed: the syntax of parameters, such as ``--host HOST``. A parameter whose syntax has no
@@ -160,6 +161,7 @@ class Question(NamedTuple):
     """
 
     function: Callable[..., Any]
+    command: Callable[..., Any]
     examples: Sequence[str]
     also: Sequence[str]
     typed: Mapping[str, str]
@@ -218,7 +220,17 @@ class Question(NamedTuple):
         )
 
     def ask(self, *args: Any, **kwargs: Any) -> Any:
-        """Call the function under the process lock and the overwrite guard."""
+        """Answer a Python caller."""
+        return self._call(self.function, args, kwargs)
+
+    def run_command(self, *args: Any, **kwargs: Any) -> Any:
+        """Answer the command line."""
+        return self._call(self.command, args, kwargs)
+
+    def _call(
+        self, function: Callable[..., Any], args: Sequence[Any], kwargs: Mapping[str, Any]
+    ) -> Any:
+        """Read the arguments, and call a function with the process lock and overwrite guard."""
         try:
             bound = read_signature(self.function).bind(*args, **kwargs)
         except TypeError as error:
@@ -243,7 +255,7 @@ class Question(NamedTuple):
         with PROCESS_LOCK, guard_outputs(targets):
             for path in self._list_inputs(values):
                 protect_input(path)
-            return self.function(*bound.args, **bound.kwargs)
+            return function(*bound.args, **bound.kwargs)
 
     def _name_designs(self, arguments: dict[str, Any]) -> None:
         """Replace a mapping from names to designs by a list of designs with those names."""
@@ -284,6 +296,7 @@ def get_usage(parameter: str) -> str:
 def question[**P, T](
     *,
     examples: Sequence[str],
+    command: Callable[..., Any] | None = None,
     also: Sequence[str] = (),
     typed: Mapping[str, str] | None = None,
     outputs: Mapping[str, Output] | None = None,
@@ -298,6 +311,7 @@ def question[**P, T](
     def decorate(function: Callable[P, T]) -> Callable[P, T]:
         declared = Question(
             function,
+            command=command or function,
             examples=examples,
             also=also,
             typed=typed or {},

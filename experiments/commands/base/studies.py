@@ -2,7 +2,6 @@
 
 import math
 import sys
-import warnings
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, nullcontext, suppress
 from dataclasses import replace
@@ -20,10 +19,10 @@ from sengu.experiments.commands.base.planning import ADVANCED_OPTIONS, StudyRequ
 from sengu.experiments.display.progress import (
     ANNUAL_ESTIMATE,
     Notes,
-    is_command_line,
     print_status,
     print_status_once,
     show_progress,
+    warn_caller,
 )
 from sengu.experiments.errors import StudyError, StudyRefused, describe_choices
 from sengu.experiments.estimate.analysis.loads import read_balances
@@ -68,7 +67,7 @@ from sengu.experiments.study.study_directory import StudyDirectory
 from sengu.experiments.text.estimates.missing_operators import describe_missing_operators
 from sengu.experiments.workers.pace import TaskProgress
 from sengu.experiments.workers.worker_map import worker_map
-from sengu.models.base.spec.remarks import user_stacklevel, warn_once
+from sengu.models.base.spec.remarks import warn_once
 from sengu.sim.clock import YEAR_NS, to_seconds
 lazy from sengu.experiments.commands.base.fault_trials import try_faults
 lazy from sengu.experiments.estimate.annual_tables import TableMaps, estimate_study, group_points
@@ -389,10 +388,8 @@ def _simulate_years(
     execution = replace(execution, opened=partial(save_context, context=context))
     with _track_progress(study, execution, directory) as (tracked, begun):
         years = finish_study(study, tracked, directory, force=force, begun=begun)
-    failed = years.first_failure() if years.failed and not is_command_line() else None
-    if failed is not None:
-        message = f"{years.failed} runs failed; the first, {failed.name}: {failed.reason}"
-        warnings.warn(message, UserWarning, stacklevel=user_stacklevel())
+    if years.failed and (first := years.first_failure()):
+        warn_caller(f"{years.failed} runs failed; the first, {first.name}: {first.reason}")
     return years
 
 

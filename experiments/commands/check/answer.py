@@ -1,7 +1,7 @@
 """The findings of `sengu check`, as text, JSON and GitHub annotations."""
 
 import textwrap
-from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Final
@@ -29,9 +29,7 @@ from sengu.experiments.config_files.inputs.reports import (
     format_finding_lines,
     format_github_annotation,
 )
-from sengu.experiments.display.progress import is_command_line
 from sengu.experiments.display.rendering import Verbatim, width
-from sengu.experiments.display.terminal import print_to_stderr
 from sengu.experiments.spec.contents import is_stream
 from sengu.experiments.spec.errors import SpecError
 from sengu.models.base.local_shell import join, quote
@@ -113,17 +111,26 @@ class Checked(Findings, Answer):
             yield _suggest_command(self._deployment, self._clients, self._directories)
 
 
+def _raise(error: SpecError) -> None:
+    raise error
+
+
 def check_files(
     sources: Sequence[DesignLike],
-    sites: Mapping[str, str],
-    versions: Mapping[str, str],
+    *,
+    sites: Mapping[str, str] | None,
+    versions: Mapping[str, str] | None,
     ignore: Iterable[str],
     clients: Iterable[str],
-    places: Mapping[str, Sequence[str]],
-    *,
+    places: Mapping[str, Sequence[str]] | None,
     strict: bool,
+    on_error: Callable[[SpecError], object] = _raise,
 ) -> Checked:
-    """Check the files one by one, then together. On the command line, errors are only printed."""
+    """Check the files one by one, then together. ``on_error`` is called for each unreadable one."""
+    sites = sites or {}
+    versions = versions or {}
+    places = places or {}
+
     files = [str(source) for source in sources if isinstance(source, str | Path)]
     file_set = read_files(files)
     configs, named = file_set.configs, {*files}
@@ -147,9 +154,7 @@ def check_files(
             designs[name if name not in designs else f"{name} ({len(designs) + 1})"] = checked
             paths += rows
     for file_error in errors:
-        if not is_command_line():
-            raise file_error
-        print_to_stderr(str(file_error))
+        on_error(file_error)
     if not errors:
         if files or not sources:
             file_set.require_readable()

@@ -1,13 +1,21 @@
 """`sengu.check` and ``sengu check``: lint configuration files and designs."""
 
 from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
 
 from sengu.experiments.commands.base.question import ViewOption, question
 lazy from sengu.experiments.api.design_types import DesignLike
 lazy from sengu.experiments.commands.check.answer import Checked, check_files
+lazy from sengu.experiments.display.terminal import print_to_stderr
+
+
+def _run_command(*files: str, **options: Any) -> Checked:
+    """Print the error of each unreadable file, and check the other files."""
+    return check_files(files, **options, on_error=lambda error: print_to_stderr(str(error)))
 
 
 @question(
+    command=_run_command,
     examples=("sengu check sentinel.conf redis.conf", "sengu check patroni.yml haproxy.cfg"),
     also=("lint", "verify", "validate"),
     typed={"ignore": "--ignore RULE"},
@@ -49,10 +57,10 @@ def check(
     """
     return check_files(
         files,
-        sites or {},
-        versions or {},
-        ignore,
-        clients,
-        places or {},
+        sites=sites,
+        versions=versions,
+        ignore=ignore,
+        clients=clients,
+        places=places,
         strict=strict,
     )

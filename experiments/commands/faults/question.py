@@ -1,17 +1,35 @@
 """`sengu.faults` and ``sengu faults``: FMEA by fault injection, and the search for chains."""
 
 from collections.abc import Mapping, Sequence
+from inspect import unwrap
 from typing import Any, overload
 
 from sengu.experiments.api.argument_types import Output
 from sengu.experiments.commands.base.question import FileOption, ViewOption, question
 lazy from sengu.experiments.api.arguments import ArgumentError, make_conflict_error
 lazy from sengu.experiments.api.design_types import DesignLike, ProfileLike
+lazy from sengu.experiments.api.designs import Design
 lazy from sengu.experiments.commands.faults.answer import FaultChanges, Faults, tabulate_faults
 lazy from sengu.experiments.commands.faults.search.answer import FaultChains
 lazy from sengu.experiments.commands.faults.search.command import find_chains
+lazy from sengu.experiments.estimate.size_limit import refuse_large_design
+lazy from sengu.experiments.spec.catalogue import split_overrides
 
 LASTS = "30min"
+
+
+def _run_command(
+    design: DesignLike, profile: ProfileLike | None, *, settings: Sequence[str], **options: Any
+) -> Any:
+    """Refuse a design before any trial, if it is too large for the year that would be printed."""
+    has_other_mode = any(options[name] is not None for name in ("against", "max_down", "find"))
+    if not (has_other_mode or options["pairs"]):
+        design_settings, _ = split_overrides(settings)
+        design = Design.of(design, design_settings)
+        settings = [setting for setting in settings if setting not in design_settings]
+        refuse_large_design(design.name, design.spec)
+
+    return unwrap(faults)(design, profile, settings=settings, **options)
 
 
 @overload
@@ -66,6 +84,7 @@ def faults(
 
 
 @question(
+    command=_run_command,
     examples=(
         "sengu faults deck-full",
         "sengu faults deck-full --profile evidence-2026",

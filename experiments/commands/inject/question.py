@@ -12,7 +12,6 @@ lazy from sengu.experiments.commands.inject.planning import plan_trials
 lazy from sengu.experiments.commands.inject.running import run_trials
 lazy from sengu.experiments.commands.inject.sweep_answer import FaultSweep
 lazy from sengu.experiments.commands.inject.sweep_planning import plan_sweep
-lazy from sengu.experiments.display.progress import is_command_line
 lazy from sengu.experiments.simulation.trials.slow_failovers import FAILOVER_TRIALS
 
 
@@ -145,9 +144,6 @@ def inject(
         settings=settings,
         profile=profile,
     )
-    processes = read_workers(workers)
-    if len(configs) == 1 and is_command_line():
-        return Trials(loaded, configs)
-
+    processes = min(read_workers(workers), len(configs))
     extends = until is None and len(configs) > 1
-    return Trials.of(loaded, run_trials(configs, processes, extends=extends))
+    return Trials(loaded, run_trials(configs, processes, extends=extends))

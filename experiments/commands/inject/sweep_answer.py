@@ -66,7 +66,7 @@ class FaultSweep(Rows):
         finished = run_trials(configs, workers, extends=extends)
         self._finished = list(batched(finished, self._count, strict=True))
         self.trials = {
-            point.swept.name: Trials.of(point.design, own)
+            point.swept.name: Trials(point.design, own)
             for point, own in zip(plan.points, self._finished, strict=True)
         }
 
@@ -150,7 +150,8 @@ class FaultSweep(Rows):
 
     def remarks(self) -> Iterable[str]:
         """Return notes on unsimulated settings."""
-        return dict.fromkeys([*trials.remarks() for trials in self.trials.values()])
+        notes = [*point.design.spec.fixed_failover_notes for point in self._plan.points]
+        return [f"note: {text}" for text in dict.fromkeys(notes)]
 
     def __repr__(self) -> str:
         return f"<{pluralise(self._count, 'trial')} each of {'; '.join(self.trials)}>"

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+import sengu
 from sengu.experiments.cli import main
 from sengu.experiments.results.parquet import read_tables
 from sengu.experiments.spec.catalogue import find, load_design
@@ -236,6 +237,9 @@ def test_a_failed_run_is_a_row(
         capsys.readouterr().err
     )
     assert list(read_tables(tmp_path).runs["status"]) == ["ok", "failed", "ok"]
+
+    with pytest.warns(UserWarning, match="1 runs failed; the first, deck-redis/cloud-2015/1"):
+        sengu.run("deck-redis", "cloud-2015", years=3, horizon="20d", workers=1)
 
 
 INVALID_COMMANDS = [
