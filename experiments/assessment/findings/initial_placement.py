@@ -27,6 +27,9 @@ def prefer_initial(finding: Finding, evaluator: FixEvaluator) -> Finding:
     # Its other faults were tried in its placement, and need it.
     is_movable = not (finding.others or finding.fatal_loss)
     for mode in _list_counterparts(finding, evaluator):
+        if not _may_have_harm(mode, finding, evaluator):
+            continue
+
         outcome = evaluator.trials.replay_one(BASELINE, mode, finding.outcome.seeds)
         if outcome is None:
             continue
@@ -60,6 +63,16 @@ def _list_counterparts(finding: Finding, evaluator: FixEvaluator) -> Iterator[Fa
             counterpart = fault._replace(names=(*fault.names[:-1], host))
             if counterpart in table:
                 yield table[counterpart]
+
+
+def _may_have_harm(mode: FailureMode, finding: Finding, evaluator: FixEvaluator) -> bool:
+    """Screen a fault as designed by one trial, and by the trials that the table has of it."""
+    outcomes = [evaluator.trials.replay_one(BASELINE, mode, finding.outcome.seeds[:1])]
+    outcomes += [each for each in evaluator.table if each.mode.faults == mode.faults]
+
+    design = evaluator.design.spec
+    screened = [describe_harm(each, finding.harm, design) for each in filter(None, outcomes)]
+    return len(screened) < 2 or any(_has_harm_of(each, finding) for each in screened)
 
 
 def _has_harm_of(initial: Finding, moved: Finding) -> bool:
