@@ -44,7 +44,7 @@ from sengu.models.base.changes import combine
 from sengu.models.base.system import ProposedChange
 
 TRYING: Final = "trying all usual changes together"
-PRUNING: Final = "removing the changes that do not pay"
+PRUNING: Final = "removing the changes that gain too little"
 CHECKING: Final = "simulating a year with the rest"
 IMPROVING: Final = "looking for further changes"
 CLOSING: Final = "finding what remains and what gets worse"
