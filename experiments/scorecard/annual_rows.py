@@ -111,7 +111,7 @@ def _build_cell(choice: Choice, option: Option, amounts: AmountFormat) -> Cell:
 
 
 def write_range(value: Interval, amounts: AmountFormat) -> str:
-    """Write the range of a mean under uncertain rates: ``2.2 to 130 min``."""
+    """Write the range of a mean under uncertain rates: ``2.2 to 125 min``."""
     high = amounts.round(value.high or 0.0)
     if is_informative(value.low, value.high):
         return f"{amounts.round(value.low or 0.0).number} to {high}"

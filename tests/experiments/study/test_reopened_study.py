@@ -94,7 +94,7 @@ def test_a_reopened_tornado_has_the_same_data(options, tmp_path, monkeypatch) ->
 def test_a_resumed_sweep_equals_an_uninterrupted_one(by_years, tmp_path, monkeypatch) -> None:
     """Ctrl-C would change the conclusion."""
 
-    def interrupt(*_):
+    def interrupt(*_, **_options):
         raise KeyboardInterrupt
 
     with monkeypatch.context() as patch, pytest.raises(KeyboardInterrupt):
