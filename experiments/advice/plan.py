@@ -123,9 +123,9 @@ class Plan:
 
     @property
     def purchases(self) -> tuple[int, int]:
-        """The sites and the hosts that the steps add."""
+        """The sites and the hosts that the steps add; one that a later step frees is no saving."""
         sites = sum(step.remedy.added_sites for step in self.steps)
-        hosts = sum(step.remedy.added_hosts for step in self.steps)
+        hosts = sum(max(0, step.remedy.added_hosts) for step in self.steps)
         return sites, hosts
 
     def list_reduced_findings(self, step_number: int) -> tuple[int, ...]:

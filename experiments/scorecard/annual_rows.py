@@ -135,7 +135,7 @@ def build_slo_row(options: Sequence[Option], verdicts: Sequence[Promise]) -> Row
     cells = []
     for option in options:
         if verdict := by_point.get(option.summary.point):
-            remarks = [f"missed in {verdict.rate}"]
+            remarks = [f"{'in' if verdict.answer == 'no' else 'missed in'} {verdict.rate}"]
             if verdict.to_count:
                 remarks.append(f"depends on the rate of {cause_label(verdict.to_count)}")
             if verdict.availability is not None:

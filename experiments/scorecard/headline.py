@@ -137,8 +137,11 @@ class HeadlineWriter:
             if cost := self._select(_list_deciding(step.costs)):
                 return self._state_potential(opening, step, cost)
         for step in steps:
-            if lesser := next((each for each in step.gains if each.metric in self.shown), None):
-                return self._state_potential(opening, step, lesser)
+            lesser = next((each for each in step.gains if each.metric in self.shown), None)
+            if lesser and step.end.is_hypothetical:
+                gain = f"{self.names.name(step.end)} would cut {_name_metric(lesser.metric)}"
+                text = f"{capitalise_first(gain)}, but is no real option"
+                return Headline(text, step=step, reasons=[lesser])
         return Headline(f"{opening}; no other would clearly change {self._name_shown()}")
 
     def _state_potential(self, opening: str, step: Step, change: Change) -> Headline:

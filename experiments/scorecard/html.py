@@ -54,7 +54,7 @@ def _render_cell(cell: Cell, scale: float) -> str:
     text = escape(cell.text)
     if cell.is_lasting:
         fill = colours.TWO_MASTERS if cell.has_two_masters else colours.OUTAGE
-        frame = "outline: 2px solid white; outline-offset: -5px;"
+        frame = "outline: 0.1em solid white; outline-offset: -0.25em;"
         style = f"background: {fill}; color: white; padding: 0.4em 0.7em;"
         style += frame if cell.has_two_masters else ""
         tile = f'<div style="{style}"><b>{text}</b>{_render_notes(cell.remarks)}</div>'

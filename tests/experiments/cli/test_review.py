@@ -229,7 +229,7 @@ applications: {web: [a, b]}
     title = " ".join(title.split())
     assert re.fullmatch(r"Make \d changes: .*split-brain risk.*", title)
     assert re.search(
-        r"Split-brain risk \d+ %.* SLO of 99.99 % a month (met|missed|undecided) ?missed in \d+ "
+        r"Split-brain risk \d+ %.* SLO of 99.99 % a month (met|missed|undecided) ?(missed )?in \d+ "
         r"months? in \d+",
         front,
     )

@@ -9,7 +9,7 @@ from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.conclusion.judging import conclude
 from sengu.experiments.estimate.fault_trials import Losses
-from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
+from sengu.experiments.results.metrics import DOWNTIME, FAILOVERS_FALSE, WRITES_LOST
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.plan import StudyPoint
 from tests.experiments.estimate.annual.small_cases import ALONE, fault, profile
@@ -193,3 +193,13 @@ def test_a_sweep_of_a_distribution_shows_the_bad_year():
     assert sweep.compare().conclusion == sweep.conclusion
 
     assert read_title(sweep.figure().figure) == sweep.scorecard.headline
+
+
+def test_a_lesser_gain_of_a_hypothetical_value_is_named():
+    """A title would deny any change above a row that is marked as better."""
+    changes = {f"pings={count}": {PINGS: count} for count in (3, 6)}
+    sweep = build([20, 20], changes, base="deck-mysql", settings=["pings"], current={"pings": "3"})
+    for summary, count in zip(sweep.summaries, (9, 2), strict=True):
+        summary.numbers[FAILOVERS_FALSE.number] = Interval(count, count - 1, count + 1, "", 99, 99)
+    headline = scorecard_of(sweep, WORDS).headline
+    assert headline == "6 would cut false failovers, but is no real option"

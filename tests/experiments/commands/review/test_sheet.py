@@ -115,7 +115,7 @@ def test_the_sheet_has_its_parts_in_order(review: Review) -> None:
 
     assert re.search(r"Make \d changes: .* The plan needs no new host or site", sheet)
     assert re.search(
-        r"SLO of 99.95 % a month \w+ ?missed in 1 month in \d+ ?mean 99\.\d+ % \w", sheet
+        r"SLO of 99.95 % a month \w+ ?(missed )?in 1 month in \d+ ?mean 99\.\d+ % \w", sheet
     )
     assert re.search(r"Cost a year, at your prices [\d,]+ EUR.* for downtime .* for hosts", sheet)
     assert re.search(r"replica of shop on c \(for A\) No purchase; a fault gets worse", sheet)
