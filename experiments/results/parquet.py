@@ -19,7 +19,7 @@ lazy from pyarrow.lib import ArrowException
 
 from sengu.experiments.results.checksums import belongs_to_study, matches_checksum
 from sengu.experiments.results.schema import ADDED, ADDED_TABLES, RENAMED, TABLES, ResultsError
-from sengu.experiments.results.tables import Tables, conform, table_from_rows
+lazy from sengu.experiments.results.tables import Tables, conform, table_from_rows
 
 _POINT: Final = ("design", "profile")
 

@@ -18,8 +18,8 @@ lazy import pyarrow as pa
 from sengu.experiments.results.atomic_write import atomic_replace, remove_unfinished
 from sengu.experiments.results.parquet import arrow_schema, fill_added_columns, to_arrow
 from sengu.experiments.results.schema import ADDED_TABLES, TABLES
-from sengu.experiments.results.tables import Tables
 from sengu.experiments.study.plan import Chunk
+lazy from sengu.experiments.results.tables import Tables
 
 CHUNKS: Final = "chunks"
 _METADATA: Final = "about.json"

@@ -4,13 +4,13 @@ import time
 from collections.abc import Sequence
 
 from sengu.experiments.results.schema import TABLES
-from sengu.experiments.results.tables import Tables, table_from_rows
 from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.simulation import RunRecord, simulate_all
 from sengu.experiments.study.chunk_files import PackedChunk, pack_tables
 from sengu.experiments.study.stored_years import failed_run
 from sengu.experiments.workers.interruption import call_interruptibly, defer_interruptions
 from sengu.experiments.workers.pool import WorkStopped
+lazy from sengu.experiments.results.tables import Tables, table_from_rows
 
 
 def chunk_tables(records: Sequence[RunRecord]) -> Tables:

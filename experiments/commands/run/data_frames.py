@@ -13,9 +13,9 @@ from sengu.experiments.estimate.analysis.sweep.grid import (
 from sengu.experiments.estimate.analysis.sweep.metrics import WRITE_OUTAGE
 from sengu.experiments.estimate.annual.harm import DOWN, LOST, SPLIT
 from sengu.experiments.results.summary import Point
-from sengu.experiments.results.tables import Tables
 lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
 lazy from sengu.experiments.estimate.failover_outages import FailoverOutages
+lazy from sengu.experiments.results.tables import Tables
 
 SweptValues = Mapping[str, Mapping[str, str]]
 """The values of each point of a sweep, by its name; empty for any other study."""

@@ -9,7 +9,6 @@ lazy from rich import box
 lazy from rich.table import Table
 
 from sengu.experiments.api.arguments import ArgumentError, ArgumentTypeError, read_choice
-from sengu.experiments.commands.run.data_frames import SweptValues, add_swept_columns
 from sengu.experiments.display.rendering import Renderable
 from sengu.experiments.estimate.analysis.promise import (
     PERIODS_A_YEAR,
@@ -18,6 +17,7 @@ from sengu.experiments.estimate.analysis.promise import (
     format_exact_percent,
 )
 from sengu.experiments.results.formatting import format_elapsed
+lazy from sengu.experiments.commands.run.data_frames import SweptValues, add_swept_columns
 
 EXIT_UNDECIDED: Final = 3
 """The exit code of an undecided SLO; 2 is reserved for usage errors."""

@@ -2,6 +2,8 @@
 
 import json
 import re
+import subprocess
+import sys
 from pathlib import Path
 from unittest.mock import Mock
 
@@ -193,3 +195,10 @@ def test_a_wrong_period_is_refused(options: list[str], message: str, capsys) -> 
     for command in ([], ["run"], ["review"]):
         assert main([*command, *WORDS, *options]) == 2
         assert message in capsys.readouterr().err
+
+
+def test_the_first_screen_loads_no_data_frames() -> None:
+    """A repeated `sengu FILE` would spend a tenth of its time on importing pandas."""
+    module = "sengu.experiments.commands.overview.session"
+    code = f"import sys, {module}; sys.exit('pandas' in sys.modules)"
+    subprocess.run([sys.executable, "-c", code], check=True)
