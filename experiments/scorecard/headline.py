@@ -139,8 +139,8 @@ class HeadlineWriter:
         for step in steps:
             lesser = next((each for each in step.gains if each.metric in self.shown), None)
             if lesser and step.end.is_hypothetical:
-                gain = f"{self.names.name(step.end)} would cut {_name_metric(lesser.metric)}"
-                text = f"{capitalise_first(gain)}, but is no real option"
+                effect = f"{self.names.name(step.end)} would cut {_name_metric(lesser.metric)}"
+                text = f"{capitalise_first(effect)}, but is no real option"
                 return Headline(text, step=step, reasons=[lesser])
         return Headline(f"{opening}; no other would clearly change {self._name_shown()}")
 
