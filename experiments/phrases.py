@@ -38,3 +38,16 @@ def abbreviate(name: str, limit: int = 40) -> str:
     """Replace the middle of a long name by an ellipsis; names often differ only at their end."""
     half = limit // 2
     return name if len(name) <= limit else f"{name[:half]}…{name[1 - half :]}"
+
+
+def name_steps(numbers: Sequence[int]) -> str:
+    """Name some steps: ``step 4``, ``steps 1 and 2``."""
+    return f"{'step' if len(numbers) == 1 else 'steps'} {format_numbers(numbers)}"
+
+
+def format_numbers(numbers: Sequence[int]) -> str:
+    """Format ascending numbers: ``4 to 7`` if they are consecutive, or else ``1, 3 and 4``."""
+    first, last = numbers[0], numbers[-1]
+    if len(numbers) > 2 and last - first == len(numbers) - 1:
+        return f"{first} to {last}"
+    return join_words([str(number) for number in numbers])

@@ -10,7 +10,7 @@ from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.estimate.annual.amounts import format_mean, write_downtime
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.decisions.materiality import judge_harm
-from sengu.experiments.phrases import join_words
+from sengu.experiments.phrases import capitalise_first, join_words, name_steps
 from sengu.experiments.results.estimate_text import is_unseen, write_probability
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import (
@@ -40,16 +40,12 @@ class BeforePurchase(NamedTuple):
     @property
     def text(self) -> str:
         """The steps and their effect, as a sentence."""
-        if self.step_count == 1:
-            subject = "Step 1 needs"
-            cut, raise_ = "cuts", "raises"
-        else:
-            subject = f"Steps 1 {'and' if self.step_count == 2 else 'to'} {self.step_count} need"
-            cut, raise_ = "cut", "raise"
+        steps = capitalise_first(name_steps(range(1, self.step_count + 1)))
+        ending = "s" if self.step_count == 1 else ""
 
-        text = f"{subject} no purchase, and {cut} {join_words(self.falls)}"
+        text = f"{steps} need{ending} no purchase, and cut{ending} {join_words(self.falls)}"
         if self.rises:
-            text += f", but {raise_} {join_words(self.rises)}"
+            text += f", but raise{ending} {join_words(self.rises)}"
         return f"{text}."
 
 

@@ -19,7 +19,7 @@ from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.context import StudyContext
 from sengu.experiments.estimate.result import StudyResult
-from sengu.experiments.phrases import pluralise
+from sengu.experiments.phrases import capitalise_first, name_steps, pluralise
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S, Metric
 from sengu.experiments.results.summary import Point
 from sengu.experiments.scorecard.building import ScorecardBuilder
@@ -46,7 +46,7 @@ def _list_changed_columns(name: str, plan: Plan) -> list[_Column]:
     if free in (0, count):
         return [final]
 
-    title = "Step 1" if free == 1 else f"Steps 1 {'and' if free == 2 else 'to'} {free}"
+    title = capitalise_first(name_steps(range(1, free + 1)))
     return [_Column(f"{name}-free-steps", title, get_settings(plan.steps[:free])), final]
 
 

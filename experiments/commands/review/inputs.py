@@ -6,6 +6,7 @@ from typing import Any, NamedTuple
 from sengu.experiments.api.designs import Design, Loaded, Profile
 from sengu.experiments.commands.base.saving import choose_file
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
+from sengu.experiments.text.outcomes.replay_commands import list_set_options
 from sengu.models.base import local_shell
 
 
@@ -39,18 +40,14 @@ def _name_group(group: Sequence[Loaded[Any]], flags: Sequence[str], prefix: str)
         word = name_source(each)
         if each.overrides and not are_shared:
             copy = choose_file(f"review-{each.kind}-{len(inputs.preparations) + 1}")
-            show = local_shell.join(["sengu", "show", word, *_list_set_options(each.overrides)])
+            show = local_shell.join(["sengu", "show", word, *list_set_options(each.overrides)])
             inputs.preparations.append(f"{show} > {local_shell.quote(copy)}")
             word = copy
         inputs.arguments.extend([*flags, word])
 
     if are_shared:
-        inputs.arguments.extend(_list_set_options([prefix + text for text in group[0].overrides]))
+        inputs.arguments.extend(list_set_options([prefix + text for text in group[0].overrides]))
     return inputs
-
-
-def _list_set_options(overrides: Sequence[str]) -> list[str]:
-    return [word for text in overrides for word in ("--set", text)]
 
 
 def name_source(source: Loaded[Any]) -> str:

@@ -26,7 +26,7 @@ from sengu.experiments.commands.review.layouts import (
     group_by_drawing,
 )
 from sengu.experiments.commands.review.sheet_scorecard import build_sheet_grid, list_notes
-from sengu.experiments.commands.review.step_table import group_steps, name_steps
+from sengu.experiments.commands.review.step_table import group_steps
 from sengu.experiments.config_files.blocking_errors import (
     format_condition,
 )
@@ -34,7 +34,7 @@ from sengu.experiments.display.wrapping import keep_units_attached
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
-from sengu.experiments.phrases import join_words
+from sengu.experiments.phrases import join_words, name_steps
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.scorecard.html import render_grid
 from sengu.experiments.text.advice.brief_changes import give_reason

@@ -6,7 +6,6 @@ from typing import Final, NamedTuple
 
 from markupsafe import Markup
 
-from sengu.experiments.commands.review.step_table import name_steps
 from sengu.experiments.commands.review.verdict import summarise_design
 from sengu.experiments.figures.drawings.drawing import (
     Drawing,
@@ -15,7 +14,13 @@ from sengu.experiments.figures.drawings.drawing import (
     build_initial_scene,
 )
 from sengu.experiments.figures.drawings.scene import Scene
-from sengu.experiments.phrases import capitalise_first, join_first, join_words, pluralise
+from sengu.experiments.phrases import (
+    capitalise_first,
+    join_first,
+    join_words,
+    name_steps,
+    pluralise,
+)
 from sengu.experiments.text.advice.brief_changes import describe_open_findings
 from sengu.experiments.text.advice.brief_outlook import list_outlook
 from sengu.experiments.text.advice.proposals import POWER_CONTROL, count_purchases, describe_price

@@ -7,7 +7,13 @@ from typing import Final, NamedTuple
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.regressions import list_costs
 from sengu.experiments.commands.review.gains import AnnualChange, list_annual_changes
-from sengu.experiments.phrases import capitalise_first, join_first, join_words
+from sengu.experiments.phrases import (
+    capitalise_first,
+    format_numbers,
+    join_first,
+    join_words,
+    name_steps,
+)
 from sengu.experiments.text.advice.brief_changes import give_reason, shorten_change
 from sengu.experiments.text.advice.proposals import Proposal, describe_steps, list_needs
 lazy from sengu.experiments.commands.review.review import Review
@@ -130,16 +136,3 @@ def _describe_price(review: Review, steps: Sequence[Proposal]) -> str:
     if any(effect.step in numbers for effect in worse):
         prices.append("a fault gets worse (below)")
     return capitalise_first("; ".join(dict.fromkeys(prices)))
-
-
-def name_steps(numbers: Sequence[int]) -> str:
-    """Name some steps: ``step 4``, ``steps 1 and 2``."""
-    return f"{'step' if len(numbers) == 1 else 'steps'} {format_numbers(numbers)}"
-
-
-def format_numbers(numbers: Sequence[int]) -> str:
-    """Format ascending numbers: ``4 to 7`` if they are consecutive, or else ``1, 3 and 4``."""
-    first, last = numbers[0], numbers[-1]
-    if len(numbers) > 2 and last - first == len(numbers) - 1:
-        return f"{first} to {last}"
-    return join_words([str(number) for number in numbers])

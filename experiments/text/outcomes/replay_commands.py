@@ -12,10 +12,11 @@ lazy from sengu.models.assembly.design.design import DesignSpec
 
 def design_arguments(design: str, settings: Iterable[str] = ()) -> list[str]:
     """Return the command-line arguments that select a design, its overrides and its scripts."""
-    return [design, *_set_arguments(settings), *format_script_args(available_files())]
+    return [design, *list_set_options(settings), *format_script_args(available_files())]
 
 
-def _set_arguments(settings: Iterable[str]) -> list[str]:
+def list_set_options(settings: Iterable[str]) -> list[str]:
+    """Return a ``--set`` option for each override."""
     arguments = []
     for setting in settings:
         arguments += ["--set", setting]
@@ -41,11 +42,11 @@ def command(outcome: FaultOutcome, design: Iterable[str], seed: int | None = Non
 
 def finding_command(finding: Finding, design: Iterable[str]) -> str:
     """Return the command that reproduces a finding, given the arguments that select its design."""
-    arguments = [*design, *_set_arguments(finding.settings)]
+    arguments = [*design, *list_set_options(finding.settings)]
     return command(finding.outcome, arguments, finding.seed)
 
 
 def case_command(case: FaultCase, design: DesignSpec, arguments: Iterable[str]) -> str:
     """Return the command that replays a row; it first moves the masters, if the row has that."""
-    moves = _set_arguments(case.placement.settings(design))
+    moves = list_set_options(case.placement.settings(design))
     return command(case.outcome, [*arguments, *moves])
