@@ -123,7 +123,7 @@ class Plan:
 
     @property
     def purchases(self) -> tuple[int, int]:
-        """The sites and the hosts that the steps add; one that a later step frees is no saving."""
+        """The new sites and hosts of the steps, without subtracting hosts that they leave idle."""
         sites = sum(step.remedy.added_sites for step in self.steps)
         hosts = sum(max(0, step.remedy.added_hosts) for step in self.steps)
         return sites, hosts

@@ -30,7 +30,7 @@ class FinishedTrial(NamedTuple):
 
 
 class _Result(NamedTuple):
-    """What a worker returns of a `FinishedTrial`; the caller has its design already."""
+    """A worker's result: a `FinishedTrial` without the design, which the caller has."""
 
     until_ns: int
     row: Milestones

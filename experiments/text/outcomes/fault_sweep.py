@@ -24,7 +24,7 @@ from sengu.experiments.text.parameter_names import (
 
 
 class HarmWords(NamedTuple):
-    """How a harm is written: its name, its amounts, and the trials that are slow or lasting."""
+    """A metric's name and number format, and the labels of its slow and lasting trials."""
 
     noun: str
     format: Callable[[float], str]

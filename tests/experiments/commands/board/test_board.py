@@ -192,10 +192,10 @@ def test_a_second_tab_cancels_no_work_of_the_first() -> None:
     """If this fails, the first tab stays without annual figures."""
     stopped: list[bool] = []
     pool = InlineExecutor()
-    pool.submit = lambda work: Future()  # type: ignore[method-assign, assignment]
-    pool.stop_work = lambda: stopped.append(True)  # type: ignore[method-assign]
+    pool.submit = lambda work: Future()
+    pool.stop_work = lambda: stopped.append(True)
     simulator = Simulator(1, lambda *count, **options: pool)
-    simulator._wait = lambda name, future: None  # type: ignore[method-assign, assignment]
+    simulator._wait = lambda name, future: None
     first, second = (sengu.design(text).spec for text in (DESIGN, TWO_SITES))
     profile = sengu.profile(PROFILE).spec
 
@@ -299,7 +299,7 @@ def test_cancelled_work_is_not_an_error() -> None:
             raise RuntimeError("wraps WorkStopped")
 
     pool = InlineExecutor()
-    pool.submit = lambda work: StoppedFuture()  # type: ignore[method-assign, assignment]
+    pool.submit = lambda work: StoppedFuture()
     stopped = Simulator(1, lambda *count, **options: pool)
     with PROCESS_LOCK, pytest.raises(OutdatedError):
         stopped.call("faults", print)
