@@ -19,7 +19,7 @@ from sengu.experiments.outcomes.fault_row import fault_row
 def prefer_initial(finding: Finding, evaluator: FixEvaluator) -> Finding:
     """Return a finding with an example as designed, if one has the same harm and cause.
 
-    If the same fault does that harm as designed for another cause, the finding is marked.
+    If that harm occurs as designed but the example must stay, the finding is marked.
     """
     if not (finding.placement.moves and finding.reason):
         return finding
@@ -44,8 +44,7 @@ def prefer_initial(finding: Finding, evaluator: FixEvaluator) -> Finding:
         has_causes = candidate.root_causes >= finding.root_causes
         if is_movable and has_causes and candidate.stores >= finding.stores:
             return candidate
-        if mode == finding.outcome.mode:
-            finding = finding._replace(occurs_as_designed=True)
+        finding = finding._replace(occurs_as_designed=True)
     return finding
 
 

@@ -5,6 +5,7 @@ import pytest
 import sengu
 from sengu.experiments.assessment.analysis import analyse
 from sengu.experiments.assessment.differences.variants import Scenario
+from sengu.experiments.assessment.findings import initial_placement
 from sengu.experiments.assessment.findings.finding_builder import describe_harm
 from sengu.experiments.assessment.findings.finding_wording import name_harm
 from sengu.experiments.assessment.findings.initial_placement import prefer_initial
@@ -25,6 +26,7 @@ from sengu.experiments.simulation.trials.unserved import UnservedUsers
 from sengu.experiments.text.advice.brief_findings import describe_causes
 from sengu.experiments.text.outcomes.fault_table import describe_outcome, list_lines
 from sengu.experiments.text.outcomes.outcome_summary import describe_briefly
+from tests.support.claim_audit import small_design
 from tests.support.made_up_trials import DOWN, SPLIT, build_evaluator, outage, outcomes_of
 from tests.support.single_faults import modes_of, survey, year_with
 
@@ -141,6 +143,33 @@ def test_a_harm_of_the_design_as_written_has_no_premise(fault: str, when: str) -
     """If this fails, "with db2 as master" suggests that the design is safe with db1."""
     text = describe_after_failover(MONITORED, fault, "split brain", Placement("orders", "db2"))
     assert text.startswith("When ") and when in text and "with db2" not in text
+
+
+def test_the_death_of_either_master_is_not_blamed_on_a_failover() -> None:
+    """If this fails, a finding that must keep its example suggests that db1's death is safe."""
+    moved = Placement("orders", "db2")
+    evaluator = build_evaluator(MONITORED)
+    outcome = evaluator.trials.replay_one(Scenario((), moved), *modes_of(MONITORED, "down db2"))
+    finding = describe_harm(outcome, "split brain", MONITORED.spec, moved)
+
+    checked = prefer_initial(finding._replace(fatal_loss=finding), evaluator)
+    assert checked.placement == moved and checked.occurs_as_designed
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(4))
+def test_screening_the_initial_placement_changes_no_finding(seed: int, monkeypatch) -> None:
+    """If this fails, a harm that one trial misses is blamed on a failover."""
+    faults = {"crash": {"fault": "down", "on": "hosts", "mtbf": "1y", "mttr": "10min"}}
+    faults["cut"] = {"fault": "isolate", "on": "hosts", "mtbf": "1y", "mttr": "2min"}
+
+    def list_findings() -> list[tuple[object, ...]]:
+        table = sengu.faults(small_design(seed), {"faults": faults}, workers=1, no_fixes=True)
+        return [(each.when, each.placement, each.occurs_as_designed) for each in table.findings]
+
+    screened = list_findings()
+    monkeypatch.setattr(initial_placement, "_may_have_harm", lambda *_: True)
+    assert screened and screened == list_findings()
 
 
 def test_a_harm_that_needs_a_failover_keeps_its_premise() -> None:
