@@ -6,7 +6,7 @@ from tempfile import TemporaryDirectory
 from typing import Final
 
 from docs.writers.markdown import ROOT
-from sengu.experiments.commands.board.server import LOOPBACK, Server
+from sengu.experiments.commands.board.server import LOOPBACK, BoardServer
 from sengu.experiments.commands.board.state import BoardState
 from tests.support.chromium import Tab
 
@@ -24,7 +24,9 @@ applications: {shop: {instances: [app1, app2], stores: [sessions]}}
 def write() -> None:
     """Drag the witness to the second region, partition the regions, and take the screenshot."""
     with TemporaryDirectory() as directory:
-        server = Server((LOOPBACK, 0), BoardState("shop", DESIGN, Path(directory) / "shop.yaml"))
+        server = BoardServer(
+            (LOOPBACK, 0), BoardState("shop", DESIGN, Path(directory) / "shop.yaml")
+        )
         threading.Thread(target=server.serve_forever, daemon=True).start()
         with Tab(server.address, Path(directory) / "profile", height=800) as tab:
             tab.wait("!!document.querySelector('[data-fault]')", 60)

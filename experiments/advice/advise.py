@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from sengu.experiments.advice.cached_plan import recall_alternative, recall_examples, recall_plan
 from sengu.experiments.advice.effects.rises import find_rises
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Settings
 from sengu.experiments.assessment.findings.finding import SHOWN, Finding
@@ -16,10 +16,10 @@ def plan_changes(
     evaluator: FixEvaluator,
     findings: Sequence[Finding],
     year: YearlyTotal | None,
-    on_plan: Callable[[Plan], object] = lambda plan: None,
+    on_plan: Callable[[AdvicePlan], object] = lambda plan: None,
     *,
     with_details: bool = True,
-) -> Plan:
+) -> AdvicePlan:
     """Return the recommended changes. ``on_plan`` gets each draft, so that Ctrl-C loses none.
 
     ``with_details`` adds each step's costs and example, and the alternative.
@@ -32,10 +32,10 @@ def add_details(
     evaluator: FixEvaluator,
     findings: Sequence[Finding],
     year: YearlyTotal | None,
-    plan: Plan,
+    plan: AdvicePlan,
     *,
     with_examples: bool = True,
-) -> Plan:
+) -> AdvicePlan:
     """Add the alternative to a plan, and each step's own costs and example. Both are slow."""
     if year is None:
         return plan
@@ -45,7 +45,7 @@ def add_details(
     return recall_alternative(evaluator, findings, year, plan)
 
 
-def estimate_in_full(evaluator: FixEvaluator, plan: Plan) -> Plan:
+def estimate_in_full(evaluator: FixEvaluator, plan: AdvicePlan) -> AdvicePlan:
     """Replace the search's quick annual estimates of a plan by those that `run` gives."""
     if plan.effect and plan.residual:
         effect = plan.effect._replace(after=estimate_full_year(evaluator, plan.settings))

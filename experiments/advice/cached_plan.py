@@ -12,13 +12,13 @@ from sengu.experiments.advice.plan import (
     CLOSING,
     SEARCH_STAGES,
     TRYING,
-    Plan,
+    AdvicePlan,
     search_plan,
     search_unconfirmed,
 )
 from sengu.experiments.advice.search.confirmation import estimate_effect, estimate_final_effect
 from sengu.experiments.advice.search.fault_sample import draw_sample
-from sengu.experiments.advice.search.sample import Sample
+from sengu.experiments.advice.search.sample import HarmSample
 from sengu.experiments.advice.steps.alternative import Alternative, find_alternative
 from sengu.experiments.advice.steps.costs import assign_final_costs
 from sengu.experiments.advice.steps.details import examine_steps
@@ -75,8 +75,8 @@ def recall_plan(
     evaluator: FixEvaluator,
     findings: Sequence[Finding],
     year: YearlyTotal | None,
-    on_plan: Callable[[Plan], object],
-) -> Plan:
+    on_plan: Callable[[AdvicePlan], object],
+) -> AdvicePlan:
     """Return the plan without its findings. It is searched for only if the cache lacks it."""
     evaluator.reporter.expect_stages(*SEARCH_STAGES)
     plan = _make_plan(evaluator.fork(), findings, year, on_plan)
@@ -89,7 +89,9 @@ def recall_plan(
     return plan
 
 
-def restore_effect(evaluator: FixEvaluator, plan: Plan, year: YearlyTotal | None) -> Plan:
+def restore_effect(
+    evaluator: FixEvaluator, plan: AdvicePlan, year: YearlyTotal | None
+) -> AdvicePlan:
     """Add the changed design and its annual estimates to a plan from the cache."""
     if plan.residual is None:
         return plan
@@ -103,16 +105,16 @@ def restore_effect(evaluator: FixEvaluator, plan: Plan, year: YearlyTotal | None
 
 
 def recall_examples(
-    evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, plan: Plan
-) -> Plan:
+    evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, plan: AdvicePlan
+) -> AdvicePlan:
     """Add each step's own costs and its example to the result of `recall_plan`."""
     steps = _make_examples(evaluator.fork(), findings, year, plan)
     return replace(plan, steps=_restore_lines(evaluator, steps))
 
 
 def recall_alternative(
-    evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, plan: Plan
-) -> Plan:
+    evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, plan: AdvicePlan
+) -> AdvicePlan:
     """Add the alternative, if there is one, to the result of `recall_plan`."""
     alternative = _make_alternative(evaluator.fork(), findings, year, plan)
     if alternative:
@@ -141,8 +143,8 @@ def _make_plan(
     evaluator: FixEvaluator,
     findings: Sequence[Finding],
     year: YearlyTotal | None,
-    on_plan: Callable[[Plan], object],
-) -> Plan:
+    on_plan: Callable[[AdvicePlan], object],
+) -> AdvicePlan:
     """Search for steps, and examine them.
 
     The result omits what `recall_plan` restores: the changed design, its annual estimates, and the
@@ -177,7 +179,7 @@ def _make_plan(
 
 @cached(_make_key, records=PLAN_RECORDS)
 def _make_examples(
-    evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, plan: Plan
+    evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, plan: AdvicePlan
 ) -> PlanSteps:
     """Return the examined steps, without their lines."""
     return _strip_lines(examine_steps(evaluator, plan.steps, findings))
@@ -185,7 +187,7 @@ def _make_examples(
 
 @cached(_make_key, records=PLAN_RECORDS)
 def _make_alternative(
-    evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, plan: Plan
+    evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, plan: AdvicePlan
 ) -> Alternative | None:
     """Return the alternative, without its year."""
     alternative = find_alternative(evaluator, plan.spare_parts, plan.steps)
@@ -194,9 +196,9 @@ def _make_alternative(
 
 def credit_findings(
     evaluator: FixEvaluator,
-    plan: Plan,
+    plan: AdvicePlan,
     findings: Sequence[Finding],
-    sample: Sample | None = None,
+    sample: HarmSample | None = None,
 ) -> dict[int, Credit]:
     """Return what a plan's steps do to each finding that has evidence, by its number from 1."""
     stages = [step.settings for step in plan.steps]

@@ -29,7 +29,7 @@ from sengu.experiments.advice.search.recipe_pruning import (
     prune_recipe,
 )
 from sengu.experiments.advice.search.required_steps import add_required_steps, end_constant_split
-from sengu.experiments.advice.search.sample import Sample
+from sengu.experiments.advice.search.sample import HarmSample
 from sengu.experiments.advice.steps.alternative import Alternative, AlternativeParts
 from sengu.experiments.advice.steps.dependencies import mark_dependencies
 from sengu.experiments.advice.steps.ordering import sort_steps
@@ -54,7 +54,7 @@ SEARCH_STAGES: Final = (TRYING, PRUNING, CHECKING, IMPROVING, CLOSING)
 
 
 @dataclass(frozen=True)
-class Plan:
+class AdvicePlan:
     """The recommended changes.
 
     Attributes:
@@ -147,7 +147,9 @@ class Plan:
         return merged._replace(settings=get_settings(steps))
 
 
-def search_plan(evaluator: FixEvaluator, sample: Sample, on_plan: Callable[[Plan], object]) -> Plan:
+def search_plan(
+    evaluator: FixEvaluator, sample: HarmSample, on_plan: Callable[[AdvicePlan], object]
+) -> AdvicePlan:
     """Return the confirmed steps, sorted and marked.
 
     ``sample`` is that of the unchanged design. ``on_plan`` gets each confirmed plan, and
@@ -155,7 +157,7 @@ def search_plan(evaluator: FixEvaluator, sample: Sample, on_plan: Callable[[Plan
     """
 
     def show_draft(steps: PlanSteps) -> None:
-        on_plan(Plan(_arrange(evaluator, steps)))
+        on_plan(AdvicePlan(_arrange(evaluator, steps)))
 
     history = SearchHistory(original_s=weigh_year(sample.year), samples=[sample])
     first = StepSearch(evaluator, sample, history, on_step=show_draft)
@@ -196,11 +198,13 @@ def search_plan(evaluator: FixEvaluator, sample: Sample, on_plan: Callable[[Plan
         )
 
 
-def search_unconfirmed(evaluator: FixEvaluator, on_plan: Callable[[Plan], object]) -> Plan:
+def search_unconfirmed(
+    evaluator: FixEvaluator, on_plan: Callable[[AdvicePlan], object]
+) -> AdvicePlan:
     """Return the steps for a design without an annual estimate; only single faults judge them."""
     sample = FaultSample(evaluator, year=None)
     history = SearchHistory(original_s=float(sample.measure(()).sum()), samples=[sample])
-    search = StepSearch(evaluator, sample, history, lambda steps: on_plan(Plan(steps)))
+    search = StepSearch(evaluator, sample, history, lambda steps: on_plan(AdvicePlan(steps)))
 
     with evaluator.reporter.stage(IMPROVING):
         steps = add_required_steps(search, search.add_steps(end_constant_split(search)))
@@ -209,7 +213,7 @@ def search_unconfirmed(evaluator: FixEvaluator, on_plan: Callable[[Plan], object
 
     with evaluator.reporter.stage(CLOSING):
         steps = check_final_design(search, sort_steps(evaluator, steps))
-        return Plan(_add_reasons(search, _arrange(evaluator, steps)))
+        return AdvicePlan(_add_reasons(search, _arrange(evaluator, steps)))
 
 
 def _arrange(evaluator: FixEvaluator, steps: PlanSteps) -> PlanSteps:
@@ -217,12 +221,12 @@ def _arrange(evaluator: FixEvaluator, steps: PlanSteps) -> PlanSteps:
     return mark_dependencies(evaluator, sort_steps(evaluator, steps))
 
 
-def _make_plan(evaluator: FixEvaluator, steps: PlanSteps) -> Plan:
+def _make_plan(evaluator: FixEvaluator, steps: PlanSteps) -> AdvicePlan:
     if not steps:
-        return Plan()
+        return AdvicePlan()
 
     effect = estimate_effect(evaluator, get_settings(steps))
-    return Plan(steps=_arrange(evaluator, steps), effect=effect)
+    return AdvicePlan(steps=_arrange(evaluator, steps), effect=effect)
 
 
 def _add_reasons(search: StepSearch, steps: PlanSteps) -> PlanSteps:

@@ -16,9 +16,9 @@ from sengu.experiments.config_files.assembly.reading import ForeignFileError
 from sengu.experiments.config_files.assembly.text import MAX_BYTES
 from sengu.experiments.config_files.base.findings import (
     LEVELS,
-    Finding,
     Level,
     Rule,
+    Violation,
     find,
     finding_sort_key,
 )
@@ -46,10 +46,10 @@ if TYPE_CHECKING:
 _HOST = re.compile(r"[A-Za-z0-9][\w.:-]*")
 
 
-class Findings(Sequence[Finding]):
+class Findings(Sequence[Violation]):
     """The findings in configuration files, most severe first."""
 
-    def __init__(self, findings: Sequence[Finding]) -> None:
+    def __init__(self, findings: Sequence[Violation]) -> None:
         self._findings = tuple(findings)
 
     def __getitem__(self, index: Any) -> Any:

@@ -16,7 +16,7 @@ from typing import Annotated, Final
 import typer
 
 from sengu.experiments.cli import demo, design_commands, questions
-from sengu.experiments.cli.command_group import Command, CommandGroup
+from sengu.experiments.cli.command_group import CommandGroup, PlainHelpCommand
 from sengu.experiments.cli.errors import (
     flush_stderr,
     prepare_streams,
@@ -67,7 +67,7 @@ def application(only: str = "") -> typer.Typer:
         design_commands.register(app)
     panels = {name: panel for panel, names in PANELS.items() for name in names}
     for command in app.registered_commands:
-        command.cls = Command
+        command.cls = PlainHelpCommand
         command.rich_help_panel = panels.get(str(command.name))
         command.hidden = command.name not in panels
 

@@ -15,7 +15,12 @@ from sengu.experiments.errors import StudyRefused
 from sengu.experiments.estimate.analysis.loads import Balance
 from sengu.experiments.estimate.annual.harm import Floats
 from sengu.experiments.estimate.failover_outages import FailoverOutages
-from sengu.experiments.estimate.fault_trials import FaultTrials, Incident, IncidentRow, Losses
+from sengu.experiments.estimate.fault_trials import (
+    ComparedFault,
+    FaultResult,
+    FaultTrials,
+    LossVerdicts,
+)
 from sengu.experiments.results.atomic_write import atomic_replace
 from sengu.experiments.results.checksums import digest
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
@@ -48,8 +53,8 @@ class StudyContext:
     metrics: tuple[str, ...] = ()
     needs_outages: bool = False
     outages: FailoverOutages | None = None
-    losses: Mapping[str, Losses] = field(default_factory=dict)
-    incidents: Sequence[IncidentRow] = ()
+    losses: Mapping[str, LossVerdicts] = field(default_factory=dict)
+    incidents: Sequence[ComparedFault] = ()
     needs_loads: bool = False
     loads: tuple[Balance, ...] = ()
     titles: Mapping[str, str] = field(default_factory=dict)
@@ -104,7 +109,7 @@ def read_context(directory: Path) -> StudyContext:
         metrics=tuple(map(_migrate_metric, values["metrics"])),
         needs_outages=values["needs_outages"],
         outages=_read_outages(values["outages"]),
-        losses={name: Losses(*lists) for name, lists in values.get("losses", {}).items()},
+        losses={name: LossVerdicts(*lists) for name, lists in values.get("losses", {}).items()},
         incidents=tuple(_read_incident_row(*row) for row in values.get("incidents", ())),
         needs_loads=values.get("needs_loads", False),
         loads=tuple(map(_read_balance, values.get("loads", ()))),
@@ -146,9 +151,9 @@ def _read_outages(stored: Mapping[str, Any] | None) -> FailoverOutages | None:
 
 def _read_incident_row(
     label: str, fault: str, placement: str, incidents: Mapping[str, list[Any]], is_failover: bool
-) -> IncidentRow:
-    by_design = {name: Incident(*values) for name, values in incidents.items()}
-    return IncidentRow(label, fault, placement, by_design, is_failover)
+) -> ComparedFault:
+    by_design = {name: FaultResult(*values) for name, values in incidents.items()}
+    return ComparedFault(label, fault, placement, by_design, is_failover)
 
 
 def _read_balance(stored: Mapping[str, Any]) -> Balance:

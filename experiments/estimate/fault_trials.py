@@ -12,14 +12,14 @@ Mark = Literal["better", "worse", ""]
 """A clear difference from the reference, if there is one."""
 
 
-class Losses(NamedTuple):
+class LossVerdicts(NamedTuple):
     """The names of the hosts and sites whose loss is fatal, and of those that are survived."""
 
     fatal: Sequence[str]
     survived: Sequence[str]
 
 
-class Incident(NamedTuple):
+class FaultResult(NamedTuple):
     """The outcome of one fault in one design.
 
     Attributes:
@@ -36,7 +36,7 @@ class Incident(NamedTuple):
     mark: Mark = ""
 
 
-class IncidentRow(NamedTuple):
+class ComparedFault(NamedTuple):
     """A row of the table of single faults.
 
     Attributes:
@@ -49,7 +49,7 @@ class IncidentRow(NamedTuple):
     label: str
     fault: str
     placement: str
-    incidents: Mapping[str, Incident]
+    incidents: Mapping[str, FaultResult]
     is_failover: bool = False
 
 
@@ -57,5 +57,5 @@ class FaultTrials(NamedTuple):
     """The outage per failover, the losses that each design survives, and the rows worth showing."""
 
     outages: FailoverOutages | None = None
-    losses: Mapping[str, Losses] = frozendict()
-    incidents: Sequence[IncidentRow] = ()
+    losses: Mapping[str, LossVerdicts] = frozendict()
+    incidents: Sequence[ComparedFault] = ()

@@ -18,7 +18,7 @@ from sengu.experiments.figures.size import SMALL, em, em_px, is_slide
 from sengu.experiments.figures.style import figure_style
 from sengu.experiments.figures.text_size import text_width_px
 from sengu.experiments.scorecard import colours
-from sengu.experiments.scorecard.grid import Cell, Column, Grid, Row, Section
+from sengu.experiments.scorecard.grid import Grid, GridCell, GridColumn, GridRow, GridSection
 from sengu.experiments.scorecard.scorecard import Scorecard
 
 _LINE_EMS: Final = 1.25
@@ -81,12 +81,12 @@ class _Layout(NamedTuple):
         """Return the label of a row."""
         return self.wrap(text, self.label_ems - 1, _Text((), min(self.size, 1.0), colour))
 
-    def fit_heading(self, column: Column) -> list[_Text]:
+    def fit_heading(self, column: GridColumn) -> list[_Text]:
         """Return the label of a column above its notes."""
         label = self._fit(column.label, _Text((), self.size, weight="bold"))
         return [label, *(self._fit(note, _Text((), SMALL, colours.NOTES)) for note in column.notes)]
 
-    def fit_cell(self, cell: Cell) -> list[_Text]:
+    def fit_cell(self, cell: GridCell) -> list[_Text]:
         """Return the value of a cell above its remarks."""
         value = _Text((), self.size)
         note = _Text((), SMALL, colours.NOTES)
@@ -115,7 +115,7 @@ class _Layout(NamedTuple):
         heights = [_sum_heights(self.fit_heading(column)) for column in grid.columns]
         return max(self.fit_label(grid.subject).height_ems, *heights) + _PADDING_EMS
 
-    def measure_row(self, row: Row) -> float:
+    def measure_row(self, row: GridRow) -> float:
         """Return the least height of a row."""
         heights = [self.fit_label(row.label).height_ems]
         for cell in row.cells:
@@ -141,7 +141,7 @@ def _sum_heights(texts: Sequence[_Text]) -> float:
     return sum(text.height_ems for text in texts)
 
 
-def _has_bars(row: Row) -> bool:
+def _has_bars(row: GridRow) -> bool:
     return any(cell.value for cell in row.cells)
 
 
@@ -233,7 +233,7 @@ class _Painter:
             if column.is_chosen:
                 self._fill(*box, fill=False, color=colours.INK, linewidth=1.6, gid="chosen")
 
-    def _draw_section(self, section: Section, lefts: Iterable[float], top: float) -> float:
+    def _draw_section(self, section: GridSection, lefts: Iterable[float], top: float) -> float:
         """Draw a section from ``top`` on, and return where it ends."""
         layout = self._layout
         if section.heading:
@@ -257,7 +257,7 @@ class _Painter:
             top += height_ems
         return top
 
-    def _draw_tile(self, cell: Cell, left: float, top: float, height_ems: float) -> None:
+    def _draw_tile(self, cell: GridCell, left: float, top: float, height_ems: float) -> None:
         width_ems = self._layout.column_ems
         colour = colours.TWO_MASTERS if cell.has_two_masters else colours.OUTAGE
         self._fill(left + 0.2, top + 0.2, width_ems - 0.4, height_ems - 0.4, color=colour)
@@ -268,7 +268,7 @@ class _Painter:
         texts = self._layout.fit_cell(cell)
         self._write(texts, left + 1.5 * _PADDING_EMS, top + (height_ems - _sum_heights(texts)) / 2)
 
-    def _draw_value(self, cell: Cell, left: float, top: float, scale: float) -> None:
+    def _draw_value(self, cell: GridCell, left: float, top: float, scale: float) -> None:
         """Draw a value above its bar and its remarks; without a ``scale``, there is no bar."""
         value, *remarks = self._layout.fit_cell(cell)
         left += 1.3 * _PADDING_EMS

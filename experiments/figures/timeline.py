@@ -29,8 +29,8 @@ from sengu.experiments.figures.timeline_bars import draw_lane_bars
 from sengu.experiments.figures.timeline_breaks import BREAK_NOTE, break_axis, find_breaks
 from sengu.experiments.figures.timeline_layout import USERS_KIND, Lane, Span, StateBar, select_lanes
 from sengu.experiments.figures.timeline_marks import (
+    EventMark,
     Label,
-    Mark,
     classify_marks,
     draw_marks,
     merge_repeats,
@@ -182,7 +182,7 @@ def _build_lane(
 
     mark_rows = marks[marks["lane"] == name].to_dict("records")
     lane_marks = [
-        Mark(time=to_axis(row["time_s"]), text=row["label"], is_loss=row["is_loss"])
+        EventMark(time=to_axis(row["time_s"]), text=row["label"], is_loss=row["is_loss"])
         for row in mark_rows
     ]
     return Lane(name=name, kind=str(interval_rows[0]["kind"]), bars=bars, marks=lane_marks)

@@ -10,7 +10,7 @@ from sengu.experiments.simulation.timeline.states import STATES
 from sengu.models.base.system import HEALTHY_STYLES
 
 if TYPE_CHECKING:
-    from sengu.experiments.figures.timeline_marks import Mark
+    from sengu.experiments.figures.timeline_marks import EventMark
 
 USERS_KIND: Final = "class"
 HARM_KINDS: Final = (USERS_KIND, "split-brain")
@@ -53,7 +53,7 @@ class Lane(NamedTuple):
     name: str
     kind: str
     bars: list[StateBar]
-    marks: list[Mark]
+    marks: list[EventMark]
 
     @property
     def shows_impact(self) -> bool:

@@ -19,7 +19,7 @@ _MAX_REPEATS: Final = 4
 """A mark that occurs more often than this in one lane is drawn once, with its count."""
 
 
-class Mark(NamedTuple):
+class EventMark(NamedTuple):
     """A log event on a lane. ``is_loss`` is true if it reports lost writes."""
 
     time: float
@@ -74,7 +74,7 @@ def merge_repeats(marks: pd.DataFrame) -> pd.DataFrame:
     return relabelled[(repeats.cumcount() == drawn_index) | ~is_drawn_once]
 
 
-def place_labels(marks: Sequence[Mark], ax: Axes, levels: int) -> list[Label]:
+def place_labels(marks: Sequence[EventMark], ax: Axes, levels: int) -> list[Label]:
     """Assign each mark to the lowest free line, using at most ``levels`` lines.
 
     Marks that do not fit are omitted. The last mark is placed first, so a stack reads downwards in

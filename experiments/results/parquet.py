@@ -204,7 +204,7 @@ def _open_table(directory: Path, name: str) -> Iterator[Any]:
         ) from None
 
 
-class Rows(NamedTuple):
+class RowRange(NamedTuple):
     """The rows of one point in a table: the first index and the row count."""
 
     first: int
@@ -217,7 +217,7 @@ def read_columns(directory: Path, name: str, columns: Sequence[str]) -> pd.DataF
     return cast("pd.DataFrame", frame)
 
 
-def read_rows(directory: Path, name: str, columns: Sequence[str], row_range: Rows) -> Any:
+def read_rows(directory: Path, name: str, columns: Sequence[str], row_range: RowRange) -> Any:
     """Read columns of a range of rows as one Arrow table."""
     return _concatenate(name, columns, iter_batches(directory, name, columns, *row_range))
 
@@ -230,14 +230,14 @@ def iter_points(
     for point in row_ranges["runs"]:
         batches = {}
         for name, ranges in row_ranges.items():
-            rows = ranges.get(point, Rows(first=0, number=0))
+            rows = ranges.get(point, RowRange(first=0, number=0))
             batches[name] = iter_batches(directory, name, columns[name], rows.first, rows.number)
         yield point, batches
 
 
-def read_row_ranges(directory: Path, name: str) -> dict[tuple[str, str], Rows]:
+def read_row_ranges(directory: Path, name: str) -> dict[tuple[str, str], RowRange]:
     """Return the row range of each (design, profile); a point's rows are contiguous."""
-    ranges: dict[tuple[str, str], Rows] = {}
+    ranges: dict[tuple[str, str], RowRange] = {}
     first = 0
     for batch in iter_batches(directory, name, _POINT):
         # A single thread preserves the order in which groups first appear.
@@ -245,8 +245,8 @@ def read_row_ranges(directory: Path, name: str) -> dict[tuple[str, str], Rows]:
         offset = first
         for row in groups.aggregate([([], "count_all")]).to_pylist():
             point = (row["design"], row["profile"])
-            known_range = ranges.get(point, Rows(offset, 0))
-            ranges[point] = Rows(known_range.first, known_range.number + row["count_all"])
+            known_range = ranges.get(point, RowRange(offset, 0))
+            ranges[point] = RowRange(known_range.first, known_range.number + row["count_all"])
             offset += row["count_all"]
         first += batch.num_rows
     return ranges

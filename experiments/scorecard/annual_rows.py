@@ -12,7 +12,12 @@ from sengu.experiments.estimate.analysis.sweep.metrics import (
     TRIAL_METRICS,
     name_briefly,
 )
-from sengu.experiments.estimate.conclusion.record import Choice, Conclusion, Option, Step
+from sengu.experiments.estimate.conclusion.record import (
+    Choice,
+    ComparedOption,
+    Conclusion,
+    OptionStep,
+)
 from sengu.experiments.estimate.fault_trials import Mark
 from sengu.experiments.phrases import capitalise_first, pluralise
 from sengu.experiments.results.amounts import AmountFormat
@@ -29,7 +34,7 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.wording import cause_label, is_informative
-from sengu.experiments.scorecard.grid import Cell, Row
+from sengu.experiments.scorecard.grid import GridCell, GridRow
 
 MAX_FURTHER: Final = 2
 """Heuristic: the annual rows beyond those that every scorecard has."""
@@ -72,11 +77,13 @@ def fit_format(conclusion: Conclusion, metric: Metric) -> AmountFormat:
     return AmountFormat.fit(metric, values)._replace(has_one_unit=True).distinguish(pairs)
 
 
-def build_annual_row(choice: Choice, options: Sequence[Option], amounts: AmountFormat) -> Row:
+def build_annual_row(
+    choice: Choice, options: Sequence[ComparedOption], amounts: AmountFormat
+) -> GridRow:
     """Return a metric under one condition; ``options`` are those of the columns."""
     metric = amounts.metric
     cells = [_build_cell(choice, option, amounts) for option in options]
-    return Row(capitalise_first(name_briefly(metric)), cells, metric.number)
+    return GridRow(capitalise_first(name_briefly(metric)), cells, metric.number)
 
 
 def write_level(value: Interval | None, amounts: AmountFormat) -> str:
@@ -86,10 +93,10 @@ def write_level(value: Interval | None, amounts: AmountFormat) -> str:
     return str(amounts.estimate(value))
 
 
-def _build_cell(choice: Choice, option: Option, amounts: AmountFormat) -> Cell:
+def _build_cell(choice: Choice, option: ComparedOption, amounts: AmountFormat) -> GridCell:
     metric = amounts.metric
     value = option.summary.estimate(metric)
-    cell = Cell(option.name, write_level(value, amounts), mark=_mark(choice, option, metric))
+    cell = GridCell(option.name, write_level(value, amounts), mark=_mark(choice, option, metric))
     if value is None:
         return cell
     if value.is_undersampled:
@@ -118,7 +125,7 @@ def write_range(value: Interval, amounts: AmountFormat) -> str:
     return f"up to {high}"
 
 
-def _mark(choice: Choice, option: Option, metric: Metric) -> Mark:
+def _mark(choice: Choice, option: ComparedOption, metric: Metric) -> Mark:
     step = choice.steps.get(option.name)
     if step is None:
         return ""
@@ -129,7 +136,7 @@ def _mark(choice: Choice, option: Option, metric: Metric) -> Mark:
     return ""
 
 
-def build_slo_row(options: Sequence[Option], verdicts: Sequence[Promise]) -> Row:
+def build_slo_row(options: Sequence[ComparedOption], verdicts: Sequence[Promise]) -> GridRow:
     """Return whether each option meets an SLO."""
     by_point = {(verdict.design, verdict.profile): verdict for verdict in verdicts}
     cells = []
@@ -140,25 +147,27 @@ def build_slo_row(options: Sequence[Option], verdicts: Sequence[Promise]) -> Row
                 remarks.append(f"depends on the rate of {cause_label(verdict.to_count)}")
             if verdict.availability is not None:
                 remarks.append(f"mean {format_availability(verdict.availability)}")
-            cells.append(Cell(option.name, _SLO_ANSWERS[verdict.answer], remarks))
+            cells.append(GridCell(option.name, _SLO_ANSWERS[verdict.answer], remarks))
         else:
-            cells.append(Cell(option.name, "not checked"))
+            cells.append(GridCell(option.name, "not checked"))
 
     first = verdicts[0]
-    return Row(f"SLO of {format_exact_percent(first.share)} a {first.per}", cells)
+    return GridRow(f"SLO of {format_exact_percent(first.share)} a {first.per}", cells)
 
 
-def build_needs_row(choice: Choice) -> Row | None:
+def build_needs_row(choice: Choice) -> GridRow | None:
     """Return the hardware that each option needs or saves; None if all need the same."""
     needs = {name: ", ".join(_list_needs(step)) for name, step in choice.steps.items()}
     if not any(needs.values()):
         return None
 
     texts = {name: text or "no purchase" for name, text in needs.items()}
-    return Row("Needs", [Cell(each.name, texts.get(each.name, "")) for each in choice.options])
+    return GridRow(
+        "Needs", [GridCell(each.name, texts.get(each.name, "")) for each in choice.options]
+    )
 
 
-def _list_needs(step: Step) -> Iterator[str]:
+def _list_needs(step: OptionStep) -> Iterator[str]:
     for noun, count in (("host", step.hosts), ("site", step.sites)):
         if count:
             yield pluralise(abs(count), f"{'more' if count > 0 else 'fewer'} {noun}")

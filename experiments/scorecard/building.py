@@ -14,14 +14,14 @@ from sengu.experiments.estimate.conclusion.difference_sources import (
     explain_difference,
 )
 from sengu.experiments.estimate.conclusion.judging import conclude
-from sengu.experiments.estimate.conclusion.record import Choice, Conclusion, Option
-from sengu.experiments.estimate.fault_trials import Incident, IncidentRow
+from sengu.experiments.estimate.conclusion.record import Choice, ComparedOption, Conclusion
+from sengu.experiments.estimate.fault_trials import ComparedFault, FaultResult
 from sengu.experiments.estimate.result import StudyResult
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, WORST_YEAR, Metric
 from sengu.experiments.scorecard import annual_rows, cautions
-from sengu.experiments.scorecard.grid import Cell, Column, Grid, Row, Section
+from sengu.experiments.scorecard.grid import Grid, GridCell, GridColumn, GridRow, GridSection
 from sengu.experiments.scorecard.headline import Headline, HeadlineWriter
 from sengu.experiments.scorecard.names import MAX_TITLE, Names
 from sengu.experiments.scorecard.scorecard import Scorecard
@@ -76,7 +76,7 @@ class ScorecardBuilder:
         """The scorecard."""
         sections = [*self._build_incidents(), *map(self._build_year, self.conclusion.choices)]
         if needs := annual_rows.build_needs_row(self.conclusion.main):
-            sections.append(Section("", [needs]))
+            sections.append(GridSection("", [needs]))
 
         options = self.conclusion.main.options
         subject = " / ".join(self.names.words[key] for key in options[0].values)
@@ -149,7 +149,7 @@ class ScorecardBuilder:
 
     # Columns and rows
 
-    def _build_column(self, option: Option) -> Column:
+    def _build_column(self, option: ComparedOption) -> GridColumn:
         reference = self.conclusion.main.reference
         has_rivals = len(self.conclusion.main.options) > 1
         notes = ["today"] if option.is_current and has_rivals else []
@@ -164,7 +164,7 @@ class ScorecardBuilder:
             if len(differences) > MAX_SETTINGS:
                 notes.append(f"and {len(differences) - MAX_SETTINGS} more")
 
-        return Column(
+        return GridColumn(
             label=self.names.label(option),
             notes=notes,
             is_reference=option is reference and has_rivals,
@@ -172,19 +172,19 @@ class ScorecardBuilder:
         )
 
     @cached_property
-    def _incidents(self) -> Sequence[IncidentRow]:
+    def _incidents(self) -> Sequence[ComparedFault]:
         """The saved rows, unless a selection of designs lacks the reference of their marks."""
         reference = self.conclusion.main.reference.name
         own = [row.incidents.get(reference) for row in self.points.incidents]
         has_other_reference = any(incident and incident.mark for incident in own)
         return () if has_other_reference else self.points.incidents
 
-    def _build_incidents(self) -> list[Section]:
+    def _build_incidents(self) -> list[GridSection]:
         options = self.conclusion.main.options
         rows = [_build_incident_row(row, options) for row in self._incidents]
-        return [Section("One incident: usual outage", rows)] if rows else []
+        return [GridSection("One incident: usual outage", rows)] if rows else []
 
-    def _build_year(self, choice: Choice) -> Section:
+    def _build_year(self, choice: Choice) -> GridSection:
         by_key = {option.key: option for option in choice.options}
         options = [by_key[option.key] for option in self.conclusion.main.options]
 
@@ -199,7 +199,7 @@ class ScorecardBuilder:
         if not self.points.estimates.totals:
             runs = max(option.summary.runs for option in options)
             heading += f", from {pluralise(runs, choice.reference.summary.observation)}"
-        return Section(heading, rows)
+        return GridSection(heading, rows)
 
     # The footnote
 
@@ -239,7 +239,7 @@ class ScorecardBuilder:
             text = f"the {rates} of {quoted}"
         return f"{self.names.subject}, with {text}." if self.names.subject else f"With {text}."
 
-    def _list_cautions(self, shown: Sequence[IncidentRow]) -> list[str]:
+    def _list_cautions(self, shown: Sequence[ComparedFault]) -> list[str]:
         """Return the cautions. A column says that it is hypothetical, unless all of them are."""
         is_marked = any(option.is_hypothetical for option in self.conclusion.main.options)
         others = [
@@ -273,15 +273,15 @@ def _name_design(result: StudyResult) -> str:
     return f"{name}, changed" if ", with " in context.caption and "=" not in name else name
 
 
-def _build_incident_row(row: IncidentRow, options: Sequence[Option]) -> Row:
+def _build_incident_row(row: ComparedFault, options: Sequence[ComparedOption]) -> GridRow:
     """Return a row whose outages all have one unit."""
     incidents = [row.incidents.get(option.name) for option in options]
     waits_s = [each.wait_s for each in incidents if each and each.wait_s and round(each.wait_s)]
     in_minutes = bool(waits_s) and min(waits_s) >= 60 and max(waits_s) > SLOW_S
 
-    def build_cell(name: str, incident: Incident | None) -> Cell:
+    def build_cell(name: str, incident: FaultResult | None) -> GridCell:
         if incident is None:
-            return Cell(name, NOT_APPLICABLE)
+            return GridCell(name, NOT_APPLICABLE)
 
         wait_s = incident.wait_s
         if wait_s is None:
@@ -290,7 +290,7 @@ def _build_incident_row(row: IncidentRow, options: Sequence[Option]) -> Row:
             text = f"{short_number(wait_s / 60)} min"
         else:
             text = f"{wait_s:,.0f} s" if round(wait_s) else NO_OUTAGE
-        return Cell(
+        return GridCell(
             design=name,
             text=text,
             remarks=incident.remarks,
@@ -301,4 +301,4 @@ def _build_incident_row(row: IncidentRow, options: Sequence[Option]) -> Row:
         )
 
     cells = [build_cell(option.name, each) for option, each in zip(options, incidents, strict=True)]
-    return Row(row.label, cells, "outage_s", row.fault, row.placement, row.is_failover)
+    return GridRow(row.label, cells, "outage_s", row.fault, row.placement, row.is_failover)

@@ -5,8 +5,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.analysis.sweep.labels import label_name
 from sengu.experiments.estimate.conclusion.difference_sources import DifferenceSource
-from sengu.experiments.estimate.conclusion.record import Caution, Conclusion, Step
-from sengu.experiments.estimate.fault_trials import IncidentRow
+from sengu.experiments.estimate.conclusion.record import Caution, Conclusion, OptionStep
+from sengu.experiments.estimate.fault_trials import ComparedFault
 from sengu.experiments.phrases import join_first, join_words
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.wording import cause_label
@@ -55,7 +55,7 @@ def describe_hypothetical(settings: Mapping[str, str]) -> str:
 
 
 def list_hidden_losses(
-    conclusion: Conclusion, names: Names, shown: Sequence[IncidentRow]
+    conclusion: Conclusion, names: Names, shown: Sequence[ComparedFault]
 ) -> Iterator[str]:
     """Warn of each option that alone stays down when a host dies, unless a row shows that."""
     options = conclusion.main.options
@@ -78,7 +78,7 @@ def describe_source(source: DifferenceSource) -> str:
 
 
 def is_explained(
-    source: DifferenceSource, step: Step, points: SweptPoints, shown: Sequence[IncidentRow]
+    source: DifferenceSource, step: OptionStep, points: SweptPoints, shown: Sequence[ComparedFault]
 ) -> bool:
     """Return whether a row shows that the two ends of a step differ in a fault of that kind."""
     inputs = points.find_inputs(step.start.summary)

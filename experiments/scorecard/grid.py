@@ -14,7 +14,7 @@ _MAX_HEADROOM: Final = 1.5
 """Heuristic: a scale ends at this multiple of its largest value, however wide an interval is."""
 
 
-class Column(NamedTuple):
+class GridColumn(NamedTuple):
     """A design, or a combination of swept values.
 
     Attributes:
@@ -30,7 +30,7 @@ class Column(NamedTuple):
     is_chosen: bool = False
 
 
-class Cell(NamedTuple):
+class GridCell(NamedTuple):
     """What one column has in one row.
 
     Attributes:
@@ -63,7 +63,7 @@ class Cell(NamedTuple):
         return self.is_lasting and Harm.TWO_MASTERS.value in self.text
 
 
-class Row(NamedTuple):
+class GridRow(NamedTuple):
     """A fault or an annual figure, with a cell for each column.
 
     Attributes:
@@ -73,20 +73,20 @@ class Row(NamedTuple):
     """
 
     label: str
-    cells: Sequence[Cell]
+    cells: Sequence[GridCell]
     metric: str = ""
     fault: str = ""
     placement: str = ""
     is_failover: bool = False
 
 
-class Section(NamedTuple):
+class GridSection(NamedTuple):
     """Some rows below a heading, which may be empty."""
 
     heading: str
-    rows: Sequence[Row]
+    rows: Sequence[GridRow]
 
-    def find_scale(self, row: Row) -> float:
+    def find_scale(self, row: GridRow) -> float:
         """Return the value of a full bar in a row. The rows of one metric share their scale."""
         cells = [*other.cells for other in self.rows if other.metric == row.metric]
         longest = max((cell.value or 0.0 for cell in cells), default=0.0)
@@ -98,10 +98,10 @@ class Grid(NamedTuple):
     """The table of a scorecard; ``subject`` names what its columns differ in."""
 
     subject: str
-    columns: Sequence[Column]
-    sections: Sequence[Section]
+    columns: Sequence[GridColumn]
+    sections: Sequence[GridSection]
 
     @property
-    def rows(self) -> list[Row]:
+    def rows(self) -> list[GridRow]:
         """The rows of all sections."""
         return [*section.rows for section in self.sections]

@@ -10,13 +10,19 @@ from typing import NamedTuple
 
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.analysis.sweep.metrics import name_briefly
-from sengu.experiments.estimate.conclusion.record import Change, Choice, Conclusion, Option, Step
+from sengu.experiments.estimate.conclusion.record import (
+    Change,
+    Choice,
+    ComparedOption,
+    Conclusion,
+    OptionStep,
+)
 from sengu.experiments.outcomes.clauses import hosts_of_masters
 from sengu.experiments.phrases import capitalise_first, join_words, pluralise
 from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR, Metric
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.scorecard.annual_rows import fit_format, write_level
-from sengu.experiments.scorecard.grid import Cell, Row
+from sengu.experiments.scorecard.grid import GridCell, GridRow
 from sengu.experiments.scorecard.names import Names
 
 
@@ -29,8 +35,8 @@ class Headline(NamedTuple):
     """
 
     text: str
-    chosen: Option | None = None
-    step: Step | None = None
+    chosen: ComparedOption | None = None
+    step: OptionStep | None = None
     reasons: Sequence[Change] = ()
 
 
@@ -49,7 +55,7 @@ class HeadlineWriter:
     names: Names
     shown: Sequence[Metric]
     may_add: bool = False
-    incidents: Sequence[Row] = ()
+    incidents: Sequence[GridRow] = ()
 
     @property
     def _main(self) -> Choice:
@@ -115,7 +121,7 @@ class HeadlineWriter:
             return self._describe_shortfall()
         return Headline(f"No {self._name_subject()} clearly changes {self._name_shown()}")
 
-    def _describe_fixed(self, real: Sequence[Option]) -> Headline:
+    def _describe_fixed(self, real: Sequence[ComparedOption]) -> Headline:
         """Say what the values that no real program offers would do."""
         options = self._main.options
         if not options[0].values:
@@ -144,7 +150,7 @@ class HeadlineWriter:
                 return Headline(text, step=step, reasons=[lesser])
         return Headline(f"{opening}; no other would clearly change {self._name_shown()}")
 
-    def _state_potential(self, opening: str, step: Step, change: Change) -> Headline:
+    def _state_potential(self, opening: str, step: OptionStep, change: Change) -> Headline:
         name = self.names.name(step.end)
         if not change.is_rise and (cost := self._find_cost(step)):
             text = f"{opening}; with {name}, {_compare(change)} but {cost.text}"
@@ -154,7 +160,7 @@ class HeadlineWriter:
         effect = f"{_name_metric(change.metric)} {self._write_levels(change)}".rstrip()
         return Headline(f"{opening}; {name} would {verb} {effect}", step=step, reasons=[change])
 
-    def _describe_change(self, leader: Option) -> Headline:
+    def _describe_change(self, leader: ComparedOption) -> Headline:
         step = self._main.steps[leader.name]
         if not leader.values:
             verdict = f"Choose {self.names.name(leader)}"
@@ -163,7 +169,7 @@ class HeadlineWriter:
             verdict = f"{verb} {self.names.assign(leader, 'to', _list_changed(step))}"
         return self._justify(verdict, leader)
 
-    def _justify(self, verdict: str, leader: Option) -> Headline:
+    def _justify(self, verdict: str, leader: ComparedOption) -> Headline:
         """Add the main gain and the main cost of an option to the decision for it."""
         step = self._main.steps[leader.name]
         gain = self._select(_list_deciding(step.gains))
@@ -255,7 +261,7 @@ class HeadlineWriter:
         largest = max(change.share for change in shown)
         return next(change for change in shown if 2 * change.share >= largest)
 
-    def _find_cost(self, step: Step) -> Headline | None:
+    def _find_cost(self, step: OptionStep) -> Headline | None:
         """Return the main cost of a step as a phrase, such as ``more downtime``."""
         fatal = set(step.end.fatal_hosts) - set(step.start.fatal_hosts)
         if any(loss.name in fatal for loss in step.fatal):
@@ -267,7 +273,7 @@ class HeadlineWriter:
             return Headline(f"perhaps {_compare(doubt)}", reasons=[doubt])
         return None
 
-    def _name_fatal_loss(self, option: Option, hosts: Set[str]) -> str:
+    def _name_fatal_loss(self, option: ComparedOption, hosts: Set[str]) -> str:
         """Name what the death of some hosts does. Two masters show that a failover came late."""
         inputs = self.points.inputs.get(option.name)
         if inputs and hosts.isdisjoint(hosts_of_masters(inputs.design)):
@@ -278,7 +284,7 @@ class HeadlineWriter:
         is_late = any(row.cells[column].has_two_masters for row in deaths)
         return "a lasting outage" if is_late else "no failover"
 
-    def _give_reason(self, step: Step, change: Change) -> str:
+    def _give_reason(self, step: OptionStep, change: Change) -> str:
         """Quote a change; under several conditions, its levels differ, so say where it holds."""
         if len(self.conclusion.choices) == 1:
             return self._quote(change)
@@ -286,7 +292,7 @@ class HeadlineWriter:
         everywhere = " at every rate" if self._main.rates else " under every profile"
         return _compare(change) + (self._name_scope(step, change) or everywhere)
 
-    def _name_scope(self, step: Step, change: Change) -> str:
+    def _name_scope(self, step: OptionStep, change: Change) -> str:
         """Name the main condition, unless the step has the change under all of them."""
         for choice in self.conclusion.choices:
             same = [each for each in choice.steps.values() if each.end.key == step.end.key]
@@ -330,7 +336,7 @@ def _list_deciding(changes: Sequence[Change]) -> list[Change]:
     return [change for change in changes if change.decides]
 
 
-def _list_changed(step: Step) -> list[str]:
+def _list_changed(step: OptionStep) -> list[str]:
     """Return the parameters whose values a step changes."""
     return [key for key, value in step.end.values.items() if value != step.start.values[key]]
 
@@ -358,7 +364,7 @@ def _join_levels(before: str, after: str) -> str:
     return f"from {number if number and after.endswith(f' {unit}') else before} to {after}"
 
 
-def _describe_incident(row: Row, before: Cell, after: Cell) -> str:
+def _describe_incident(row: GridRow, before: GridCell, after: GridCell) -> str:
     """Say what an option gains in a fault, as the predicate of a sentence."""
     if before.is_lasting and not after.is_lasting:
         return "survives one more fault"

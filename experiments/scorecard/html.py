@@ -5,7 +5,7 @@ from html import escape
 from typing import Final
 
 from sengu.experiments.scorecard import colours
-from sengu.experiments.scorecard.grid import Cell, Column, Grid
+from sengu.experiments.scorecard.grid import Grid, GridCell, GridColumn
 
 _CELL: Final = "text-align: left; vertical-align: top; padding: 0.3em 0.6em; border: 0;"
 _SMALL: Final = "display: block; font-size: 0.86em; font-weight: 400;"
@@ -32,7 +32,7 @@ def render_grid(grid: Grid) -> str:
     )
 
 
-def _style_column(column: Column) -> str:
+def _style_column(column: GridColumn) -> str:
     shade = f"background: {colours.TODAY};" if column.is_reference else ""
     frame = f"border: 2px solid {colours.INK};" if column.is_chosen else ""
     return shade + frame
@@ -50,7 +50,7 @@ def _list_rows(grid: Grid) -> Iterator[str]:
             yield label + "".join(_render_cell(cell, section.find_scale(row)) for cell in row.cells)
 
 
-def _render_cell(cell: Cell, scale: float) -> str:
+def _render_cell(cell: GridCell, scale: float) -> str:
     text = escape(cell.text)
     if cell.is_lasting:
         fill = colours.TWO_MASTERS if cell.has_two_masters else colours.OUTAGE

@@ -13,7 +13,7 @@ from sengu.experiments.assessment.verdict.outcome_wording import (
     hits_moved_master,
     name_harm,
 )
-from sengu.experiments.estimate.fault_trials import Incident, Mark
+from sengu.experiments.estimate.fault_trials import FaultResult, Mark
 from sengu.experiments.outcomes.clauses import build_label
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.placements import INITIAL, Placement
@@ -71,7 +71,7 @@ def _name_master(fault: Fault, design: DesignSpec, placement: Placement) -> str:
     return f"{owners} {hit[0].system.leader}"
 
 
-def read_incident(trials: TrialSummary, mark: Mark = "") -> Incident:
+def read_incident(trials: TrialSummary, mark: Mark = "") -> FaultResult:
     """Summarise the trials of a fault: their usual outcome, and then the rarer ones."""
     usual = list(filter(trials.is_usual, IN_ORDER_OF_TIME))
     harms = [_describe_harm(trials, harm) for harm in usual]
@@ -83,14 +83,14 @@ def read_incident(trials: TrialSummary, mark: Mark = "") -> Incident:
         later = [f"then {harm}" for harm in harms]
         if share := name_share(trials.waiting_share):
             later.insert(0, f"for {share} of the users")
-        return Incident(trials.wait_s, "", [*later, *remarks], count, mark)
+        return FaultResult(trials.wait_s, "", [*later, *remarks], count, mark)
 
     ends = list(_describe_end(trials, usual))
     if usual == [Harm.DOWN] and not trials.is_nearly_certain(Harm.DOWN):
         # A share of the trials must not follow a share of the users: "half down in 1 of 2".
         harms = [name_harm(trials, Harm.DOWN)]
         ends = [f"{ends[0]}, {_format_share(len(trials.select(Harm.DOWN)), trials)}"]
-    return Incident(None, ", ".join(harms), [*ends, *remarks], count, mark)
+    return FaultResult(None, ", ".join(harms), [*ends, *remarks], count, mark)
 
 
 def _describe_harm(trials: TrialSummary, harm: Harm) -> str:

@@ -34,7 +34,7 @@ _MIN_TESTED: Final = 8
 
 
 @dataclass(eq=False)
-class Case:
+class ComparedCase:
     """A fault in one placement of the masters, in designs of which the first is the reference."""
 
     row: Row
@@ -103,7 +103,7 @@ class Case:
             return is_worse, True, 1.0
         return is_worse, False, abs(after.wait_s - before.wait_s) + 1.0
 
-    def repeats(self, other: Case) -> bool:
+    def repeats(self, other: ComparedCase) -> bool:
         """Return whether another case has about the same outcome in every design."""
         if self.kinds != other.kinds or not set(other.marks).issuperset(self.marks):
             return False
@@ -112,23 +112,23 @@ class Case:
         return all(_is_alike(one, two) for one, two in pairs if one and two and has_wait(one))
 
 
-def list_cases(rows: Sequence[Row]) -> Iterator[Case]:
+def list_cases(rows: Sequence[Row]) -> Iterator[ComparedCase]:
     """Yield each fault that a row may show, in each placement that the reference was tried in."""
     for row in rows:
         if row.fault.kind not in KINDS:
             continue
 
-        yield Case(row, INITIAL)
+        yield ComparedCase(row, INITIAL)
         reference = row.cells[0]
         if reference is None:
             continue
 
         for placement in reference.trials:
             if placement != INITIAL and not placement.is_temporary:
-                yield Case(row, placement)
+                yield ComparedCase(row, placement)
 
 
-def choose_cases(cases: Sequence[Case], reference: DesignTrials) -> list[Case]:
+def choose_cases(cases: Sequence[ComparedCase], reference: DesignTrials) -> list[ComparedCase]:
     """Return the cases that differ, and then one that is fatal in every design, if there is one."""
     differing = sorted((case for case in cases if case.differs), key=lambda case: case.rank)
     chosen = _cover_designs(differing)
@@ -137,7 +137,7 @@ def choose_cases(cases: Sequence[Case], reference: DesignTrials) -> list[Case]:
             chosen.append(case)
     chosen.sort(key=lambda case: case.rank)
 
-    def rank_fatal(case: Case) -> tuple[object, ...]:
+    def rank_fatal(case: ComparedCase) -> tuple[object, ...]:
         waits_first = any(trials and has_wait(trials) for trials in case.trials)
         per_year = reference.rates.per_year(case.row.fault)
         return case.placement != INITIAL, waits_first, -per_year, case.rank
@@ -151,7 +151,7 @@ def choose_cases(cases: Sequence[Case], reference: DesignTrials) -> list[Case]:
     return chosen
 
 
-def _cover_designs(differing: Sequence[Case]) -> list[Case]:
+def _cover_designs(differing: Sequence[ComparedCase]) -> list[ComparedCase]:
     """Return few cases that show the worst difference of each design (a greedy set cover)."""
     columns = range(len(differing[0].trials)) if differing else ()
     worst = {
@@ -159,7 +159,7 @@ def _cover_designs(differing: Sequence[Case]) -> list[Case]:
     }
     uncovered = {column for column in columns if any(worst[column])}
 
-    def list_covered(case: Case) -> set[int]:
+    def list_covered(case: ComparedCase) -> set[int]:
         covered = set()
         for column in uncovered:
             *kind, size_s = case.measure_difference(column)
@@ -168,7 +168,7 @@ def _cover_designs(differing: Sequence[Case]) -> list[Case]:
                 covered.add(column)
         return covered
 
-    chosen: list[Case] = []
+    chosen: list[ComparedCase] = []
     while uncovered and len(chosen) < MAX_DIFFERING:
         chosen.append(max(differing, key=lambda case: len(list_covered(case))))
         uncovered -= list_covered(chosen[-1])

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from sengu.experiments.estimate.analysis.sweep.labels import label_name, quote_label
-from sengu.experiments.estimate.conclusion.record import Choice, Option
+from sengu.experiments.estimate.conclusion.record import Choice, ComparedOption
 from sengu.experiments.phrases import join_words
 from sengu.experiments.text.parameter_names import (
     name_as_noun,
@@ -33,7 +33,7 @@ class Names:
     titles: Mapping[str, str] = frozendict()
     subject: str = ""
 
-    def label(self, option: Option) -> str:
+    def label(self, option: ComparedOption) -> str:
         """Return the heading of a column: a design's title, or the swept values."""
         if option.values:
             labels = [spell_value(label) for label in option.values.values()]
@@ -43,13 +43,13 @@ class Names:
         are_names = len(set(titles)) == len(titles) and all(len(t) <= MAX_TITLE for t in titles)
         return (self.titles.get(option.name) if are_names else "") or label_name(option.name)
 
-    def name(self, option: Option) -> str:
+    def name(self, option: ComparedOption) -> str:
         """Name an option in a sentence that has named its settings already."""
         if not option.values:
             return f"“{self.label(option)}”"
         return " and ".join(quote_label(spell_value(label)) for label in option.values.values())
 
-    def name_fully(self, option: Option, keys: Sequence[str] = ()) -> str:
+    def name_fully(self, option: ComparedOption, keys: Sequence[str] = ()) -> str:
         """Name an option with its settings, or only with ``keys``: ``check interval 10 s``."""
         names = []
         for key in keys or option.values:
@@ -62,7 +62,7 @@ class Names:
         """Name a parameter as a noun: ``the quorum``."""
         return name_as_noun(self._shorten(key))
 
-    def assign(self, option: Option, preposition: str, keys: Sequence[str] = ()) -> str:
+    def assign(self, option: ComparedOption, preposition: str, keys: Sequence[str] = ()) -> str:
         """Name each setting, or only ``keys``, before its value: ``the quorum to 2``."""
         values = {
             key: quote_label(spell_value(option.values[key])) for key in keys or option.values

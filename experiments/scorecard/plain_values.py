@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from sengu.experiments.estimate.conclusion.record import Change, Conclusion, Step
+from sengu.experiments.estimate.conclusion.record import Change, Conclusion, OptionStep
 from sengu.experiments.scorecard.cautions import describe_caution
 
 
@@ -21,7 +21,7 @@ def conclusion_to_json(conclusion: Conclusion) -> dict[str, Any]:
     }
 
 
-def _step_to_json(step: Step, profile: str) -> dict[str, Any]:
+def _step_to_json(step: OptionStep, profile: str) -> dict[str, Any]:
     return {
         "from": step.start.name,
         "to": step.end.name,

@@ -9,7 +9,7 @@ lazy from rich.table import Table
 
 from sengu.experiments.display.fields import format_heading
 from sengu.experiments.display.rendering import Renderable
-from sengu.experiments.scorecard.grid import Cell, Grid
+from sengu.experiments.scorecard.grid import Grid, GridCell
 from sengu.experiments.scorecard.table import format_grid
 from sengu.models.base.unlisted import unlisted
 
@@ -88,6 +88,6 @@ class Scorecard(Renderable):
         return f"<scorecard: {self.headline}>"
 
 
-def _to_json(cell: Cell) -> dict[str, Any]:
+def _to_json(cell: GridCell) -> dict[str, Any]:
     keys = ("design", "text", "remarks", "mark", "value", "low", "high", "trials")
     return {key: getattr(cell, key) for key in keys} | {"remarks": list(cell.remarks)}

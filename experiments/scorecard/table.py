@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from sengu.experiments.display import compact_table
-from sengu.experiments.scorecard.grid import MAX_COLUMNS, Cell, Column, Grid
+from sengu.experiments.scorecard.grid import MAX_COLUMNS, Grid, GridCell, GridColumn
 from sengu.experiments.scorecard.html import render_grid
 
 
@@ -52,13 +52,13 @@ def _turn(grid: Grid) -> compact_table.CompactTable:
     return compact_table.CompactTable([grid.subject, *[""] * width], rows)
 
 
-def _write_heading(column: Column, gap: str) -> str:
+def _write_heading(column: GridColumn, gap: str) -> str:
     if not column.notes:
         return column.label
     return f"{column.label}{gap}({'; '.join(column.notes)})"
 
 
-def _write_cell(cell: Cell, *, has_bounds: bool) -> str:
+def _write_cell(cell: GridCell, *, has_bounds: bool) -> str:
     text = f"{cell.mark}: {cell.text}" if cell.mark else cell.text
     remarks = list(cell.remarks)
     if cell.is_lasting and remarks:

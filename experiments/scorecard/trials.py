@@ -18,7 +18,7 @@ from sengu.experiments.assessment.verdict.outcome_wording import has_wait
 from sengu.experiments.assessment.verdict.survival import Survival
 from sengu.experiments.estimate.annual.harm import Floats
 from sengu.experiments.estimate.failover_outages import FailoverOutages
-from sengu.experiments.estimate.fault_trials import FaultTrials, IncidentRow, Losses
+from sengu.experiments.estimate.fault_trials import ComparedFault, FaultTrials, LossVerdicts
 from sengu.experiments.estimate.swept_parts import find_swept_stores
 from sengu.experiments.outcomes.clauses import hosts_of_masters
 from sengu.experiments.outcomes.fault import lose_host
@@ -28,7 +28,7 @@ from sengu.experiments.outcomes.trial_summary import Harm, TrialSummary
 from sengu.experiments.results.margins import LARGE_S, Margin, judge_trials
 from sengu.experiments.results.statistics.quantiles import quantile
 from sengu.experiments.scorecard.incident_cells import label_fault, read_incident
-from sengu.experiments.scorecard.incident_rows import KINDS, Case, choose_cases, list_cases
+from sengu.experiments.scorecard.incident_rows import KINDS, ComparedCase, choose_cases, list_cases
 from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
 from sengu.experiments.text.outcomes.outcome_rows import DesignTrials, match_rows
 from sengu.experiments.text.outcomes.outcome_table import tabulate_outcomes
@@ -92,7 +92,7 @@ def _settle_losses(designs: Sequence[DesignTrials]) -> None:
     losses = [case for case in list_cases(match_rows(designs)) if case.row.fault.is_loss]
     masters = {*hosts_of_masters(trials.design) for trials in designs}
 
-    def is_doubtful(case: Case) -> bool:
+    def is_doubtful(case: ComparedCase) -> bool:
         is_master = case.placement == INITIAL and case.row.fault.host in masters
         return is_master or case.changes_kind
 
@@ -102,7 +102,7 @@ def _settle_losses(designs: Sequence[DesignTrials]) -> None:
         trials.extend([(fault, placement) for fault, placement in own if fault], many=False)
 
 
-def _complete_rows(designs: Sequence[DesignTrials]) -> list[Case]:
+def _complete_rows(designs: Sequence[DesignTrials]) -> list[ComparedCase]:
     """Return the cases to show, once each of their cells has enough trials."""
     while True:
         cases = choose_cases(list(list_cases(match_rows(designs))), designs[0])
@@ -118,8 +118,8 @@ def _complete_rows(designs: Sequence[DesignTrials]) -> list[Case]:
 
 
 def _list_wanted(
-    cases: Sequence[Case], column: int, design: DesignTrials
-) -> Iterator[tuple[Case, range]]:
+    cases: Sequence[ComparedCase], column: int, design: DesignTrials
+) -> Iterator[tuple[ComparedCase, range]]:
     """Yield each case that has too few trials in a design, with the seeds of its next stage."""
     evaluator = design.evaluator
     for case in cases:
@@ -137,7 +137,7 @@ def _list_wanted(
             yield case, seeds
 
 
-def _is_imprecise(trials: TrialSummary, case: Case) -> bool:
+def _is_imprecise(trials: TrialSummary, case: ComparedCase) -> bool:
     """Return whether the usual wait has a wide confidence interval."""
     median = quantile(trials.waits_s[0], 0.5)
     if not has_wait(trials) or median.low is None or median.high is None:
@@ -148,8 +148,8 @@ def _is_imprecise(trials: TrialSummary, case: Case) -> bool:
 
 
 def _read_row(
-    case: Case, columns: Mapping[str, DesignTrials], designs: Sequence[DesignTrials]
-) -> IncidentRow:
+    case: ComparedCase, columns: Mapping[str, DesignTrials], designs: Sequence[DesignTrials]
+) -> ComparedFault:
     incidents = {}
     for name, design in columns.items():
         column = designs.index(design)
@@ -160,10 +160,10 @@ def _read_row(
     targets = [(fault, trials.design) for fault, trials in faults if fault]
     label = label_fault(targets, case.placement)
     is_failover = any(trials and trials.promotes_replica for trials in case.trials[:1])
-    return IncidentRow(label, case.row.fault.name, case.placement.name, incidents, is_failover)
+    return ComparedFault(label, case.row.fault.name, case.placement.name, incidents, is_failover)
 
 
-def judge_losses(columns: Mapping[str, DesignTrials]) -> dict[str, Losses]:
+def judge_losses(columns: Mapping[str, DesignTrials]) -> dict[str, LossVerdicts]:
     """Judge each loss in the placements that all designs share, so that none wins by omission."""
     designs = list(dict.fromkeys(columns.values()))
     fatal: dict[DesignTrials, list[str]] = {design: [] for design in designs}
@@ -181,7 +181,7 @@ def judge_losses(columns: Mapping[str, DesignTrials]) -> dict[str, Losses]:
             elif not any(trials.harms for trials in cell.trials.values()):
                 survived[design].append(row.fault.target)
 
-    return {name: Losses(fatal[design], survived[design]) for name, design in columns.items()}
+    return {name: LossVerdicts(fatal[design], survived[design]) for name, design in columns.items()}
 
 
 # The outage per failover

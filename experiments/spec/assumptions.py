@@ -46,7 +46,7 @@ from sengu.models.vip_manager.spec import VipManagerSpec
 SITE: Final = "site1"
 
 
-class Rule(NamedTuple):
+class DefaultRule(NamedTuple):
     """The default of a key, as a value or a function of the design, with an optional reason.
 
     A value of None means that nothing is assumed. ``shown`` is the reference's text for a typical
@@ -69,7 +69,7 @@ class Rule(NamedTuple):
         return f"`{self.value}`, assumed" if isinstance(self.value, str) else "from the design"
 
 
-Rules = Mapping[type[StrictModel], Mapping[str, Rule]]
+Rules = Mapping[type[StrictModel], Mapping[str, DefaultRule]]
 
 
 def _default_title(context: BlockContext) -> str:
@@ -157,9 +157,9 @@ def _keeps_assumed_duties(context: BlockContext) -> bool:
     return bool(context.block) and is_on_call and agrees
 
 
-def _duty_rule(duty: Callable[[BlockContext], Any], shown: str) -> Rule:
+def _duty_rule(duty: Callable[[BlockContext], Any], shown: str) -> DefaultRule:
     """Return the rule for a duty that stays assumed if a design only says when to page."""
-    return Rule(
+    return DefaultRule(
         lambda context: (duty(context) or None) if _keeps_assumed_duties(context) else None,
         "as without an operator block",
         f"{shown}, if the block only says when to page; else none",
@@ -383,9 +383,9 @@ def _default_stores(context: BlockContext) -> Any:
     return {store: {} for store in context.stores} or None
 
 
-def _path_rule(key: str) -> Rule:
+def _path_rule(key: str) -> DefaultRule:
     """Return the default rule for one key of a client's path to a store or an application."""
-    return Rule(lambda context: choose_path(context, context.name, context.block).get(key))
+    return DefaultRule(lambda context: choose_path(context, context.name, context.block).get(key))
 
 
 # The resolver comes last, because the other keys depend on whether it was written.
@@ -397,9 +397,9 @@ def _is_found_by_name(context: BlockContext, callee: str) -> bool:
     return choose_path(context, callee, {})["resolver"] in NAME_RESOLVERS
 
 
-def _timeout_rule(key: str) -> Rule:
+def _timeout_rule(key: str) -> DefaultRule:
     """Return the default rule for a timeout, used only if no known client supplies one."""
-    return Rule(
+    return DefaultRule(
         lambda context: None if str(context.block.get("client")) in CLIENTS else TIMEOUTS[key]
     )
 
@@ -455,71 +455,71 @@ def _default_template(context: BlockContext) -> Any:
     return None
 
 
-def _response_time(median: str, log_sd: float) -> Rule:
+def _response_time(median: str, log_sd: float) -> DefaultRule:
     """Return the default rule for one of the operators' times in a profile."""
     value = {"law": "lognormal", "median": median, "log-sd": log_sd}
-    return Rule(value, f"a median of {median}, as in evidence-2026")
+    return DefaultRule(value, f"a median of {median}, as in evidence-2026")
 
 
 REQUIRED: Final[Rules] = {
     DesignSpec: {
-        "title": Rule(_default_title),
-        "network": Rule({}),
-        "etcd": Rule(_etcd_members),
-        "hosts-file": Rule(_default_hosts_file),
-        "endpoint": Rule(_cnpg_services),
+        "title": DefaultRule(_default_title),
+        "network": DefaultRule({}),
+        "etcd": DefaultRule(_etcd_members),
+        "hosts-file": DefaultRule(_default_hosts_file),
+        "endpoint": DefaultRule(_cnpg_services),
     },
-    HostSpec: {"site": Rule(_default_site), "boot": Rule(BOOT)},
+    HostSpec: {"site": DefaultRule(_default_site), "boot": DefaultRule(BOOT)},
     NetworkSpec: {
-        "within-site": Rule(NETWORK["within-site"]),
-        "between-sites": Rule(_default_site_latency),
+        "within-site": DefaultRule(NETWORK["within-site"]),
+        "between-sites": DefaultRule(_default_site_latency),
     },
-    SentinelSpec: {"quorum": Rule(_default_quorum, "the majority")},
-    MySqlSpec: {"gtid-mode": Rule(_default_gtid_mode, "its failover needs it")},
+    SentinelSpec: {"quorum": DefaultRule(_default_quorum, "the majority")},
+    MySqlSpec: {"gtid-mode": DefaultRule(_default_gtid_mode, "its failover needs it")},
     MonitorSpec: {
-        "of": Rule(lambda context: context.find_monitored_group(context.name)),
-        "master": Rule(lambda context: _monitored_group(context).get("master")),
-        "slaves": Rule(_monitored_replicas),
+        "of": DefaultRule(lambda context: context.find_monitored_group(context.name)),
+        "master": DefaultRule(lambda context: _monitored_group(context).get("master")),
+        "slaves": DefaultRule(_monitored_replicas),
     },
-    ConsulSpec: {"services": Rule(default_services)},
+    ConsulSpec: {"services": DefaultRule(default_services)},
     ConsulServiceSpec: {
-        "of": Rule(lambda context: context.name),
-        "check": Rule(lambda context: _default_check(context, "check")),
-        "http-check": Rule(lambda context: _default_check(context, "http-check")),
+        "of": DefaultRule(lambda context: context.name),
+        "check": DefaultRule(lambda context: _default_check(context, "check")),
+        "http-check": DefaultRule(lambda context: _default_check(context, "http-check")),
     },
-    CheckSpec: {"name": Rule(lambda context: f"{context.path[-2]}-master")},
+    CheckSpec: {"name": DefaultRule(lambda context: f"{context.path[-2]}-master")},
     HttpCheckSpec: {
-        "name": Rule(lambda context: f"{context.path[-2]}-alive"),
-        "latency": Rule(PAGE["latency"]),
+        "name": DefaultRule(lambda context: f"{context.path[-2]}-alive"),
+        "latency": DefaultRule(PAGE["latency"]),
     },
-    NamesSpec: {"dnsmasq": Rule({})},
-    HostsFileSpec: {"entries": Rule(_hosts_entries, "in the order listed in the design")},
-    DnsmasqSpec: {"init": Rule("systemd")},
+    NamesSpec: {"dnsmasq": DefaultRule({})},
+    HostsFileSpec: {"entries": DefaultRule(_hosts_entries, "in the order listed in the design")},
+    DnsmasqSpec: {"init": DefaultRule("systemd")},
     HaproxySpec: {
-        **{key: Rule(value) for key, value in PROXY_TIMEOUTS.items()},
-        "listen": Rule(_default_listen_sections),
+        **{key: DefaultRule(value) for key, value in PROXY_TIMEOUTS.items()},
+        "listen": DefaultRule(_default_listen_sections),
     },
     ListenSpec: {
-        "of": Rule(lambda context: context.name),
-        "expect": Rule(
+        "of": DefaultRule(lambda context: context.name),
+        "expect": DefaultRule(
             lambda context: "role:master" if context.block.get("check") == "tcp-check" else None
         ),
-        "uri": Rule(_default_check_uri),
+        "uri": DefaultRule(_default_check_uri),
     },
     VipManagerSpec: {
-        "dcs-type": Rule(_dcs_type),
-        "trigger-key": Rule(_leader_key),
-        "dcs-endpoints": Rule(_etcd_endpoints),
+        "dcs-type": DefaultRule(_dcs_type),
+        "trigger-key": DefaultRule(_leader_key),
+        "dcs-endpoints": DefaultRule(_etcd_endpoints),
     },
-    ApplicationGroupSpec: {"stores": Rule(_default_stores)},
+    ApplicationGroupSpec: {"stores": DefaultRule(_default_stores)},
     StoreUseSpec: {
         **_CLIENT_PATH,
-        "write-rate": Rule(RATE),
+        "write-rate": DefaultRule(RATE),
         **{key: _timeout_rule(key) for key in TIMEOUTS},
     },
-    CallSpec: {**_CLIENT_PATH, "request-rate": Rule(RATE)},
+    CallSpec: {**_CLIENT_PATH, "request-rate": DefaultRule(RATE)},
     PeopleSpec: {
-        "crew": Rule(1, "one person"),
+        "crew": DefaultRule(1, "one person"),
         "acknowledge": _response_time("5min", 0.7),
         "fix": _response_time("44min", 1.45),
         "restart": _response_time("3min", 0.7),
@@ -529,16 +529,18 @@ REQUIRED: Final[Rules] = {
 """Defaults for required keys, by the spec of their block, in order of evaluation."""
 
 IMPLIED: Final[Rules] = {
-    SentinelSpec: {"version": Rule(_sentinel_version, "that of its Redis servers")},
+    SentinelSpec: {"version": DefaultRule(_sentinel_version, "that of its Redis servers")},
     NamesSpec: {
-        "consul-template": Rule(_default_template, "if a client reads a name that it generates")
+        "consul-template": DefaultRule(
+            _default_template, "if a client reads a name that it generates"
+        )
     },
 }
 """Defaults for optional keys that follow from other blocks."""
 
 TYPICAL: Final[Rules] = {
     DesignSpec: {
-        "operator": Rule(
+        "operator": DefaultRule(
             _manual_operator,
             "because no program promotes a replica",
             "one who promotes a replica, if no program does",
@@ -549,47 +551,51 @@ TYPICAL: Final[Rules] = {
         "restore-redundancy": _duty_rule(lambda _: _RESTORE, "`after: 1h`"),
     },
     EndpointSpec: {
-        "provider": Rule(_cnpg_provider, shown="`kubernetes` with CloudNativePG, else none")
+        "provider": DefaultRule(_cnpg_provider, shown="`kubernetes` with CloudNativePG, else none")
     },
     MySqlSpec: {
-        "version": Rule(_mysql_version, shown="`8.4` with Orchestrator or ProxySQL, else `5.7`"),
-        "read-only": Rule(
+        "version": DefaultRule(
+            _mysql_version, shown="`8.4` with Orchestrator or ProxySQL, else `5.7`"
+        ),
+        "read-only": DefaultRule(
             _default_read_only,
             "since ProxySQL requires it",
             "yes with ProxySQL, else no",
         ),
     },
-    MonitorSpec: {"version": Rule(_monitor_version, shown="`1.6.5` with MySQL 5.7, else `1.5.3`")},
+    MonitorSpec: {
+        "version": DefaultRule(_monitor_version, shown="`1.6.5` with MySQL 5.7, else `1.5.3`")
+    },
     NetworkSpec: {
-        "unreachable-hosts": Rule(
+        "unreachable-hosts": DefaultRule(
             lambda context: "reported-in-site" if context.block_at("mysqlfailover") else None,
             "so mysqlfailover needs 1 to 2 min for a dead host at its site, and 16 min elsewhere",
             "`reported-in-site`",
         )
     },
     PostgresqlSpec: {
-        "restart": Rule(
+        "restart": DefaultRule(
             lambda context: None if _has_own_manager(context) else RESTART_DELAY,
             "as systemd does",
             f"`{RESTART_DELAY}`, unless a manager starts the server",
         ),
         **{
-            key: Rule(
+            key: DefaultRule(
                 _cnpg_wal_timeout, "as CloudNativePG sets it", "`5s` with CloudNativePG, else `60s`"
             )
             for key in _WAL_TIMEOUTS
         },
     },
-    HttpCheckSpec: {"interval": Rule(PAGE["interval"])},
+    HttpCheckSpec: {"interval": DefaultRule(PAGE["interval"])},
     ListenSpec: {
-        "check": Rule(
+        "check": DefaultRule(
             _master_check,
             "only the master passes",
             "`tcp-check` for Redis, `httpchk` for other stores with a master, else `connect`",
         ),
     },
     ApplicationGroupSpec: {
-        "traffic": Rule(
+        "traffic": DefaultRule(
             lambda context: "internal" if context.name in context.called else None,
             shown="`internal` if another application calls it, else `public`",
         )
@@ -598,19 +604,19 @@ TYPICAL: Final[Rules] = {
 """Defaults for optional keys that most deployments set; `typical_defaults` adds `restart`."""
 
 
-def required_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
+def required_defaults(model: type[StrictModel]) -> Mapping[str, DefaultRule]:
     """Return the defaults for the required keys of a block."""
     return REQUIRED.get(model, {})
 
 
-def typical_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
+def typical_defaults(model: type[StrictModel]) -> Mapping[str, DefaultRule]:
     """Return the typical settings of a block, among them a supervisor for every program."""
     rules = dict(TYPICAL.get(model, {}))
     if "restart" in model.model_fields:
-        rules.setdefault("restart", Rule(RESTART_DELAY, "as systemd does"))
+        rules.setdefault("restart", DefaultRule(RESTART_DELAY, "as systemd does"))
     return rules
 
 
-def all_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
+def all_defaults(model: type[StrictModel]) -> Mapping[str, DefaultRule]:
     """Return all defaults of a block. The required keys come last, since they may follow others."""
     return {**IMPLIED.get(model, {}), **typical_defaults(model), **required_defaults(model)}

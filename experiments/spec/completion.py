@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from copy import deepcopy
 from typing import Any, Final, NamedTuple, cast
 
-from sengu.experiments.spec.assumptions import Rule, all_defaults, required_defaults
+from sengu.experiments.spec.assumptions import DefaultRule, all_defaults, required_defaults
 from sengu.experiments.spec.nodes import MappingNode, to_plain, update_node
 from sengu.experiments.spec.publishing import REASON, derive_publishing
 from sengu.experiments.spec.ranges import expand_ranges
@@ -55,7 +55,7 @@ def complete_document(document: MappingNode, model: type[StrictModel]) -> Comple
 def fill_defaults(
     design: dict[str, Any],
     model: type[StrictModel],
-    rules: Callable[[type[StrictModel]], Mapping[str, Rule]],
+    rules: Callable[[type[StrictModel]], Mapping[str, DefaultRule]],
 ) -> Iterator[Assumption]:
     """Fill in missing values, parents before their blocks, and yield each assumption."""
     for block_model, context in iter_blocks(design, model):

@@ -15,7 +15,7 @@ from pydantic.json_schema import GenerateJsonSchema, JsonSchemaValue, NoDefault
 from pydantic_core import SchemaError, SchemaSerializer
 from pydantic_core.core_schema import CoreSchema, ModelSchema, WithDefaultSchema
 
-from sengu.experiments.spec.assumptions import IMPLIED, REQUIRED, Rule, typical_defaults
+from sengu.experiments.spec.assumptions import IMPLIED, REQUIRED, DefaultRule, typical_defaults
 from sengu.experiments.spec.resolved import distribution_to_mapping
 from sengu.experiments.spec.short_forms import HOST_LIST_TABLES
 from sengu.models.base.spec.base import StrictModel
@@ -78,7 +78,7 @@ class _FileSchemaGenerator(GenerateJsonSchema):
         return block
 
 
-def _describe_typical(field: JsonSchemaValue, rule: Rule) -> None:
+def _describe_typical(field: JsonSchemaValue, rule: DefaultRule) -> None:
     """Document the value that a design file gets, in place of the spec's own default."""
     meaning, _, _ = field["description"].partition(" Default: ")
     value = rule.shown or f"`{rule.value}`, assumed"
@@ -86,7 +86,7 @@ def _describe_typical(field: JsonSchemaValue, rule: Rule) -> None:
     field.pop("default", None)
 
 
-def _describe_assumed(block: JsonSchemaValue, rules: Mapping[str, Rule]) -> None:
+def _describe_assumed(block: JsonSchemaValue, rules: Mapping[str, DefaultRule]) -> None:
     """Document the assumed default of each required key that a file may omit."""
     required = block.pop("required", [])
     for key in required:

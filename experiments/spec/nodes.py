@@ -130,7 +130,7 @@ def collect_sources(node: Node) -> set[str]:
 
 
 @dataclass(frozen=True, slots=True)
-class Extent:
+class ExpandedSize:
     """The size of a node with its aliases expanded."""
 
     values: int
@@ -138,11 +138,11 @@ class Extent:
     height: int
 
 
-def measure_extent(node: Node) -> Extent:
+def measure_extent(node: Node) -> ExpandedSize:
     """Count the values and characters in `node`, and measure its height (1 for a scalar)."""
     match node:
         case ScalarNode():
-            return Extent(values=1, characters=len(str(node.value)), height=1)
+            return ExpandedSize(values=1, characters=len(str(node.value)), height=1)
         case ListNode():
             parts = [measure_extent(item) for item in node.items]
             key_characters = 0
@@ -150,7 +150,7 @@ def measure_extent(node: Node) -> Extent:
             parts = [measure_extent(entry.node) for entry in node.entries.values()]
             key_characters = sum(len(key) for key in node.entries)
 
-    return Extent(
+    return ExpandedSize(
         values=1 + sum(part.values for part in parts),
         characters=key_characters + sum(part.characters for part in parts),
         height=1 + max((part.height for part in parts), default=0),

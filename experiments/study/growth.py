@@ -11,7 +11,7 @@ import numpy as np
 from sengu.experiments.errors import StudyError, StudyRefused
 from sengu.experiments.results.atomic_write import atomic_replace
 from sengu.experiments.results.checksums import COMPLETE, digest
-from sengu.experiments.results.parquet import Rows, count_rows, read_row_ranges, read_rows
+from sengu.experiments.results.parquet import RowRange, count_rows, read_row_ranges, read_rows
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.study.chunk_files import CHUNKS, ChunkFiles, PackedChunk, to_arrow_stream
 from sengu.experiments.study.plan import Chunk, Study
@@ -107,7 +107,9 @@ def _stored_chunks(directory: Path, study: Study) -> Iterator[tuple[Chunk, Packe
     row_ranges = {name: read_row_ranges(directory, name) for name in TABLES}
     for number, study_point in enumerate(study.points):
         point = study_point.design_name, study_point.profile_name
-        ranges = {name: by_point.get(point, Rows(0, 0)) for name, by_point in row_ranges.items()}
+        ranges = {
+            name: by_point.get(point, RowRange(0, 0)) for name, by_point in row_ranges.items()
+        }
         replications = {
             name: read_rows(directory, name, ["replication"], row_range)["replication"].to_numpy()
             for name, row_range in ranges.items()
@@ -123,7 +125,7 @@ def _stored_chunks(directory: Path, study: Study) -> Iterator[tuple[Chunk, Packe
                 # Rows are sorted by replication.
                 begin, end = np.searchsorted(replications[name], [first, last + 1]).tolist()
                 columns = [column.name for column in TABLES[name]]
-                rows = Rows(row_range.first + begin, end - begin)
+                rows = RowRange(row_range.first + begin, end - begin)
                 tables[name] = read_rows(directory, name, columns, rows)
             events = sum(filter(None, tables["runs"]["kernel_events"].to_pylist()))
             streams = tuple(map(to_arrow_stream, tables.values()))

@@ -11,7 +11,7 @@ from statistics import mean
 
 import pytest
 
-from sengu.experiments.simulation.recording.rows import Point, load_rows
+from sengu.experiments.simulation.recording.rows import RunKey, load_rows
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.sim.clock import NS_PER_S, to_seconds
 from sengu.sim.metering import StateMeter
@@ -24,7 +24,7 @@ MULTI = "names.resolver.multi=yes"
 CONSUL = "applications.bar-app.calls.foo-app.resolver=consul"
 ORDER = "names.consul-template.order"
 TOO_SMALL = "applications.foo-app.capacity=60/s"
-POINT = Point("deck-names", "no-faults", 0)
+POINT = RunKey("deck-names", "no-faults", 0)
 
 
 def run_faults(

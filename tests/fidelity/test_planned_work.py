@@ -12,7 +12,7 @@ import pytest
 
 from docs.writers.markdown import fill
 from sengu.experiments.commands.plan.rollout import (
-    Gap,
+    FailurePeriod,
     RolloutResult,
     _serves_writes,
     _ServiceMeters,
@@ -132,7 +132,7 @@ def simulate_operation(design: DesignSpec, operation: Operation, number: int) ->
     operation(trial.world)
     trial.world.kernel.run_until(begin_ns + from_seconds(60.0))
     gaps = tuple(
-        Gap(name, share, (start_ns - begin_ns) / 1e9, (end_ns - begin_ns) / 1e9)
+        FailurePeriod(name, share, (start_ns - begin_ns) / 1e9, (end_ns - begin_ns) / 1e9)
         for name, spans in writes.collect_unserved_shares().items()
         for share, start_ns, end_ns in spans
         if share

@@ -4,7 +4,7 @@ from functools import reduce
 
 import sengu
 from sengu.experiments.advice.advise import plan_changes
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.advice.search.recipe import build_recipe
 from sengu.experiments.api.designs import Design
 from sengu.experiments.assessment.candidates.changes import add_joint_changes, candidate_fixes
@@ -42,7 +42,7 @@ def find_fix(finding: Finding, evaluator: FixEvaluator, *words: str) -> Proposed
     return whole if is_the_fix(whole) else None
 
 
-def advise(design: Design, fault: str) -> Plan:
+def advise(design: Design, fault: str) -> AdvicePlan:
     """Run the whole search, under a profile with only one fault, such as ``down a``."""
     verb, target = fault.split()
     entry = {"fault": verb, "on": [target], "mtbf": "2y"}
@@ -55,7 +55,7 @@ def advise(design: Design, fault: str) -> Plan:
     return plan_changes(faults._evaluator, findings, faults._year, with_details=False)
 
 
-def find_missing(plan: Plan, *words: str) -> list[str]:
+def find_missing(plan: AdvicePlan, *words: str) -> list[str]:
     """Return the words that are in neither the texts nor the overrides of a plan's steps."""
     text = " ".join([*(step.remedy.change.text for step in plan.steps), *plan.settings])
     return [word for word in words if word not in text]

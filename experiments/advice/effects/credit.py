@@ -27,7 +27,7 @@ from sengu.experiments.assessment.incidents.harm_groups import (
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual.harm import WEIGHTS_S
 from sengu.models.base.system import ProposedChange
-lazy from sengu.experiments.advice.search.sample import Sample
+lazy from sengu.experiments.advice.search.sample import HarmSample
 
 _LARGE_SHARE: Final = 0.2
 """Heuristic: a step is credited with a finding if it has this share of the gain of all steps."""
@@ -57,7 +57,7 @@ def credit_steps(
     evaluator: FixEvaluator,
     stages: Sequence[Settings],
     effect: AnnualEffect | None,
-    sample: Sample | None,
+    sample: HarmSample | None,
 ) -> Credit:
     """Judge some steps by one finding. ``stages`` are the overrides after each step."""
     if finding.annual is None or effect is None:
@@ -160,7 +160,7 @@ def select_steps(amounts: Sequence[float]) -> tuple[int, ...]:
 
 
 def _measure_sample(
-    groups: Sequence[HarmGroup], sample: Sample, stages: Sequence[Settings]
+    groups: Sequence[HarmGroup], sample: HarmSample, stages: Sequence[Settings]
 ) -> list[float]:
     """Return the harm of the sample's incidents of some groups, before and after each step."""
     sources = {f"{group.source.cause} {target}" for group in groups for target in group.targets}

@@ -10,7 +10,7 @@ from typing import NamedTuple
 import numpy as np
 
 from sengu.experiments.advice.search.incident_sample import IncidentSample
-from sengu.experiments.advice.search.sample import Sample
+from sengu.experiments.advice.search.sample import HarmSample
 from sengu.experiments.assessment.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.assessment.differences.annual_effect import weigh_year
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
@@ -45,14 +45,14 @@ class RatedFault(NamedTuple):
         return (self.mode.fault.target,)
 
 
-def draw_sample(evaluator: FixEvaluator, year: YearlyTotal, settings: Settings = ()) -> Sample:
+def draw_sample(evaluator: FixEvaluator, year: YearlyTotal, settings: Settings = ()) -> HarmSample:
     """Return a sample of a year's incidents, or of single faults if the estimate has none."""
     if isinstance(year.distribution, DrawnYears):
         return IncidentSample(evaluator, year, settings)
     return FaultSample(evaluator, year, settings)
 
 
-class FaultSample(Sample):
+class FaultSample(HarmSample):
     """One trial of each single fault that has a rate.
 
     Every trial lasts equally long, which few real faults do. If the design has an annual estimate,

@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.advice.search.sample import Sample
+from sengu.experiments.advice.search.sample import HarmSample
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
 from sengu.experiments.estimate.annual.distribution import DrawnYears
@@ -125,7 +125,7 @@ def draw_systematically(weights: Floats, size: int, shift: float = 0.5) -> Count
     return Counter(np.searchsorted(bounds, positions).tolist())
 
 
-class IncidentSample(Sample):
+class IncidentSample(HarmSample):
     """The sample of an estimate by the annual model."""
 
     cases: list[Case]

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.advice.search.incident_sample import draw_systematically
-from sengu.experiments.advice.search.sample import Sample
+from sengu.experiments.advice.search.sample import HarmSample
 from sengu.experiments.assessment.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.assessment.candidates.errors import adds_error
 from sengu.experiments.assessment.candidates.redundancy import (
@@ -86,7 +86,7 @@ def choose(finalists: Sequence[Finalist]) -> Finalist:
     return min(near, key=lambda finalist: (finalist.price, -finalist.gain_s))
 
 
-def select_avoidable(sample: Sample, design: DesignSpec, harms_s: Floats) -> Floats:
+def select_avoidable(sample: HarmSample, design: DesignSpec, harms_s: Floats) -> Floats:
     """Return the harms of a sample, without the downtime while the design's only site is down."""
     if len(design.sites) > 1:
         return harms_s
@@ -108,7 +108,7 @@ class Race:
 
     def __init__(
         self,
-        sample: Sample,
+        sample: HarmSample,
         evaluator: ChangedEvaluator,
         ineffective: Ineffective,
         host_price_s: float,

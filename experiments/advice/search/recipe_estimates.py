@@ -15,7 +15,7 @@ from sengu.experiments.advice.search.recipe_pruning import (
     prune_recipe,
 )
 from sengu.experiments.advice.search.required_steps import add_required_steps
-from sengu.experiments.advice.search.sample import Sample
+from sengu.experiments.advice.search.sample import HarmSample
 from sengu.experiments.advice.steps.ordering import sort_steps
 from sengu.experiments.advice.steps.step import PlanSteps, get_settings, make_steps
 from sengu.experiments.advice.steps.vetoes import adds_constant_split
@@ -91,7 +91,7 @@ def choose_site(search: StepSearch, recipe: Recipe) -> PlanSteps:
     return with_site if gain_s >= price_s else without_site
 
 
-def _project_harm_s(sample: Sample, settings: Settings) -> float:
+def _project_harm_s(sample: HarmSample, settings: Settings) -> float:
     """Return the weighted harm of a sample's year, plus what other overrides add in the sample."""
     added_s = sample.measure(settings, sample.settings) - sample.measure(sample.settings)
     return weigh_year(sample.year) + float(added_s.sum())

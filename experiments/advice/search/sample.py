@@ -23,7 +23,7 @@ class SampleCase(Protocol):
         """The hosts, processes, sites or links of its faults."""
 
 
-class Sample(ABC):
+class HarmSample(ABC):
     """Some cases with their annual rates, which can be replayed in changed designs.
 
     A harm is a vector with the entries of `WEIGHTS_S`, each weighted as seconds of downtime.

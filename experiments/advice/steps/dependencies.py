@@ -25,7 +25,7 @@ class LastingHarm(NamedTuple):
     harm: HarmKind
 
 
-class Dependency(NamedTuple):
+class StepDependency(NamedTuple):
     """A harm that one step adds, and the number of the later step that removes all such harms."""
 
     lasting: LastingHarm
@@ -41,7 +41,7 @@ def mark_dependencies(evaluator: FixEvaluator, steps: PlanSteps) -> PlanSteps:
     return tuple(marked)
 
 
-def find_dependency(evaluator: FixEvaluator, steps: PlanSteps, index: int) -> Dependency | None:
+def find_dependency(evaluator: FixEvaluator, steps: PlanSteps, index: int) -> StepDependency | None:
     """Return what a step needs a later one for, if anything."""
     final = list_lasting_harms(evaluator, get_settings(steps))
     added = _list_added_harms(evaluator, get_settings(steps[:index]), steps[index].settings)
@@ -52,7 +52,7 @@ def find_dependency(evaluator: FixEvaluator, steps: PlanSteps, index: int) -> De
     number = index + 2
     while set(passing).intersection(list_lasting_harms(evaluator, get_settings(steps[:number]))):
         number += 1
-    return Dependency(lasting=passing[0], step=number)
+    return StepDependency(lasting=passing[0], step=number)
 
 
 def list_new_fatal_losses(

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from sengu.experiments.assessment.differences.changes import (
     UNCHANGED,
     WORSE,
-    Change,
+    FaultChange,
     find_changes,
     sort_changes,
 )
@@ -59,7 +59,7 @@ class TriedDesign(NamedTuple):
         return self.evaluator.trials.replay_one(Scenario((), placement), outcome.mode)
 
 
-def find_changed_rows(*, before: TriedDesign, now: TriedDesign) -> list[Change]:
+def find_changed_rows(*, before: TriedDesign, now: TriedDesign) -> list[FaultChange]:
     """Return the rows whose outcome has changed, in the placements that the new design reaches."""
     changes = find_changes(before.survey_initial(), now.survey_initial())
     counterparts = Counterparts(now.outcomes.design, before.outcomes.design)
@@ -78,18 +78,18 @@ def find_changed_rows(*, before: TriedDesign, now: TriedDesign) -> list[Change]:
 
 def _compare_moved(
     before: TriedDesign, old_placement: Placement, now: TriedDesign, placement: Placement
-) -> Iterator[Change]:
+) -> Iterator[FaultChange]:
     """Yield the changes in a placement that both designs can have. One trial selects suspects."""
     for row in match_faults([now.screen(placement), before.screen(old_placement)]):
         new, old = row.found
-        differs = Change(row.name, before=old, now=new).direction != UNCHANGED
+        differs = FaultChange(row.name, before=old, now=new).direction != UNCHANGED
         is_notable = now.has_many_trials(new, placement) or before.has_many_trials(
             old, old_placement
         )
         if new is None or not (differs or is_notable):
             continue
 
-        change = Change(
+        change = FaultChange(
             row.name,
             before=before.complete(old, old_placement),
             now=now.complete(new, placement),
@@ -102,7 +102,7 @@ def _compare_moved(
 
 def _compare_new_placement(
     before: TriedDesign, now: TriedDesign, placement: Placement
-) -> Iterator[Change]:
+) -> Iterator[FaultChange]:
     """Yield the rows with a master on a new host that are worse than in any old placement.
 
     The loss of that host is also compared with the loss of each old master's host.
@@ -119,10 +119,10 @@ def _compare_new_placement(
         # The rows are sorted, so the first is the worst.
         similar = (case for case in before.outcomes.cases if case.outcome.mode.faults in faults)
         worst = next(similar, None)
-        if Change(outcome.fault, worst.outcome if worst else None, outcome).direction != WORSE:
+        if FaultChange(outcome.fault, worst.outcome if worst else None, outcome).direction != WORSE:
             continue
 
-        change = Change(
+        change = FaultChange(
             outcome.fault,
             before=before.complete(*worst) if worst else None,
             now=now.complete(outcome, placement),

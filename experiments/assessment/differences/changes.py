@@ -66,7 +66,7 @@ class Directions(NamedTuple):
     needs_operator: int
 
 
-class Change(NamedTuple):
+class FaultChange(NamedTuple):
     """The outcomes of a fault before and after a change; None if a design lacks the target.
 
     ``placement`` is that of the masters in the changed design, and ``old_placement`` in the other.
@@ -179,23 +179,23 @@ class Change(NamedTuple):
         return WORSE in directions and BETTER in directions
 
 
-def find_changes(before: SurveyedDesign, now: SurveyedDesign) -> list[Change]:
+def find_changes(before: SurveyedDesign, now: SurveyedDesign) -> list[FaultChange]:
     """Return the faults whose outcome has changed, with the masters as designed."""
     changes = []
     for row in match_faults([now, before]):
         new_outcome, old_outcome = row.found
-        change = Change(row.name, before=old_outcome, now=new_outcome)
+        change = FaultChange(row.name, before=old_outcome, now=new_outcome)
         if change.direction != UNCHANGED:
             changes.append(change)
     return sort_changes(changes)
 
 
-def sort_changes(changes: Iterable[Change]) -> list[Change]:
+def sort_changes(changes: Iterable[FaultChange]) -> list[FaultChange]:
     """Sort some changes: worse, mixed, less protected, then better. Each group keeps its order."""
     return sorted(changes, key=lambda change: (-change.direction, change.only_after, change.mixed))
 
 
-def change_headline(changed: Sequence[Change], now: str, before: str) -> str:
+def change_headline(changed: Sequence[FaultChange], now: str, before: str) -> str:
     """Summarise a change in one sentence: ``new against old: 2 faults are worse; 1 is better``."""
     names = f"{now} against {before}"
     better = sum(change.direction == BETTER for change in changed)

@@ -2,7 +2,7 @@
 
 from collections import Counter
 
-from sengu.experiments.config_files.base.findings import Finding, find
+from sengu.experiments.config_files.base.findings import Violation, find
 from sengu.experiments.spec.errors import Mark
 from sengu.models.base.spec.cache import cache_per_design
 lazy from sengu.experiments.config_files.assembly.deployment import Deployment
@@ -12,12 +12,12 @@ lazy from sengu.experiments.config_files.programs.application.path_rules import 
 lazy from sengu.models.assembly.design.design import DesignSpec
 
 
-def list_violations(design: DesignSpec, files: Deployment | None = None) -> list[Finding]:
+def list_violations(design: DesignSpec, files: Deployment | None = None) -> list[Violation]:
     """Return the errors and warnings. A draft may have mended an error that its files have."""
     return _find_violations(design, files, lambda path: Mark("", 0, 0))
 
 
-def locate_violations(design: DesignSpec) -> list[tuple[str, Finding]]:
+def locate_violations(design: DesignSpec) -> list[tuple[str, Violation]]:
     """Return the errors and warnings, each after the path of its key: ``consul.servers``."""
     findings = _find_violations(design, None, lambda path: Mark(".".join(map(str, path)), 0, 0))
     return [(finding.breach.mark.source, finding) for finding in findings]
@@ -25,7 +25,7 @@ def locate_violations(design: DesignSpec) -> list[tuple[str, Finding]]:
 
 def _find_violations(
     design: DesignSpec, files: Deployment | None, locate: Locator
-) -> list[Finding]:
+) -> list[Violation]:
     # An unused part does no harm.
     rules = [rule for rule in RULES if rule.level != "notice" and rule is not no_client_uses_it]
 
@@ -33,7 +33,7 @@ def _find_violations(
     if files:
         deployments.insert(0, files)
 
-    findings: list[Finding] = []
+    findings: list[Violation] = []
     for deployment in deployments:
         findings += find(rules, deployment)
     return [finding for finding in findings if finding.rule.level != "notice"]

@@ -15,8 +15,7 @@ from sengu.experiments.assessment.verdict.survival import (
     judge_other_faults,
 )
 from sengu.experiments.assessment.verdict.survival_wording import describe_survival
-from sengu.experiments.config_files.base.findings import Finding as Violation
-from sengu.experiments.config_files.base.findings import finding_sort_key
+from sengu.experiments.config_files.base.findings import Violation, finding_sort_key
 from sengu.experiments.config_files.blocking_errors import (
     BlockingError,
     find_design_errors,

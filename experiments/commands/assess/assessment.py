@@ -8,7 +8,7 @@ from typing import Any
 lazy import pandas as pd
 lazy from matplotlib.axes import Axes
 
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.api.answer import Answer, ExitStatus
 from sengu.experiments.api.arguments import expose_to_python
 from sengu.experiments.api.designs import Design, Profile
@@ -66,7 +66,7 @@ class Assessment(Answer):
     result: StudyResult | None = None
     notes: Sequence[str] = ()
     chains: Preview | None = None
-    plan: Plan = field(default_factory=Plan)
+    plan: AdvicePlan = field(default_factory=AdvicePlan)
     outlook: Outlook | None = None
 
     @property

@@ -10,7 +10,7 @@ from sengu.experiments.results.estimate_text import write_probability
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.text.estimates.guessed_rates import qualify_rates
 from sengu.experiments.text.outcomes.annual_rows import format_rate_range
-lazy from sengu.experiments.advice.plan import Plan
+lazy from sengu.experiments.advice.plan import AdvicePlan
 lazy from sengu.experiments.api.designs import Profile
 
 
@@ -45,7 +45,7 @@ def describe_soundness(verdict: DesignVerdict) -> Iterator[str]:
         yield f"The design is sound. {verdict.objection}".rstrip()
 
 
-def describe_blocking_errors(plan: Plan, verdict: DesignVerdict) -> Iterator[str]:
+def describe_blocking_errors(plan: AdvicePlan, verdict: DesignVerdict) -> Iterator[str]:
     """Yield the errors that outrank the simulation, if steps separate them from the table."""
     if verdict.errors and plan.steps:
         titles = dict.fromkeys(error.title for error in verdict.errors)

@@ -6,7 +6,7 @@ from functools import partial
 from typing import Final, cast
 
 from sengu.experiments.advice.cached_plan import PLAN_RECORDS, restore_effect
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.findings.finding import BlamedOption, Finding
 from sengu.experiments.assessment.incidents.annual_share import AnnualShare
@@ -64,7 +64,7 @@ _NO_DESIGN: Final = cast("DesignSpec", None)
 _IGNORED: Final = ("workers", "slo")
 """The fields of a request that cannot change the stored results."""
 
-type StoredResults = tuple[DesignVerdict, list[Finding], Preview | None, Plan, Outlook]
+type StoredResults = tuple[DesignVerdict, list[Finding], Preview | None, AdvicePlan, Outlook]
 
 
 def find_shelf(request: AssessmentRequest) -> Shelf[StoredResults]:

@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import Final
 
 from sengu.experiments.advice.advise import add_details, estimate_in_full, plan_changes
-from sengu.experiments.advice.plan import SEARCH_STAGES, Plan
+from sengu.experiments.advice.plan import SEARCH_STAGES, AdvicePlan
 from sengu.experiments.assessment.assess import assess_causes, assess_faults
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.findings.finding import SHOWN
@@ -118,7 +118,7 @@ def _advise(assessment: Assessment, on_update: OnUpdate) -> Assessment:
     tabulate = tables.tabulate_whole if request.everything else tables.summarise
 
     # Today's table comes first, so that an interrupted search has one.
-    assessment = replace(assessment, outlook=tabulate(Plan()))
+    assessment = replace(assessment, outlook=tabulate(AdvicePlan()))
     if request.no_fixes:
         return replace(assessment, stage=Stage.COMPLETE)
 
@@ -147,11 +147,11 @@ def advise_in_full(
     return replace(assessment, stage=Stage.COMPLETE, plan=plan, outlook=outlook)
 
 
-def _search_steps(assessment: Assessment, on_update: OnUpdate) -> Plan:
-    def report(draft: Plan) -> None:
+def _search_steps(assessment: Assessment, on_update: OnUpdate) -> AdvicePlan:
+    def report(draft: AdvicePlan) -> None:
         on_update(replace(assessment, stage=Stage.SEARCHING_STEPS, plan=draft))
 
-    report(Plan())
+    report(AdvicePlan())
     plan = plan_changes(
         assessment.evaluator, assessment.findings, assessment.year, report, with_details=False
     )

@@ -6,9 +6,9 @@ from typing import Any
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.text.estimates.estimate_json import interval_to_json
 from sengu.experiments.text.outcomes.replay_commands import finding_command
-lazy from sengu.experiments.advice.plan import Plan
+lazy from sengu.experiments.advice.plan import AdvicePlan
 lazy from sengu.experiments.assessment.findings.finding import Finding
-lazy from sengu.experiments.config_files.base.findings import Finding as Violation
+lazy from sengu.experiments.config_files.base.findings import Violation
 lazy from sengu.experiments.text.advice.proposals import Proposal
 
 
@@ -58,7 +58,7 @@ def export_step(step: Proposal) -> dict[str, Any]:
     }
 
 
-def export_outlook(plan: Plan) -> dict[str, Any] | None:
+def export_outlook(plan: AdvicePlan) -> dict[str, Any] | None:
     """Return the annual figures with all steps, and what can still go wrong; None without steps."""
     if plan.effect is None or plan.residual is None:
         return None

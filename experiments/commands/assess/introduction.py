@@ -11,7 +11,7 @@ from sengu.experiments.commands.assess.violations import format_headlines
 from sengu.experiments.commands.check.answer import describe_deployment, describe_findings
 from sengu.experiments.commands.check.documents import describe_design, introduce_design
 from sengu.experiments.config_files.assembly.deployment import Deployment
-from sengu.experiments.config_files.base.findings import Finding as Violation
+from sengu.experiments.config_files.base.findings import Violation
 from sengu.experiments.config_files.blocking_errors import list_blocking_errors
 from sengu.experiments.config_files.inputs.drafts.build import draft_yaml, list_not_simulated
 from sengu.experiments.config_files.inputs.reports import format_counts, format_finding_lines

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.assessment.findings.finding import SHOWN
 from sengu.experiments.assessment.findings.harm_coverage import measure_coverage
 from sengu.experiments.commands.assess import brief_remarks
@@ -59,7 +59,7 @@ def format_opening(request: AssessmentRequest) -> Iterator[Part]:
     yield from format_blocking_errors(find_design_errors(design.spec, design.deployment))
 
 
-class Layout(ABC):
+class ReportLayout(ABC):
     """The parts of an assessment, in the order in which they become known. None simulates."""
 
     @abstractmethod
@@ -79,7 +79,7 @@ class Layout(ABC):
         """Yield the changes and the last table, or after Ctrl-C what is known of them."""
 
 
-class FirstScreen(Layout):
+class FirstScreen(ReportLayout):
     """The answer, three findings, the changes, a few faults, and what gets worse or remains."""
 
     def format_whole(self, assessment: Assessment) -> Iterator[Part]:
@@ -138,7 +138,7 @@ class FirstScreen(Layout):
         for paragraph in filter(None, (statements, list(self._list_remarks(assessment)))):
             yield from (*paragraph, "")
 
-    def _format_interrupted(self, plan: Plan, request: AssessmentRequest) -> Iterator[str]:
+    def _format_interrupted(self, plan: AdvicePlan, request: AssessmentRequest) -> Iterator[str]:
         """Yield what is known of the steps so far, and the only command that gives these steps."""
         if plan.effect:
             yield f"With them, a year has {brief_remarks.summarise_year(plan.effect.after)}."
@@ -161,7 +161,7 @@ class FirstScreen(Layout):
         yield from _list_caveats(request, year)
 
 
-class FullReport(Layout):
+class FullReport(ReportLayout):
     """Every finding, fault and source. The steps' configuration lines precede its advice."""
 
     def format_unrated(self, assessment: Assessment) -> Iterator[Part]:

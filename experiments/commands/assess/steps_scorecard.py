@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from sengu.experiments.advice.advise import estimate_full_year
 from sengu.experiments.advice.effects.before_purchase import count_free_steps
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.advice.steps.step import get_settings
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
@@ -37,7 +37,7 @@ class _Column(NamedTuple):
     settings: Settings
 
 
-def _list_changed_columns(name: str, plan: Plan) -> list[_Column]:
+def _list_changed_columns(name: str, plan: AdvicePlan) -> list[_Column]:
     count = len(plan.steps)
     title = f"All {count} steps" if count > 1 else "With the step"
     final = _Column(f"{name}-improved", title, plan.settings)
@@ -52,7 +52,7 @@ def _list_changed_columns(name: str, plan: Plan) -> list[_Column]:
 
 def compare_steps(
     name: str,
-    plan: Plan,
+    plan: AdvicePlan,
     evaluators: Mapping[str, FixEvaluator],
     execution: Execution,
     long_split_brain_s: float = LONG_SPLIT_BRAIN_S,
@@ -93,7 +93,7 @@ def compare_steps(
 
 
 def score_steps(
-    plan: Plan, result: StudyResult, slo: Sequence[Promise], asked: Sequence[Metric] = ()
+    plan: AdvicePlan, result: StudyResult, slo: Sequence[Promise], asked: Sequence[Metric] = ()
 ) -> Scorecard:
     """Return the scorecard of `compare_steps`, or of today's study if there is no step."""
     builder = ScorecardBuilder.of(result, SweptPoints.of(result), asked, slo)

@@ -5,7 +5,7 @@ A violation comes from a static check of the settings, and a finding from a simu
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from sengu.experiments.config_files.base.findings import Finding as Violation
+from sengu.experiments.config_files.base.findings import Violation
 from sengu.experiments.config_files.blocking_errors import (
     BlockingError,
     format_condition,

@@ -7,11 +7,11 @@ from sengu.experiments.spec.draft_location import DRAFT_NAME, suggest_directory
 from sengu.experiments.spec.overrides import is_replaced
 from sengu.experiments.spec.site_kinds import infer_site_kind
 from sengu.models.base import local_shell
-lazy from sengu.experiments.advice.plan import Plan
+lazy from sengu.experiments.advice.plan import AdvicePlan
 lazy from sengu.experiments.api.designs import Design
 
 
-def list_saved_settings(plan: Plan, design: Design) -> Settings:
+def list_saved_settings(plan: AdvicePlan, design: Design) -> Settings:
     """Return the overrides of all steps, and any that keeps the same profile the default."""
     kind = infer_site_kind(design.spec).kind
     if infer_site_kind(design.apply_change(plan.settings).spec).kind == kind:
@@ -19,7 +19,7 @@ def list_saved_settings(plan: Plan, design: Design) -> Settings:
     return *plan.settings, f"network.sites={kind}"
 
 
-def format_command(plan: Plan, design: Design, arguments: Sequence[str]) -> str:
+def format_command(plan: AdvicePlan, design: Design, arguments: Sequence[str]) -> str:
     """Return the shell command that saves the design with all steps, under an unused name.
 
     ``arguments`` are the result of `design_arguments`. If they name configuration files, the

@@ -92,14 +92,14 @@ def _is_new_file(source: DesignLike) -> bool:
 def serve(board: BoardState, port: int, *, browser: bool) -> Board:
     """Serve the page until the user presses Ctrl-C."""
     try:
-        server = Server((LOOPBACK, read_integer("port", port, 0, 65_535)), board)
+        server = BoardServer((LOOPBACK, read_integer("port", port, 0, 65_535)), board)
     except OSError as error:
         raise ArgumentError("port", f"{port}: {str(error.strerror).lower()}") from None
     with suspend_lock():  # Release the lock: requests and the caller's other threads need it.
         return _serve_until_interrupted(server, browser=browser)
 
 
-def _serve_until_interrupted(server: Server, *, browser: bool) -> Board:
+def _serve_until_interrupted(server: BoardServer, *, browser: bool) -> Board:
     thread = threading.Thread(target=server.serve_forever, daemon=True)
     thread.start()
     try:
@@ -117,7 +117,7 @@ def _serve_until_interrupted(server: Server, *, browser: bool) -> Board:
         server.board.simulator.close()
 
 
-class Server(ThreadingHTTPServer):
+class BoardServer(ThreadingHTTPServer):
     """Loopback HTTP server; each request must carry the server's random token."""
 
     daemon_threads = True
@@ -141,7 +141,7 @@ class Server(ThreadingHTTPServer):
 
 
 class _Handler(BaseHTTPRequestHandler):
-    server: Server
+    server: BoardServer
 
     def log_message(self, format: str, *args: object) -> None:
         """Suppress the access log, which would clutter the user's terminal."""

@@ -11,10 +11,10 @@ from sengu.experiments.text.advice.proposals import (
     describe_steps,
 )
 from sengu.experiments.text.outcomes.annual_rows import list_annual_rows
-lazy from sengu.experiments.advice.plan import Plan
+lazy from sengu.experiments.advice.plan import AdvicePlan
 
 
-def serialise_plan(plan: Plan, outlook: Outlook | None = None) -> dict[str, Any]:
+def serialise_plan(plan: AdvicePlan, outlook: Outlook | None = None) -> dict[str, Any]:
     """Return the steps, the year without and with them, and what remains.
 
     The ``settings`` of a step include those of the earlier steps. A draft has no ``outlook``.
@@ -43,7 +43,7 @@ def serialise_plan(plan: Plan, outlook: Outlook | None = None) -> dict[str, Any]
     return {"steps": steps, "year": year, "remarks": remarks, "is_final": outlook is not None}
 
 
-def _describe_step(step: Proposal, plan: Plan) -> str:
+def _describe_step(step: Proposal, plan: AdvicePlan) -> str:
     """Return the instruction with the first screen's reason, which names findings by letter."""
     text = step.remedy.change.text
     reason = give_reason(step, plan)

@@ -35,7 +35,7 @@ from sengu.experiments.results.formatting import Formatter, format_seconds, shor
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.text.outcomes.fault_table import select_harmful
-from sengu.experiments.text.outcomes.outcome_cell import Cell
+from sengu.experiments.text.outcomes.outcome_cell import OutcomeCell
 from sengu.models.assembly.design.design import DesignSpec
 lazy from sengu.experiments.api.designs import Design
 
@@ -216,7 +216,7 @@ class FaultTable:
             trials = {placement: outcome} if outcome else {}
             if outcome and placement != INITIAL:
                 trials = self._judged[side].collect_trials(outcome.mode) | trials
-            cells.append(Cell.of(trials) if INITIAL in trials else None)
+            cells.append(OutcomeCell.of(trials) if INITIAL in trials else None)
 
         current, before = cells
         return _judge_change(before, current, placement)
@@ -313,7 +313,9 @@ def serialise_finding(finding: Finding, *, is_rated: bool = False) -> Json:
     }
 
 
-def _judge_change(before: Cell | None, current: Cell | None, placement: Placement) -> str:
+def _judge_change(
+    before: OutcomeCell | None, current: OutcomeCell | None, placement: Placement
+) -> str:
     """Return "better", "worse", "trade-off" or "", by the rule of the outcome table."""
     if current is None:
         return ""

@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterable, Mapping
 from typing import NamedTuple
 
 from sengu.experiments.api.answer import ExitStatus
-from sengu.experiments.assessment.differences.changes import OUTAGE, Change
+from sengu.experiments.assessment.differences.changes import OUTAGE, FaultChange
 from sengu.experiments.outcomes.outcomes import FaultCase, Outcomes
 from sengu.experiments.outcomes.placements import INITIAL
 from sengu.experiments.phrases import join_first
@@ -38,7 +38,7 @@ class Limit(NamedTuple):
         """Return the exit status for a design's table."""
         return self._explain({OUTAGE: self.select_failing(outcomes)})
 
-    def check_changes(self, changes: Iterable[Change]) -> ExitStatus:
+    def check_changes(self, changes: Iterable[FaultChange]) -> ExitStatus:
         """Return the exit status for the rows that a change makes worse."""
         cases_by_harm = defaultdict[str, list[FaultCase]](list)
         for change in changes:

@@ -16,7 +16,7 @@ from sengu.experiments.commands.incidents.stored_run import (
 )
 from sengu.experiments.display.rendering import Verbatim
 from sengu.experiments.simulation.recording.driven_world import RunConfig
-from sengu.experiments.simulation.recording.rows import Point, stage_rows
+from sengu.experiments.simulation.recording.rows import RunKey, stage_rows
 from sengu.experiments.simulation.timeline.timeline import Timeline, build_timeline
 from sengu.experiments.simulation.trials.event_log import as_events
 from sengu.models.base.stores.stages import Stage, StageSeconds
@@ -144,7 +144,7 @@ def replay_incident(directory: Path | str, incident_id: str) -> Replay:
     rerun = resimulate(config, stored, MARGIN_SHARE)
     recorder, records = rerun.run.recorder, rerun.run.world.trace.records
     incident = recorder.incidents[rerun.number]
-    point = Point(config.design_name, config.profile_name, config.replication)
+    point = RunKey(config.design_name, config.profile_name, config.replication)
     start_ns, end_ns = rerun.start_ns, rerun.end_ns
     return Replay(
         incident=rerun.incident,

@@ -12,7 +12,7 @@ from typing import Any, Final
 from sengu.experiments.commands.incidents.listing import IncidentError
 from sengu.experiments.errors import StudyRefused
 from sengu.experiments.simulation.recording.driven_world import DrivenWorld, RunConfig, build_run
-from sengu.experiments.simulation.recording.rows import Point, incident_rows
+from sengu.experiments.simulation.recording.rows import RunKey, incident_rows
 from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.study.spec_json import study_from_document
 from sengu.experiments.study.storage import read_document
@@ -107,7 +107,7 @@ def resimulate(config: RunConfig, stored: Mapping[str, Any], margin_share: float
     run.recorder.close()
     collector.close()
     rows = incident_rows(
-        Point(config.design_name, config.profile_name, config.replication), run.recorder
+        RunKey(config.design_name, config.profile_name, config.replication), run.recorder
     )
     match = _find_matching(stored, rows)
     if match is None:

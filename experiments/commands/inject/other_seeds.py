@@ -60,7 +60,7 @@ _MEASURES: Final = (SPLIT_BRAIN, LASTING_OUTAGE, LASTING_SPLIT_BRAIN, LOST_WRITE
 """The measures, most serious first."""
 
 
-class Difference(NamedTuple):
+class SeedDifference(NamedTuple):
     """The trials that have clearly more, or clearly less, of one harm, with its value by seed."""
 
     measure: TrialMeasure
@@ -102,7 +102,7 @@ def _limit_events(max_events: int, trial: Trial) -> None:
         kernel.call_at(at_ns, rank, partial(check, number))
 
 
-def find_differences(row: Milestones, others: Mapping[int, Milestones]) -> list[Difference]:
+def find_differences(row: Milestones, others: Mapping[int, Milestones]) -> list[SeedDifference]:
     """Return the worse endings of other seeds or, if there are none, the better ones.
 
     A recovery from a lasting outage is never left out: the others would seem to share that outage.
@@ -119,9 +119,9 @@ def find_differences(row: Milestones, others: Mapping[int, Milestones]) -> list[
                 less[seed] = measure.read(other)
 
         if more:
-            worse.append(Difference(measure, is_worse=True, values=more))
+            worse.append(SeedDifference(measure, is_worse=True, values=more))
         if less:
-            better.append(Difference(measure, is_worse=False, values=less))
+            better.append(SeedDifference(measure, is_worse=False, values=less))
     if not worse:
         return better
 
@@ -129,7 +129,7 @@ def find_differences(row: Milestones, others: Mapping[int, Milestones]) -> list[
     return [worse[0], *recovered, *worse[1:]]
 
 
-def choose_seed(differences: Sequence[Difference]) -> int:
+def choose_seed(differences: Sequence[SeedDifference]) -> int:
     """Return the first seed that shows the most serious difference, and the most further ones."""
     return max(
         differences[0].values,
@@ -165,7 +165,7 @@ def describe_few_seeds(count: int) -> str:
     return f"{tried} tried, so this trial may not be typical. To try more: --repeat {MAX_SEEDS + 1}"
 
 
-def _describe(difference: Difference, row: Milestones) -> str:
+def _describe(difference: SeedDifference, row: Milestones) -> str:
     """Return a predicate for the number of trials, such as "had a split brain"."""
     measure, is_worse, values = difference
     largest = max(values.values())

@@ -49,7 +49,7 @@ def _describe_return(targets: frozenset[str]) -> str:
     return f"until {join_words(sorted(targets))} {verb} back"
 
 
-class Outlook:
+class TrialOutlook:
     """The future of a finished trial. Each longer trial runs once, and only if it is needed."""
 
     def __init__(self, trial: Trial) -> None:

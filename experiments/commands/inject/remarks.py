@@ -7,7 +7,7 @@ without the fault has an identical trace and harm if and only if the fault had n
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from sengu.experiments.commands.inject.outlook import Outlook
+from sengu.experiments.commands.inject.outlook import TrialOutlook
 from sengu.experiments.simulation.trials.fault_script import FaultCommand
 from sengu.experiments.simulation.trials.name_events import trace_names
 from sengu.experiments.simulation.trials.still_failing import describe_failures
@@ -32,12 +32,12 @@ _FAULT_ENTITY = "faults"
 _LINK_FAULTS = ("cut", "partition", "flap", "loss", "delay", "detour")
 
 
-def list_remarks(trial: Trial, outlook: Outlook | None = None) -> Iterator[str]:
+def list_remarks(trial: Trial, outlook: TrialOutlook | None = None) -> Iterator[str]:
     """Yield remarks on each fault of a finished trial, and on its final state.
 
     This runs additional trials; ``outlook`` may already have run one of them.
     """
-    outlook = outlook or Outlook(trial)
+    outlook = outlook or TrialOutlook(trial)
 
     for index, fault in enumerate(trial.config.faults):
         for remark in _list_fault_remarks(trial, index, fault):

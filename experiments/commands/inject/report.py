@@ -6,7 +6,12 @@ from functools import partial
 from itertools import pairwise
 from typing import Final
 
-from sengu.experiments.commands.inject.outlook import Outlook, has_split_brain, is_degraded, is_down
+from sengu.experiments.commands.inject.outlook import (
+    TrialOutlook,
+    has_split_brain,
+    is_degraded,
+    is_down,
+)
 from sengu.experiments.phrases import capitalise_first, join_words
 from sengu.experiments.results.formatting import format_elapsed
 from sengu.experiments.simulation.timeline.marks import is_marked
@@ -44,7 +49,7 @@ class TrialReport:
         self._affected = AffectedApplications()
         self._changes: list[Record] = []
         self.trial = run_trial(config, self._affected.attach, self._watch_users, trace_names)
-        self.outlook = Outlook(self.trial)
+        self.outlook = TrialOutlook(self.trial)
 
     def _watch_users(self, trial: Trial) -> None:
         """Record an event whenever an outage or a split brain begins or ends."""

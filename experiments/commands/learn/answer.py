@@ -30,12 +30,12 @@ from sengu.experiments.commands.learn.columns import ROLES
 from sengu.experiments.commands.learn.dates import (
     DATE_ORDERS,
     UNITS,
-    Cell,
+    SourceCell,
     detect_date_order,
     read_date,
 )
 from sengu.experiments.commands.learn.fault_effects import TrialSettings, measure_effects
-from sengu.experiments.commands.learn.outage import Outage, Records, Span
+from sengu.experiments.commands.learn.outage import ObservedSpan, Outage, Records
 from sengu.experiments.commands.learn.outage_tables import ParseOptions, read_frame
 from sengu.experiments.commands.learn.profile import (
     LearningContext,
@@ -109,7 +109,7 @@ def _render_unclassified(outages: Sequence[Outage]) -> str:
 def learn_profile(
     files: Sequence[RecordsLike],
     options: ParseOptions,
-    period: Span,
+    period: ObservedSpan,
     cause: Pairs,
     count: Pairs,
     design: DesignLike | None,
@@ -185,9 +185,9 @@ def read_parse_options(dates: str | None, unit: str | None, column: Pairs) -> Pa
     )
 
 
-def read_period(since: str | None, until: str | None) -> Span:
+def read_period(since: str | None, until: str | None) -> ObservedSpan:
     """Parse the user-supplied start and end of the observation period."""
-    return Span(_parse_date("since", since), _parse_date("until", until))
+    return ObservedSpan(_parse_date("since", since), _parse_date("until", until))
 
 
 def _parse_count(group: str, text: str) -> int:
@@ -205,7 +205,7 @@ def _parse_date(name: str, text: str | None) -> datetime | None:
     text = str(text)  # Python may pass a date or a Timestamp.
     try:
         # Reject a date whose day and month are ambiguous.
-        detect_date_order([Cell(text, name, 0)], None)
+        detect_date_order([SourceCell(text, name, 0)], None)
         return read_date(text)
     except SpecError, ValueError:
         message = f"expected a date such as 2024-01-31, got {format_value(text)}"

@@ -62,7 +62,7 @@ PST and CDT are taken to be North American, although Manila and Havana use them 
 _DEFAULTS: Final = (datetime(2001, 1, 1), datetime(2004, 2, 2))
 
 
-class Cell(NamedTuple):
+class SourceCell(NamedTuple):
     """The text of a cell, with its file and line."""
 
     text: str
@@ -74,10 +74,10 @@ class Cell(NamedTuple):
         return SpecError(self.file, self.line, 1, message)
 
 
-def detect_date_order(cells: Iterable[Cell], user_order: DateOrder | None) -> DateOrder:
+def detect_date_order(cells: Iterable[SourceCell], user_order: DateOrder | None) -> DateOrder:
     """Detect whether a file's dates have the day or the month first; raise SpecError if unclear."""
-    ambiguous: tuple[Cell, int, int] | None = None
-    evidence: dict[DateOrder, Cell] = {}
+    ambiguous: tuple[SourceCell, int, int] | None = None
+    evidence: dict[DateOrder, SourceCell] = {}
     for cell in cells:
         match = _NUMERIC.match(cell.text.strip())
         if match is None or match[2] == ".":

@@ -38,7 +38,7 @@ _BINS: Final = 200
 
 
 @dataclass(frozen=True)
-class FaultEffect:
+class InjectionResult:
     """The outcomes of injecting one fault at each of its targets.
 
     Attributes:
@@ -124,7 +124,7 @@ class TrialSettings(NamedTuple):
 
 def measure_effects(
     settings: TrialSettings, faults: Mapping[str, FaultSpec]
-) -> dict[str, FaultEffect]:
+) -> dict[str, InjectionResult]:
     """Inject each recurring fault of a profile that has a target in the design."""
     design = settings.design
     by_duration: dict[str, dict[float, list[FailureMode]]] = {}
@@ -161,7 +161,7 @@ def measure_effects(
         )
         outcomes |= {result.mode: result.trials for result in results}
     return {
-        cause: FaultEffect(
+        cause: InjectionResult(
             len(next(iter(lengths.values()))),
             {
                 length: [*outcomes[injection] for injection in injections]

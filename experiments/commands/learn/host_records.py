@@ -15,7 +15,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.experiments.commands.learn.dates import read_date
-from sengu.experiments.commands.learn.outage import Outage, Records, Span
+from sengu.experiments.commands.learn.outage import ObservedSpan, Outage, Records
 from sengu.experiments.spec.errors import SpecError
 
 Floats = NDArray[np.float64]
@@ -76,7 +76,7 @@ def read_last(text: str, file: str, hostname: str) -> Records:
         elif kind == "shutdown":
             stopped = True
     running = any("still running" in line for _, line in lines)
-    return Records(tuple(crashes), {hostname: Span(since, None if running else previous)})
+    return Records(tuple(crashes), {hostname: ObservedSpan(since, None if running else previous)})
 
 
 def _parse_stamp(stamp: str, previous: datetime) -> datetime:
@@ -130,7 +130,7 @@ def _find_gaps(spans: Sequence[tuple[datetime, datetime]], file: str, hostname: 
         Outage(last, max(first, last), REBOOT, hostname, file)
         for (_, last), (first, _) in pairwise(spans)
     )
-    return Records(gaps, {hostname: Span(spans[0][0], spans[-1][1])} if spans else {})
+    return Records(gaps, {hostname: ObservedSpan(spans[0][0], spans[-1][1])} if spans else {})
 
 
 def read_prometheus(response: Mapping[str, Any], file: str) -> Records:
@@ -149,7 +149,9 @@ def read_prometheus(response: Mapping[str, Any], file: str) -> Records:
     blind_spots_s = _find_total_scrape_failures(hosts.values())
     outages = [*_find_downtimes(host, hosts[host], blind_spots_s, file) for host in sorted(hosts)]
     spans = {
-        host: Span(_from_unix_time(samples.times_s[0]), _from_unix_time(samples.times_s[-1]))
+        host: ObservedSpan(
+            _from_unix_time(samples.times_s[0]), _from_unix_time(samples.times_s[-1])
+        )
         for host, samples in hosts.items()
     }
     notes: tuple[str, ...] = ()

@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from itertools import pairwise
 from typing import NamedTuple
 
-from sengu.experiments.commands.learn.outage import Span
+from sengu.experiments.commands.learn.outage import ObservedSpan
 
 YEAR = timedelta(days=365.25)
 
@@ -30,7 +30,9 @@ class ObservationPeriod(NamedTuple):
         return f"{self.since:%Y-%m-%d} to {self.until:%Y-%m-%d}"
 
 
-def infer_period(starts: Sequence[datetime], given: Span, now: datetime) -> ObservationPeriod:
+def infer_period(
+    starts: Sequence[datetime], given: ObservedSpan, now: datetime
+) -> ObservationPeriod:
     """Return the period in which outages were recorded; raise ValueError if it is unknown."""
     if given.since is None and len(starts) < 2:
         subject = "one outage" if starts else "a list without outages"
@@ -58,13 +60,13 @@ def infer_period(starts: Sequence[datetime], given: Span, now: datetime) -> Obse
     return ObservationPeriod(since, until, None in (given.since, given.until))
 
 
-def merge_spans(spans: Sequence[Span]) -> list[Span]:
+def merge_spans(spans: Sequence[ObservedSpan]) -> list[ObservedSpan]:
     """Merge overlapping periods, such as those of two monthly exports."""
-    merged = list[Span]()
+    merged = list[ObservedSpan]()
     for span in sorted(spans, key=lambda span: span.since or datetime.min):
         last = merged[-1] if merged else None
         if last is None or (last.until is not None and (span.since or datetime.min) > last.until):
             merged.append(span)
         elif last.until is not None and (span.until is None or span.until > last.until):
-            merged[-1] = Span(last.since, span.until)
+            merged[-1] = ObservedSpan(last.since, span.until)
     return merged

@@ -31,7 +31,7 @@ class Outage:
 
 
 @dataclass(frozen=True)
-class Span:
+class ObservedSpan:
     """An observation period; ``since`` or ``until`` is None if the record does not state it."""
 
     since: datetime | None = None
@@ -49,5 +49,5 @@ class Records:
     """
 
     outages: tuple[Outage, ...]
-    machines: Mapping[str, Span] = field(default_factory=dict)
+    machines: Mapping[str, ObservedSpan] = field(default_factory=dict)
     notes: tuple[str, ...] = ()

@@ -22,8 +22,8 @@ from sengu.experiments.commands.learn.columns import (
     detect_unit,
 )
 from sengu.experiments.commands.learn.dates import (
-    Cell,
     DateOrder,
+    SourceCell,
     detect_date_order,
     is_time,
     may_group_with_points,
@@ -185,7 +185,7 @@ def _read_table(
     rows, without_impact = _filter_by_customer_impact(rows, table)
     date_columns = [table.roles[role] for role in ("start", "date", "end") if role in table.roles]
     cells = [
-        Cell(row.cells[index], file, row.line)
+        SourceCell(row.cells[index], file, row.line)
         for row in (*rows, *recoveries)
         for index in date_columns
         if index < len(row.cells)

@@ -13,14 +13,14 @@ from statistics import median
 from typing import Final
 
 from sengu.experiments.commands.learn.causes import NO_FAULT, CauseClassifier, quote_examples
-from sengu.experiments.commands.learn.fault_effects import FaultEffect
+from sengu.experiments.commands.learn.fault_effects import InjectionResult
 from sengu.experiments.commands.learn.observation_period import (
     YEAR,
     ObservationPeriod,
     infer_period,
     merge_spans,
 )
-from sengu.experiments.commands.learn.outage import Outage, Records, Span
+from sengu.experiments.commands.learn.outage import ObservedSpan, Outage, Records
 from sengu.experiments.commands.learn.outage_tables import LOW_SEVERITY_MARK
 from sengu.experiments.commands.learn.rates import (
     Exposure,
@@ -31,7 +31,7 @@ from sengu.experiments.commands.learn.rates import (
     estimate_unobserved,
 )
 from sengu.experiments.commands.learn.significance import describe_last_year, describe_trend
-from sengu.experiments.commands.learn.yearly_counts import FaultCount
+from sengu.experiments.commands.learn.yearly_counts import CauseCount
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.spec.errors import SpecError
@@ -51,8 +51,8 @@ _FAILED_FAILOVER_FACTOR: Final = 2.0
 _MIN_UNNOTICED: Final = 2
 """Heuristic: one harmless fault in the records may have met another fault; this many have not."""
 
-Effects = Callable[[Mapping[str, FaultSpec]], Mapping[str, FaultEffect]]
-YearlyCounter = Callable[[ProfileSpec, float], Mapping[str, FaultCount]]
+Effects = Callable[[Mapping[str, FaultSpec]], Mapping[str, InjectionResult]]
+YearlyCounter = Callable[[ProfileSpec, float], Mapping[str, CauseCount]]
 
 
 @dataclass(frozen=True)
@@ -76,7 +76,7 @@ class LearningContext:
     base: str
     profile: ProfileSpec
     fallback_faults: Mapping[str, FaultSpec]
-    span: Span
+    span: ObservedSpan
     now: datetime
     user_causes: Mapping[str, str] = field(default_factory=dict)
     counts: Mapping[str, int] = field(default_factory=dict)
@@ -384,7 +384,9 @@ def _calibrate_to_design(
     return summary, dict(estimate_rates(initial | corrected))
 
 
-def _list_unnoticed(recorded: _ClassifiedOutages, effects: Mapping[str, FaultEffect]) -> list[str]:
+def _list_unnoticed(
+    recorded: _ClassifiedOutages, effects: Mapping[str, InjectionResult]
+) -> list[str]:
     """Return the place of each recorded fault that would not affect the design's users."""
     places = []
     for cause, outages in recorded.known.items():
@@ -396,7 +398,7 @@ def _list_unnoticed(recorded: _ClassifiedOutages, effects: Mapping[str, FaultEff
 
 
 def _describe_missed_failovers(
-    recorded: _ClassifiedOutages, effects: Mapping[str, FaultEffect], design: str
+    recorded: _ClassifiedOutages, effects: Mapping[str, InjectionResult], design: str
 ) -> Iterator[str]:
     """Yield a note on outages that lasted far longer than a simulated failover."""
     for cause, outages in recorded.known.items():
@@ -422,7 +424,7 @@ def _describe_missed_failovers(
 
 
 def _compute_exposure(
-    effect: FaultEffect | None, outages_per_round: float, period: ObservationPeriod, design: str
+    effect: InjectionResult | None, outages_per_round: float, period: ObservationPeriod, design: str
 ) -> Exposure:
     """Return the exposure of a fault, from its effect on the design's users."""
     if effect is None or not outages_per_round:
@@ -433,7 +435,7 @@ def _compute_exposure(
     return Exposure(period.years, outages_per_round, f"{subject} causes an outage in {design}")
 
 
-def _compute_outage_rate(fault: FaultSpec, effect: FaultEffect, min_outage_s: float) -> float:
+def _compute_outage_rate(fault: FaultSpec, effect: InjectionResult, min_outage_s: float) -> float:
     """Return the number of outages per year that the fault causes at the base profile's rate."""
     return compute_rate_per_year(fault) * effect.expected_outages(fault.lasts, min_outage_s)
 

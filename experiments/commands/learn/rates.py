@@ -14,7 +14,7 @@ from collections.abc import Mapping, Sequence
 from statistics import fmean, median, stdev
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.learn.fault_effects import FaultEffect
+from sengu.experiments.commands.learn.fault_effects import InjectionResult
 from sengu.experiments.commands.learn.outage import Outage
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.formatting import short_number
@@ -182,7 +182,7 @@ def fit_durations(lengths_s: Sequence[float]) -> Distribution | None:
 
 
 def estimate_duration(
-    fault: FaultSpec, outages: Sequence[Outage], effect: FaultEffect | None
+    fault: FaultSpec, outages: Sequence[Outage], effect: InjectionResult | None
 ) -> Distribution | None:
     """Fit the duration of a fault to the recorded outages, if they reflect that duration.
 

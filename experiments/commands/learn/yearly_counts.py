@@ -25,7 +25,7 @@ _MIN_OUTAGES: Final = 10
 """The minimum number of outages for a meaningful correction."""
 
 
-class FaultCount(NamedTuple):
+class CauseCount(NamedTuple):
     """The number of simulated faults of one cause, and how many of them caused an outage."""
 
     faults: int
@@ -45,7 +45,7 @@ class FaultCount(NamedTuple):
 
 def count_in_years(
     settings: TrialSettings, profile: ProfileSpec, min_outage_s: float
-) -> Mapping[str, FaultCount]:
+) -> Mapping[str, CauseCount]:
     """Simulate years, and count each cause's faults and outages of at least ``min_outage_s``."""
     on_finished = settings.make_counter(YEARS)
     all_faults, all_outages = Counter[str](), Counter[str]()
@@ -58,7 +58,7 @@ def count_in_years(
             all_faults += faults
             all_outages += outages
             on_finished(1)
-    return {cause: FaultCount(number, all_outages[cause]) for cause, number in all_faults.items()}
+    return {cause: CauseCount(number, all_outages[cause]) for cause, number in all_faults.items()}
 
 
 def _count_in_year(min_outage_s: float, config: RunConfig) -> tuple[Counter[str], Counter[str]]:

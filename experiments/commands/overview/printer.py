@@ -6,7 +6,7 @@ from typing import Final
 
 from sengu.experiments.commands.assess.assessment import Assessment
 from sengu.experiments.commands.assess.computation import OnUpdate
-from sengu.experiments.commands.assess.layouts import Layout
+from sengu.experiments.commands.assess.layouts import ReportLayout
 from sengu.experiments.commands.assess.stage import Stage
 from sengu.experiments.display.progress import Part, emit, print_status
 from sengu.experiments.display.provisional import is_watched, show_provisional
@@ -17,7 +17,7 @@ _SEARCHING: Final = "searching for changes; Ctrl-C stops the search, and --no-fi
 
 
 @contextmanager
-def print_stages(layout: Layout) -> Iterator[OnUpdate]:
+def print_stages(layout: ReportLayout) -> Iterator[OnUpdate]:
     """Yield the callback of `assess_design`. The last part is printed however the block ends."""
     printer = _StagePrinter(layout)
     try:
@@ -29,7 +29,7 @@ def print_stages(layout: Layout) -> Iterator[OnUpdate]:
 class _StagePrinter:
     """Follows one assessment. A terminal shows provisional results until the next stage."""
 
-    def __init__(self, layout: Layout) -> None:
+    def __init__(self, layout: ReportLayout) -> None:
         self._layout = layout
         self._latest: Assessment | None = None
         self._provisional = ExitStack()

@@ -9,7 +9,7 @@ from sengu.experiments.api.arguments import ArgumentError, report_write_errors
 from sengu.experiments.api.designs import Design
 from sengu.experiments.commands.base.edited_file import save_design
 from sengu.experiments.commands.base.saving import list_saved_settings
-lazy from sengu.experiments.advice.plan import Plan
+lazy from sengu.experiments.advice.plan import AdvicePlan
 lazy from sengu.experiments.text.advice.proposals import describe_steps
 
 _COMMENT_COLUMNS: Final = 96
@@ -31,7 +31,7 @@ def protect_draft(save: Path | None, *drafts: Path) -> None:
         raise ArgumentError("save", f"{save} is the draft of these files; choose another file")
 
 
-def save_steps(plan: Plan, design: Design, path: Path) -> str:
+def save_steps(plan: AdvicePlan, design: Design, path: Path) -> str:
     """Write the design with all steps, if there are any; return a sentence that says so."""
     settings = list_saved_settings(plan, design)
     comments = tuple(list_warning_comments(plan))
@@ -45,7 +45,7 @@ def save_steps(plan: Plan, design: Design, path: Path) -> str:
     return f"{text}; read the warnings at its end." if comments else f"{text}."
 
 
-def list_warning_comments(plan: Plan) -> Iterator[str]:
+def list_warning_comments(plan: AdvicePlan) -> Iterator[str]:
     """Yield the warnings and notes of each step, as lines for a comment in the saved design."""
     wrapper = TextWrapper(
         _COMMENT_COLUMNS, subsequent_indent="     ", break_long_words=False, break_on_hyphens=False

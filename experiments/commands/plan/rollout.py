@@ -44,7 +44,7 @@ Intervals = Sequence[tuple[float, int, int]]
 """The intervals of a meter, each as value, start and end in ns."""
 
 
-class Gap(NamedTuple):
+class FailurePeriod(NamedTuple):
     """A period, in seconds since the start, in which a share of an application's requests failed.
 
     For a split brain, ``application`` is the data store with two masters.
@@ -78,11 +78,11 @@ class RolloutResult(NamedTuple):
     took_s: float
     given_up: bool
     served: bool
-    writes: tuple[Gap, ...]
-    reads: tuple[Gap, ...]
+    writes: tuple[FailurePeriod, ...]
+    reads: tuple[FailurePeriod, ...]
     lost: float
     lost_s: float
-    two_masters: tuple[Gap, ...]
+    two_masters: tuple[FailurePeriod, ...]
 
 
 def simulate_rollout(
@@ -115,9 +115,11 @@ def simulate_rollout(
     finished_trial = inject_faults(replace(trial, config=replace(trial.config, until_ns=until_ns)))
     lost = finished_trial.writes_lost
 
-    def to_gaps(by_name: Mapping[str, Intervals]) -> tuple[Gap, ...]:
+    def to_gaps(by_name: Mapping[str, Intervals]) -> tuple[FailurePeriod, ...]:
         return tuple(
-            Gap(name, float(share), to_seconds(start - begin_ns), to_seconds(end - begin_ns))
+            FailurePeriod(
+                name, float(share), to_seconds(start - begin_ns), to_seconds(end - begin_ns)
+            )
             for name, intervals in by_name.items()
             for share, start, end in intervals
             if share

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.plan.rollout import Gap, RolloutResult, simulate_rollout
+from sengu.experiments.commands.plan.rollout import FailurePeriod, RolloutResult, simulate_rollout
 from sengu.experiments.simulation.recording.garbage import collect_after_trial
 from sengu.experiments.simulation.world.planned_rounds import CAREFUL, CARELESS, RolloutPolicy, Work
 from sengu.models.assembly.design.design import DesignSpec
@@ -61,7 +61,7 @@ def compute_cost(trial: RolloutResult) -> tuple[bool, float]:
 
 
 def compute_longest_wait_s(
-    gaps: Iterable[Gap], start_s: float = 0.0, end_s: float = float("inf")
+    gaps: Iterable[FailurePeriod], start_s: float = 0.0, end_s: float = float("inf")
 ) -> float:
     """Return the total wait of the most affected application or store, in seconds."""
     waits: dict[str, float] = {}

@@ -21,7 +21,7 @@ _DPI: Final = 90
 """The resolution of embedded figures, at which a slide is 1,200 pixels wide."""
 
 
-class Image(NamedTuple):
+class EmbeddedImage(NamedTuple):
     """A figure as a data URI, and its text for screen readers."""
 
     uri: str
@@ -53,7 +53,7 @@ def render_comparison_tables(review: Review) -> Markup:
     return Markup("\n".join(map(render_html, tables)))
 
 
-def render_images(review: Review) -> dict[str, list[Image]]:
+def render_images(review: Review) -> dict[str, list[EmbeddedImage]]:
     """Return the figures of each section, by its ID."""
     return {
         "downtime": [*render_downtime_figures(review)],
@@ -61,14 +61,14 @@ def render_images(review: Review) -> dict[str, list[Image]]:
     }
 
 
-def render_downtime_figures(review: Review) -> Iterator[Image]:
+def render_downtime_figures(review: Review) -> Iterator[EmbeddedImage]:
     """Yield the figures of downtime by cause and by stage."""
     for profile in review.profiles:
         for by in ("cause", "stage"):
             yield from _render_figure(review, "waterfall", profile=profile, by=by)
 
 
-def render_incident_figures(review: Review) -> Iterator[Image]:
+def render_incident_figures(review: Review) -> Iterator[EmbeddedImage]:
     """Yield timelines of the incidents with the most downtime, and of the longest split brain."""
     count = review.plan.incidents
     if not count:
@@ -124,11 +124,11 @@ def list_sensitivity_rows(
         yield setting, cells
 
 
-def _render_figure(review: Review, kind: str, **choice: Any) -> Iterator[Image]:
+def _render_figure(review: Review, kind: str, **choice: Any) -> Iterator[EmbeddedImage]:
     """Yield a figure of `sengu plot`, unless the study has no data for it."""
     with suppress(NotDrawable):
         picture = review.results.figure(kind, **choice)
         title = " ".join(picture.figure.axes[0].get_title(loc="left").split())
         data = b64encode(picture.png(_DPI)).decode("ascii")
         # A title may only name the figure's subject.
-        yield Image(f"data:image/png;base64,{data}", f"{title}. Figure: {picture.about}.")
+        yield EmbeddedImage(f"data:image/png;base64,{data}", f"{title}. Figure: {picture.about}.")

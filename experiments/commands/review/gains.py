@@ -14,7 +14,7 @@ from sengu.experiments.results.estimate_text import write_amount
 from sengu.experiments.results.formatting import format_rate
 from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR, WRITES_LOST, Metric
 from sengu.experiments.scorecard.annual_rows import write_level
-lazy from sengu.experiments.advice.plan import Plan
+lazy from sengu.experiments.advice.plan import AdvicePlan
 
 MAX_ESTIMATES: Final = 3
 """Heuristic: the steps after which a year is estimated, since each takes as long as the first."""
@@ -29,7 +29,7 @@ class AnnualChange(NamedTuple):
     is_better: bool
 
 
-def select_milestones(plan: Plan) -> list[int]:
+def select_milestones(plan: AdvicePlan) -> list[int]:
     """Return the numbers of the steps after which a year is estimated, in their order.
 
     They include the last step, and the last one before a purchase.

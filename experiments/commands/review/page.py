@@ -90,7 +90,7 @@ _HELPERS: Final = {
 """The modules and functions that the templates call."""
 
 
-def render_page(review: Review, images: dict[str, list[appendix.Image]]) -> str:
+def render_page(review: Review, images: dict[str, list[appendix.EmbeddedImage]]) -> str:
     """Render the whole document. Equal reviews give identical bytes, except for the date."""
     template = _make_environment().get_template("page.html")
     return template.render(

@@ -10,7 +10,7 @@ from typing import Final
 from sengu.experiments.advice.advise import (
     estimate_full_year,
 )
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.api.designs import Design, get_display_title, list_titles
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.findings.finding import SHOWN, Finding
@@ -103,7 +103,7 @@ class Review:
         return self.designs[self.subject].findings[:SHOWN]
 
     @property
-    def changes(self) -> Plan:
+    def changes(self) -> AdvicePlan:
         """The subject's recommended changes, from `add_changes`."""
         return self.designs[self.subject].plan
 
@@ -176,7 +176,7 @@ def run_review(
         scorecard = builder.scorecard
         conclusion = builder.conclusion
     else:
-        scorecard = score_steps(Plan(), compared, results.slo_results, _SHEET_METRICS)
+        scorecard = score_steps(AdvicePlan(), compared, results.slo_results, _SHEET_METRICS)
 
     subject = _choose_subject(annual, conclusion)
     first_profile = plan.study.points[0].profile_name
@@ -319,7 +319,7 @@ def _run_estimate(
     return estimate_year(*job, map_over=map_over)
 
 
-def _estimate_milestones(evaluator: FixEvaluator, changes: Plan) -> dict[int, YearlyTotal]:
+def _estimate_milestones(evaluator: FixEvaluator, changes: AdvicePlan) -> dict[int, YearlyTotal]:
     """Return the annual estimate after a few of the steps, by their count."""
     counts = select_milestones(changes)
 

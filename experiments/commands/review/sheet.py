@@ -24,7 +24,7 @@ from sengu.experiments.phrases import (
 from sengu.experiments.text.advice.brief_changes import describe_open_findings
 from sengu.experiments.text.advice.brief_outlook import list_outlook
 from sengu.experiments.text.advice.proposals import POWER_CONTROL, count_purchases, describe_price
-lazy from sengu.experiments.advice.plan import Plan
+lazy from sengu.experiments.advice.plan import AdvicePlan
 lazy from sengu.experiments.commands.review.review import Review
 
 UNFINISHED: Final = (
@@ -49,30 +49,30 @@ printed font, the characters that leave room for the drawing at the largest, and
 whose room the bars of a scorecard's row take."""
 
 
-class Decision(NamedTuple):
+class SheetDecision(NamedTuple):
     """The recommendation, as the page's title, and a sentence with its cost or reason."""
 
     title: str
     detail: str
 
 
-def decide(review: Review) -> Decision:
+def decide(review: Review) -> SheetDecision:
     """Return the decision on a single design; without a search for changes, only its state."""
     plan = review.changes
     if plan.steps:
-        return Decision(review.scorecard.headline, _summarise_price(review))
+        return SheetDecision(review.scorecard.headline, _summarise_price(review))
 
     summary = summarise_design(review)
     if review.plan.no_fixes:
-        return Decision(summary, "No changes were tried.")
+        return SheetDecision(summary, "No changes were tried.")
     if review.outlook is None:
-        return Decision(summary, UNFINISHED)
+        return SheetDecision(summary, UNFINISHED)
 
     verdict = review.designs[review.subject].verdict
     if verdict.is_sound and not plan.errors and not verdict.errors:
-        return Decision("Keep the design: it is sound", f"{summary}.")
+        return SheetDecision("Keep the design: it is sound", f"{summary}.")
     subject = "No further change" if verdict.errors else "No change"
-    return Decision(f"{subject} is recommended", f"{summary}.")
+    return SheetDecision(f"{subject} is recommended", f"{summary}.")
 
 
 def _summarise_price(review: Review) -> str:
@@ -124,7 +124,7 @@ def list_drawbacks(review: Review) -> Iterator[tuple[str, str]]:
         yield "Alternative", _describe_alternative(plan)
 
 
-def _describe_alternative(plan: Plan) -> str:
+def _describe_alternative(plan: AdvicePlan) -> str:
     alternative = plan.alternative
     assert alternative is not None
     sites = join_words(alternative.sites, "or")

@@ -9,7 +9,7 @@ from sengu.experiments.commands.review.review import Review
 from sengu.experiments.commands.review.verdict import describe_slo_target
 from sengu.experiments.results.margins import NEGLIGIBLE
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WORST_YEAR
-from sengu.experiments.scorecard.grid import Cell, Grid, Row, Section
+from sengu.experiments.scorecard.grid import Grid, GridCell, GridRow, GridSection
 from sengu.experiments.text.advice.brief_findings import name_findings
 from sengu.experiments.text.estimates.guessed_rates import qualify_rates
 
@@ -22,21 +22,21 @@ def build_sheet_grid(review: Review) -> Grid:
         cells = list(_list_costs(review, profile))
         under = f", under {profile}" if len(review.profiles) > 1 else ""
         if cells:
-            rows.append(Row(f"Cost a year, at your prices{under}", cells))
+            rows.append(GridRow(f"Cost a year, at your prices{under}", cells))
 
     # The table of steps follows, so the columns need not list their settings.
     columns = [each if each.is_reference else each._replace(notes=()) for each in grid.columns]
-    return grid._replace(columns=columns, sections=[*grid.sections, Section("", rows)])
+    return grid._replace(columns=columns, sections=[*grid.sections, GridSection("", rows)])
 
 
-def _list_costs(review: Review, profile: str) -> Iterator[Cell]:
+def _list_costs(review: Review, profile: str) -> Iterator[GridCell]:
     for point in review.compared.points:
         if point.profile_name == profile:
             downtime = review.compared.estimates.estimate((point.design_name, profile), DOWNTIME)
             hosts = len(list_paid_hosts(point.design))
             if downtime and (cost := describe_yearly_cost(downtime, hosts, review.plan.prices)):
                 total, parts = cost
-                yield Cell(point.design_name, total, [parts])
+                yield GridCell(point.design_name, total, [parts])
 
 
 def list_notes(review: Review) -> Iterator[str]:

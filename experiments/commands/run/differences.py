@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 _NUMBERS: Final = ("difference", "difference_low", "difference_high")
 
 
-class Difference(NamedTuple):
+class PairedDifference(NamedTuple):
     """The paired difference in a metric between a point and its reference."""
 
     point: Point
@@ -51,7 +51,7 @@ def list_differences(
     references: Mapping[Point, DesignSummary],
     metrics: Sequence[Metric],
     confidences: Mapping[Metric, float],
-) -> list[Difference]:
+) -> list[PairedDifference]:
     """Return each difference that is known; ``confidences`` replace the level of 95 %."""
     differences = []
     for summary in points.summaries:
@@ -74,7 +74,7 @@ def list_differences(
                 continue
 
             differences.append(
-                Difference(summary.point, reference.design, metric, excess, is_significant)
+                PairedDifference(summary.point, reference.design, metric, excess, is_significant)
             )
     return differences
 
@@ -88,7 +88,7 @@ def _subtract_endless(
     return points.outages.subtract_endless(design, reference)
 
 
-def tabulate_differences(differences: Sequence[Difference]) -> pd.DataFrame:
+def tabulate_differences(differences: Sequence[PairedDifference]) -> pd.DataFrame:
     """Return the rows of `sengu.Results.differences`."""
     rows = []
     for each in differences:

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
 
-class Option(NamedTuple):
+class FigureOption(NamedTuple):
     """What an option means to one kind of figure, and its values if they are fixed."""
 
     meaning: str
@@ -33,7 +33,7 @@ class FigureKind(NamedTuple):
 
     description: str
     draw: Callable[[StoredStudy, PlotTarget], Axes]
-    options: Mapping[str, Option] = frozendict()
+    options: Mapping[str, FigureOption] = frozendict()
     lacks: Mapping[str, str] = frozendict()
 
 

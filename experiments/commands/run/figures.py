@@ -11,7 +11,7 @@ lazy from matplotlib.figure import Figure
 
 from sengu.experiments.api.arguments import ArgumentError, read_choice
 from sengu.experiments.commands.incidents.figure import plot_incident_timeline, plot_names_timeline
-from sengu.experiments.commands.run.figure_options import FigureKind, Option
+from sengu.experiments.commands.run.figure_options import FigureKind, FigureOption
 from sengu.experiments.commands.run.metric_names import (
     find_swept_metric,
     require_stores,
@@ -602,13 +602,13 @@ def _draw_tornado(study: StoredStudy, target: PlotTarget) -> Axes:
     return plot_tornado(table, target.axes(), source=study.sample, grow=target.is_resizable)
 
 
-def _offer(*metrics: Metric, meaning: str = "the metric") -> Option:
-    return Option(meaning, [metric.word for metric in metrics])
+def _offer(*metrics: Metric, meaning: str = "the metric") -> FigureOption:
+    return FigureOption(meaning, [metric.word for metric in metrics])
 
 
 _INCIDENT: Final = {
-    "incident": Option("the incident to draw"),
-    "rows": Option("the maximum number of rows; by default eight"),
+    "incident": FigureOption("the incident to draw"),
+    "rows": FigureOption("the maximum number of rows; by default eight"),
 }
 
 KINDS: Final[Mapping[str, FigureKind]] = {
@@ -620,7 +620,7 @@ KINDS: Final[Mapping[str, FigureKind]] = {
     "nines": FigureKind(
         "downtime, split-brain risk and lost writes of each design or point",
         _draw_nines,
-        {"metric": Option("up to four of a curve's metrics, a panel for each")},
+        {"metric": FigureOption("up to four of a curve's metrics, a panel for each")},
         lacks={"xlabel": "has no x-axis to label"},
     ),
     "differences": FigureKind(
@@ -636,7 +636,7 @@ KINDS: Final[Mapping[str, FigureKind]] = {
         "a harm, split into its largest parts",
         _draw_waterfall,
         {
-            "by": Option("the parts; only downtime has stages", ("cause", "fault", "stage")),
+            "by": FigureOption("the parts; only downtime has stages", ("cause", "fault", "stage")),
             "metric": _offer(*HARM, SPLIT_BRAIN_RISK, meaning="the harm"),
         },
     ),
@@ -652,22 +652,22 @@ KINDS: Final[Mapping[str, FigureKind]] = {
         "a metric against a parameter of a sweep, with intervals",
         _draw_curve,
         {
-            "by": Option("the parameter on the x-axis"),
-            "metric": Option("one metric, or two as A,B; by default those that differ most"),
-            "note": Option("a remark below the title"),
-            "legend": Option("a label for each line; False removes the legend"),
-            "xticklabels": Option("a label for each swept value, in the order of the sweep"),
+            "by": FigureOption("the parameter on the x-axis"),
+            "metric": FigureOption("one metric, or two as A,B; by default those that differ most"),
+            "note": FigureOption("a remark below the title"),
+            "legend": FigureOption("a label for each line; False removes the legend"),
+            "xticklabels": FigureOption("a label for each swept value, in the order of the sweep"),
         },
     ),
     "heat": FigureKind(
         "a metric over two parameters of a sweep",
         _draw_heat,
-        {"metric": Option("one of a curve's metrics; by default the one that differs most")},
+        {"metric": FigureOption("one of a curve's metrics; by default the one that differs most")},
     ),
     "pareto": FigureKind(
         "downtime against split brain, its risk or another metric",
         _draw_pareto,
-        {"metric": Option("one of a curve's metrics, for the y-axis")},
+        {"metric": FigureOption("one of a curve's metrics, for the y-axis")},
     ),
     "paired": FigureKind(
         "one design against another, year by year", _draw_paired, {"metric": _offer(*HARM)}
@@ -675,7 +675,7 @@ KINDS: Final[Mapping[str, FigureKind]] = {
     "convergence": FigureKind(
         "the running mean as years are added",
         _draw_convergence,
-        {"metric": Option("the metric", list(PRECISION_ESTIMATORS))},
+        {"metric": FigureOption("the metric", list(PRECISION_ESTIMATORS))},
     ),
     "names": FigureKind(
         "how long each name resolved to no address, a wrong one, or two", _draw_names, _INCIDENT

@@ -10,7 +10,7 @@ from sengu.experiments.spec.overrides import read_value
 from sengu.experiments.study.spec_json import SPEC, encode_document
 from sengu.experiments.study.storage import read_json_object
 from sengu.experiments.text.estimates.estimate_json import interval_to_json, point_to_json
-lazy from sengu.experiments.commands.run.differences import Difference
+lazy from sengu.experiments.commands.run.differences import PairedDifference
 lazy from sengu.experiments.estimate.analysis.promise import Promise
 lazy from sengu.experiments.estimate.result import StudyResult
 
@@ -42,7 +42,7 @@ def points_to_json(
     *,
     paths: Sequence[str],
     references: Mapping[Point, DesignSummary],
-    differences: Sequence[Difference],
+    differences: Sequence[PairedDifference],
     slo_verdicts: Sequence[Promise],
     hypothetical: Mapping[str, Iterable[str]],
 ) -> list[dict[str, Any]]:

@@ -8,12 +8,12 @@ from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.inventory import Inventory
 from sengu.experiments.config_files.assembly.rules.registry import FILE_RULES
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.findings import Finding, find_every
+from sengu.experiments.config_files.base.findings import Violation, find_every
 from sengu.models.base.spec.sourced import AssumedFix
 
 
 @lru_cache(maxsize=1)  # a command builds several drafts of one deployment
-def _run_error_rules(deployment: Deployment) -> tuple[Finding, ...]:
+def _run_error_rules(deployment: Deployment) -> tuple[Violation, ...]:
     rules = [rule for rule in FILE_RULES if rule.level == "error"]
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")  # `sengu check` warns about invalid values
@@ -30,11 +30,11 @@ class ErrorLedger:
         self._unproven = [finding for finding in findings if finding.breach.unless]
         self._unsimulated = [error for error in self.findings if error.rule.effect != "simulated"]
 
-    def of_rule(self, name: str) -> list[Finding]:
+    def of_rule(self, name: str) -> list[Violation]:
         """Return the errors of one rule."""
         return [finding for finding in self.findings if finding.rule.name == name]
 
-    def mark_simulated(self, findings: Iterable[Finding]) -> None:
+    def mark_simulated(self, findings: Iterable[Violation]) -> None:
         """Record that the draft has the effect of these errors, such as a missing replica."""
         simulated = set(findings)
         self._unsimulated = [error for error in self._unsimulated if error not in simulated]
@@ -73,7 +73,7 @@ class ErrorLedger:
         for rule, place in places.items():
             self._inventory.decisive.append(f"that the warning {rule} does not apply ({place})")
 
-    def cite(self, finding: Finding) -> str:
+    def cite(self, finding: Violation) -> str:
         """Return the offending values of an error, with their file and line."""
         place = self._inventory.place(Directive((), finding.breach.mark))
         return f"{finding.breach.values}, {place}"

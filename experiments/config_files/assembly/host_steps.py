@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, Final
 
 from sengu.experiments.config_files.base.instructions import Step, require
-from sengu.experiments.config_files.base.targets import State, Target, identify
+from sengu.experiments.config_files.base.targets import HostState, Target, identify
 from sengu.experiments.phrases import join_words
 from sengu.models.base.spec.quantities import file_key
 lazy from sengu.models.assembly.design.design import DesignSpec
@@ -39,7 +39,7 @@ def list_host_steps(before: DesignSpec, after: DesignSpec) -> Iterator[Step]:
         if not host.pod:
             yield _describe_host(before, after, name)
         elif not is_new:
-            yield _spread_pods(after)._replace(targets=State.PLACED.on(host.site, [name]))
+            yield _spread_pods(after)._replace(targets=HostState.PLACED.on(host.site, [name]))
 
     for name in (name for name in after.address if name not in before.address):
         hosts = ", ".join(after.address[name].hosts)
@@ -72,7 +72,7 @@ def _describe_host(before: DesignSpec, after: DesignSpec, name: str) -> Step:
         subject = f"a new host, here called {name},"
 
     state = f"{subject} is at {site}"
-    targets = State.PLACED.on(site, [name])
+    targets = HostState.PLACED.on(site, [name])
     if site not in before.sites:
         state += ", which shares neither power nor network with the other sites"
 
@@ -80,7 +80,7 @@ def _describe_host(before: DesignSpec, after: DesignSpec, name: str) -> Step:
         state += "; it resolves names as the others do"
     elif before.consul and after.consul:
         state += "; it runs a Consul client agent, and resolves names as the others do"
-        targets |= State.AGENT.on("consul", [name])
+        targets |= HostState.AGENT.on("consul", [name])
     return require(state, targets=targets)
 
 
@@ -94,11 +94,11 @@ def list_program_steps(before: DesignSpec, after: DesignSpec) -> Iterator[Step]:
 
         is_known = any(program.process == process for program in before.programs())
         state = f"on {', '.join(hosts)}, {process} {'runs as on the others' if is_known else duty}"
-        yield require(state, targets=State.AGENT.on(process, hosts))
+        yield require(state, targets=HostState.AGENT.on(process, hosts))
 
     for program in programs:
         if program.place[0] == "scripts":
-            targets = State.RUNS.on(f"scripts.{program.group}", [program.host])
+            targets = HostState.RUNS.on(f"scripts.{program.group}", [program.host])
             yield require(f"your script {program.group} runs on {program.host}", targets=targets)
 
     yield from _describe_starts(after, programs)
@@ -144,8 +144,10 @@ def _describe_starts(design: DesignSpec, programs: Iterable[PlacedProgram]) -> I
             state += f", and {_name_programs(supervised)} must restart after a crash"
 
         targets = targets_by_state[state]
-        targets.update(Target(State.BOOTS, identify(program), host) for program in own)
-        targets.update(Target(State.SUPERVISED, identify(program), host) for program in supervised)
+        targets.update(Target(HostState.BOOTS, identify(program), host) for program in own)
+        targets.update(
+            Target(HostState.SUPERVISED, identify(program), host) for program in supervised
+        )
 
     for state, targets in targets_by_state.items():
         named = {target.host for target in targets}
@@ -184,5 +186,5 @@ def _describe_masters(before: DesignSpec, after: DesignSpec) -> Iterator[Step]:
             yield require(
                 f"the new {program.host} is the {system.leader} of {program.group}, by a "
                 "switchover while the old one still runs (as in the runbooks of sengu plan)",
-                targets=State.MASTER.on(block, [program.host]),
+                targets=HostState.MASTER.on(block, [program.host]),
             )

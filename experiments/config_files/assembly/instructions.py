@@ -31,8 +31,8 @@ from sengu.experiments.config_files.base.instructions import (
     read_duration,
     require,
 )
-from sengu.experiments.config_files.base.places import Place, format_places
-from sengu.experiments.config_files.base.targets import State, Target, identify
+from sengu.experiments.config_files.base.places import FilePlace, format_places
+from sengu.experiments.config_files.base.targets import HostState, Target, identify
 from sengu.experiments.spec.errors import Mark
 from sengu.models.base.spec.quantities import file_key
 lazy from sengu.experiments.config_files.assembly.deployment import Deployment
@@ -299,7 +299,7 @@ def _list_container_steps(
 
 
 def _format_marks(marks: Iterable[Mark]) -> str:
-    return format_places([Place(mark.source, mark.line) for mark in marks])
+    return format_places([FilePlace(mark.source, mark.line) for mark in marks])
 
 
 def _list_unit_states(programs: list[PlacedProgram], change: BlockChange) -> Iterator[Step]:
@@ -336,7 +336,7 @@ def _list_supervisor_steps(
 
 def _list_supervised(programs: Iterable[PlacedProgram]) -> frozenset[Target]:
     return frozenset(
-        Target(State.SUPERVISED, identify(program), program.host) for program in programs
+        Target(HostState.SUPERVISED, identify(program), program.host) for program in programs
     )
 
 

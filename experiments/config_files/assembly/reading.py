@@ -17,7 +17,10 @@ from sengu.experiments.config_files.assembly.kubernetes.chart_versions import (
     mark_old_release,
 )
 from sengu.experiments.config_files.assembly.kubernetes.charts import CHART_KEYS, Chart, find_charts
-from sengu.experiments.config_files.assembly.kubernetes.kustomize import Patch, apply_patches
+from sengu.experiments.config_files.assembly.kubernetes.kustomize import (
+    KustomizePatch,
+    apply_patches,
+)
 from sengu.experiments.config_files.assembly.kubernetes.manifests import (
     IS_MANIFEST,
     build_pod_files,
@@ -134,7 +137,7 @@ def describe_skipped(errors: Iterable[ForeignFileError]) -> list[str]:
 def read_configs(
     path: str,
     text: str | None = None,
-    patches: Sequence[Patch] = (),
+    patches: Sequence[KustomizePatch] = (),
     overrides: Sequence[str] | None = None,
 ) -> list[Config]:
     """Return the configurations in a file, or an empty list if it may be a design or a profile.
@@ -175,7 +178,10 @@ def read_configs(
 
 
 def parse_configs(
-    text: str, name: str, patches: Sequence[Patch] = (), overrides: Sequence[str] | None = None
+    text: str,
+    name: str,
+    patches: Sequence[KustomizePatch] = (),
+    overrides: Sequence[str] | None = None,
 ) -> list[Config]:
     """Like :func:`read_configs`, but for a text; ``name`` is used in messages."""
     lines = text.count("\n")
@@ -225,7 +231,7 @@ def _may_be_chart_values(text: str, name: str) -> bool:
 
 
 def _parse_containers(
-    text: str, name: str, patches: Sequence[Patch], overrides: Sequence[str] | None
+    text: str, name: str, patches: Sequence[KustomizePatch], overrides: Sequence[str] | None
 ) -> list[Config] | None:
     """Parse a manifest or a Compose file; return None for any other file."""
     errors: list[SpecError] = []

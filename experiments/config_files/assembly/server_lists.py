@@ -10,7 +10,7 @@ from typing import Any, Final, NamedTuple
 
 from sengu.experiments.config_files.assembly.host_steps import find_replaced_hosts
 from sengu.experiments.config_files.base.instructions import Step, require
-from sengu.experiments.config_files.base.targets import State, Target
+from sengu.experiments.config_files.base.targets import HostState, Target
 from sengu.experiments.phrases import join_words
 from sengu.models.base.fencing.names import list_actions
 from sengu.models.mysqlfailover.restart import INSTRUCTION
@@ -24,7 +24,7 @@ _SCRIPT_CHECK: Final = (
 )
 
 
-class ServerList(NamedTuple):
+class AddressList(NamedTuple):
     """A place that has the addresses of some hosts.
 
     Attributes:
@@ -52,7 +52,7 @@ class _Edit(NamedTuple):
     removed: tuple[str, ...]
 
     def list_targets(self, path: str) -> frozenset[Target]:
-        return State.LISTED.on(path, self.added) | State.UNLISTED.on(path, self.removed)
+        return HostState.LISTED.on(path, self.added) | HostState.UNLISTED.on(path, self.removed)
 
     def name_added(self) -> str:
         return ", ".join(f"the new {host}" if host in self.removed else host for host in self.added)
@@ -70,7 +70,7 @@ def list_update_steps(before: DesignSpec, after: DesignSpec) -> Iterator[Step]:
 
     old_hosts = {(each.path, each.resolver): each.hosts for each in _find_lists(before)}
     replaced = find_replaced_hosts(before, after)
-    groups = defaultdict[tuple[_Edit, str], list[ServerList]](list)
+    groups = defaultdict[tuple[_Edit, str], list[AddressList]](list)
     for each in _find_lists(after):
         old = each.hosts if each.is_setting else old_hosts.get((each.path, each.resolver))
         if old is not None and any(edit := _compare(after, old, each.hosts, replaced)):
@@ -125,10 +125,10 @@ def _list_registrations(before: DesignSpec, after: DesignSpec) -> Iterator[Step]
             )
             if service.check:
                 state += f". {_SCRIPT_CHECK}"
-            yield require(state, targets=State.LISTED.on(path, edit.added))
+            yield require(state, targets=HostState.LISTED.on(path, edit.added))
         if edit.removed:
             state = f"Consul no longer has the service {name} on {edit.name_removed()}"
-            yield require(state, targets=State.UNLISTED.on(path, edit.removed))
+            yield require(state, targets=HostState.UNLISTED.on(path, edit.removed))
 
 
 def _list_servers(design: DesignSpec, name: str) -> list[str]:
@@ -141,28 +141,28 @@ def _list_servers(design: DesignSpec, name: str) -> list[str]:
     return [program.host for program in programs if program.group in parts]
 
 
-def _find_lists(design: DesignSpec) -> Iterator[ServerList]:
+def _find_lists(design: DesignSpec) -> Iterator[AddressList]:
     yield from _find_proxy_lists(design)
     for name, application in design.applications.items():
         for kind in ("stores", "calls"):
             for target, use in getattr(application, kind).items():
                 subject, hosts = _find_peers(design, name, target, use)
                 path = f"applications.{name}.{kind}.{target}"
-                yield ServerList(path, subject, hosts, resolver=use.resolver)
+                yield AddressList(path, subject, hosts, resolver=use.resolver)
 
     yield from _find_manager_lists(design)
     yield from _find_name_lists(design)
 
 
-def _find_proxy_lists(design: DesignSpec) -> Iterator[ServerList]:
+def _find_proxy_lists(design: DesignSpec) -> Iterator[AddressList]:
     for name, proxy in design.haproxy.items():
         for listen, section in proxy.listen.items():
             hosts = _list_servers(design, section.of)
-            yield ServerList(f"haproxy.{name}.listen.{listen}", f"HAProxy's {listen}", hosts)
+            yield AddressList(f"haproxy.{name}.listen.{listen}", f"HAProxy's {listen}", hosts)
 
     for name in design.proxysql:
         hosts = _list_servers(design, name)
-        yield ServerList(f"proxysql.{name}", "ProxySQL's mysql_servers", hosts)
+        yield AddressList(f"proxysql.{name}", "ProxySQL's mysql_servers", hosts)
 
 
 def _find_peers(design: DesignSpec, name: str, target: str, use: Any) -> tuple[str, Sequence[str]]:
@@ -194,56 +194,56 @@ def _find_proxies(design: DesignSpec, target: str, use: Any) -> Sequence[str]:
     return ()
 
 
-def _find_manager_lists(design: DesignSpec) -> Iterator[ServerList]:
+def _find_manager_lists(design: DesignSpec) -> Iterator[AddressList]:
     """Yield the lists of the failover managers, and those of their hooks."""
     for name, tool in design.mysqlfailover.items():
         path = f"mysqlfailover.{name}"
         hosts = (tool.master, *tool.slaves, *tool.candidates)
         restart = f"It needs a restart: {INSTRUCTION}"
-        yield ServerList(path, "the command of mysqlfailover", hosts, restart, is_setting=True)
+        yield AddressList(path, "the command of mysqlfailover", hosts, restart, is_setting=True)
 
         if tool.actions:
             subject = "the servers that mysqlfailover's scripts can act on"
-            yield ServerList(f"{path}.hooks", subject, _list_servers(design, tool.of))
+            yield AddressList(f"{path}.hooks", subject, _list_servers(design, tool.of))
         if tool.register_retry and design.consul:
             subject = "the Consul servers on which the hook repeats the registration"
             note = "Each has the script of one attempt, and is reached with the hook's SSH key"
-            yield ServerList(f"{path}.register-retry", subject, design.consul.servers, note)
+            yield AddressList(f"{path}.register-retry", subject, design.consul.servers, note)
 
     for name, manager in design.orchestrator.items():
         path = f"orchestrator.{name}"
         if manager.raft_enabled:
             note = "That applies at the next start"
-            yield ServerList(path, "RaftNodes of each Orchestrator", manager.hosts, note)
+            yield AddressList(path, "RaftNodes of each Orchestrator", manager.hosts, note)
         if any(
             map(list_actions, (manager.pre_failover_processes, manager.post_failover_processes))
         ):
             subject = "the servers that Orchestrator's scripts can act on"
-            yield ServerList(f"{path}.hooks", subject, _list_servers(design, name))
+            yield AddressList(f"{path}.hooks", subject, _list_servers(design, name))
 
     for name, vip in design.vip_manager.items():
         subject = "vip-manager's dcs-endpoints"
-        yield ServerList(f"vip-manager.{name}", subject, vip.dcs_endpoints, is_setting=True)
+        yield AddressList(f"vip-manager.{name}", subject, vip.dcs_endpoints, is_setting=True)
 
 
-def _find_name_lists(design: DesignSpec) -> Iterator[ServerList]:
+def _find_name_lists(design: DesignSpec) -> Iterator[AddressList]:
     """Yield the names and virtual IPs that point to hosts, and the servers that agents join."""
     if design.consul:
-        yield ServerList("consul", "retry_join of Consul's agents", design.consul.servers)
+        yield AddressList("consul", "retry_join of Consul's agents", design.consul.servers)
         for node, host in design.consul.external_nodes.items():
             path = f"consul.external-nodes.{node}"
-            yield ServerList(path, f"the node {node} in Consul", [host], is_setting=True)
+            yield AddressList(path, f"the node {node} in Consul", [host], is_setting=True)
 
     for name, store in design.mysql.items():
         if store.published:
             subject = f"the names of {name} in Consul's catalogue"
-            yield ServerList(f"mysql.{name}.published", subject, store.hosts[:2], is_setting=True)
+            yield AddressList(f"mysql.{name}.published", subject, store.hosts[:2], is_setting=True)
 
     entries = design.hosts_file.entries if design.hosts_file else {}
     for name, hosts in entries.items():
         subject = f"the lines for {name} in every /etc/hosts"
-        yield ServerList(f"hosts-file.entries.{name}", subject, hosts, is_setting=True)
+        yield AddressList(f"hosts-file.entries.{name}", subject, hosts, is_setting=True)
 
     for name, address in design.address.items():
         subject = f"the hosts that can hold the virtual IP {name}"
-        yield ServerList(f"address.{name}", subject, address.hosts)
+        yield AddressList(f"address.{name}", subject, address.hosts)

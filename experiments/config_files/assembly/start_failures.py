@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
-from sengu.experiments.config_files.base.findings import Finding
+from sengu.experiments.config_files.base.findings import Violation
 from sengu.experiments.config_files.base.groups import Group
 from sengu.experiments.config_files.base.hosts import own_aliases
 from sengu.experiments.config_files.base.values import is_enabled, read_int
@@ -62,7 +62,7 @@ class StartFailures:
         self._findings = [finding for finding in ledger.findings if finding.rule.prevents_start]
         self.left_out: set[tuple[str, str]] = set()
 
-    def in_file(self, config: Config) -> list[Finding]:
+    def in_file(self, config: Config) -> list[Violation]:
         """Return the findings that stop the program that reads this file."""
         failures = []
         for finding in self._findings:
@@ -72,7 +72,7 @@ class StartFailures:
                 failures.append(finding)
         return failures
 
-    def leave_out_manager(self, program: str, failures: Sequence[Finding]) -> None:
+    def leave_out_manager(self, program: str, failures: Sequence[Violation]) -> None:
         """Record that a failover manager is not simulated, because these findings stop it."""
         self._ledger.mark_simulated(failures)
         reason = f"{program} does not start: {self._ledger.cite(failures[0])}"

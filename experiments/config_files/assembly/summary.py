@@ -41,7 +41,7 @@ _MAX_GAPS: Final = 6
 _MAX_TIMERS: Final = 3
 
 
-class Summary:
+class DeploymentSummary:
     """The programs that were read from a deployment, and the guesses that were made.
 
     Attributes:

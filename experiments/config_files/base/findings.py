@@ -114,7 +114,7 @@ def rule(
 
 
 @dataclass(frozen=True)
-class Finding:
+class Violation:
     """A violation, together with the rule that found it."""
 
     rule: Rule
@@ -131,7 +131,7 @@ class Finding:
         return f"{self.breach.mark.source}:{self.breach.mark.line}"
 
 
-def find(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
+def find(rules: Sequence[Rule], deployment: Deployment) -> list[Violation]:
     """Run the rules; return the distinct findings by severity, then by file and line.
 
     In a template, a setting that seems to be missing may be inside a conditional block. A violation
@@ -148,11 +148,11 @@ def find(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
     return sorted(findings, key=finding_sort_key)
 
 
-def _rule_and_file(finding: Finding) -> tuple[str, str]:
+def _rule_and_file(finding: Violation) -> tuple[str, str]:
     return finding.rule.name, finding.breach.mark.source
 
 
-def find_every(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
+def find_every(rules: Sequence[Rule], deployment: Deployment) -> list[Violation]:
     """Like `find`, but in the order of the rules, and with each repetition of the same values."""
     confirmed = {finding.rule.name for finding in find(rules, deployment)}
     return [
@@ -163,9 +163,9 @@ def find_every(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
     ]
 
 
-def _run_rules(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
+def _run_rules(rules: Sequence[Rule], deployment: Deployment) -> list[Violation]:
     """Return one finding for each rule and offending values: the first, preferably proven."""
-    findings: dict[tuple[str, str], Finding] = {}
+    findings: dict[tuple[str, str], Violation] = {}
     for rule in rules:
         breaches = sorted(rule.look(deployment), key=lambda breach: bool(breach.unless))
         for breach in reversed(breaches):
@@ -173,7 +173,7 @@ def _run_rules(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
     return list(findings.values())
 
 
-def _build_finding(rule: Rule, breach: Breach) -> Finding:
+def _build_finding(rule: Rule, breach: Breach) -> Violation:
     """Apply a violation's overrides to its rule. An error without proof becomes a warning."""
     level = breach.level or rule.level
     effect = breach.effect or rule.effect
@@ -185,7 +185,7 @@ def _build_finding(rule: Rule, breach: Breach) -> Finding:
         breach = breach._replace(values=f"{breach.values}; an error unless {breach.unless}")
 
     applied = replace(rule, level=level, title=breach.title or rule.title, effect=effect)
-    return Finding(applied, breach)
+    return Violation(applied, breach)
 
 
 def _include_conditional_lines(deployment: Deployment) -> Deployment:
@@ -193,7 +193,7 @@ def _include_conditional_lines(deployment: Deployment) -> Deployment:
     return replace(deployment, configs=configs)
 
 
-def finding_sort_key(finding: Finding) -> tuple[int, str, int, str]:
+def finding_sort_key(finding: Violation) -> tuple[int, str, int, str]:
     """Return the sort key of a finding: severity, then file and line."""
     mark = finding.breach.mark
     return LEVELS.index(finding.rule.level), mark.source, mark.line, finding.rule.name

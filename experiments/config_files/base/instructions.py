@@ -18,8 +18,8 @@ from pathlib import PurePath
 from pkgutil import resolve_name
 from typing import TYPE_CHECKING, Any, ClassVar, Final, NamedTuple
 
-from sengu.experiments.config_files.base.places import Place, find_places, format_places
-from sengu.experiments.config_files.base.targets import State, Target
+from sengu.experiments.config_files.base.places import FilePlace, find_places, format_places
+from sengu.experiments.config_files.base.targets import HostState, Target
 from sengu.sim.clock import NS_PER_S, parse_duration
 lazy from sengu.experiments.config_files.base.differences import Difference
 lazy from sengu.experiments.config_files.base.directives import Directive
@@ -131,7 +131,9 @@ class BlockChange(NamedTuple):
     @property
     def member_targets(self) -> frozenset[Target]:
         """The targets of a text that names the hosts that gain and lose a program."""
-        return State.RUNS.on(self.path, self.added) | State.STOPPED.on(self.path, self.removed)
+        return HostState.RUNS.on(self.path, self.added) | HostState.STOPPED.on(
+            self.path, self.removed
+        )
 
     def split(self, *keys: str) -> tuple[Values, BlockChange]:
         """Return the values whose path has one of these keys, and the change without them."""
@@ -383,7 +385,7 @@ class Renderer:
             where += ", in place of any other value"
         return Step(f"in {where}; {self.activation}", lines, file)
 
-    def locate(self, change: BlockChange, path: Path) -> Iterable[Place]:
+    def locate(self, change: BlockChange, path: Path) -> Iterable[FilePlace]:
         """Return the places in the user's files that decide an option; none without files."""
         if change.deployment is None or change.program is None:
             return ()

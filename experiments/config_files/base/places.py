@@ -6,7 +6,7 @@ from typing import NamedTuple
 lazy from sengu.experiments.config_files.base.directives import Directive
 
 
-class Place(NamedTuple):
+class FilePlace(NamedTuple):
     """A file, and the line at which an option is, or after which it is inserted; 0 for none."""
 
     file: str
@@ -14,13 +14,13 @@ class Place(NamedTuple):
     is_insertion: bool = False
 
 
-def find_places(sections: Iterable[Directive], name: str) -> Iterator[Place]:
+def find_places(sections: Iterable[Directive], name: str) -> Iterator[FilePlace]:
     """Yield each line of some sections that sets an option, or else the section's file."""
     for section in sections:
         lines = [line for line in (section, *section.everywhere()) if sets_option(line, name)]
-        yield from (Place(line.mark.source, line.mark.line) for line in lines)
+        yield from (FilePlace(line.mark.source, line.mark.line) for line in lines)
         if not lines:
-            yield Place(section.mark.source)
+            yield FilePlace(section.mark.source)
 
 
 def sets_option(line: Directive, name: str) -> bool:
@@ -28,7 +28,7 @@ def sets_option(line: Directive, name: str) -> bool:
     return _normalise(" ".join(line.words[: len(name.split())])) == _normalise(name)
 
 
-def format_places(places: Iterable[Place]) -> str:
+def format_places(places: Iterable[FilePlace]) -> str:
     """Format places such as ``a/my.cnf:3,7 and b/my.cnf``; empty if there are none."""
     lines: dict[str, set[int]] = {}
     for place in places:

@@ -11,7 +11,7 @@ from typing import NamedTuple
 lazy from sengu.models.base.system import PlacedProgram
 
 
-class State(Enum):
+class HostState(Enum):
     """A target state of a host. Each value describes the ``owner`` of such a target."""
 
     PLACED = "the host is at this site"
@@ -32,7 +32,7 @@ class State(Enum):
 class Target(NamedTuple):
     """One state of one host. A block or a list is named by its path, such as ``redis.cache``."""
 
-    state: State
+    state: HostState
     owner: str
     host: str
 

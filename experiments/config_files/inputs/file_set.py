@@ -15,7 +15,10 @@ from sengu.experiments.config_files.assembly.ansible.project import read_project
 from sengu.experiments.config_files.assembly.config import Config
 from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.kubernetes.helm import is_values_file
-from sengu.experiments.config_files.assembly.kubernetes.kustomize import Patch, read_overlays
+from sengu.experiments.config_files.assembly.kubernetes.kustomize import (
+    KustomizePatch,
+    read_overlays,
+)
 from sengu.experiments.config_files.assembly.kubernetes.manifests import IS_MANIFEST
 from sengu.experiments.config_files.assembly.kubernetes.pod_clusters import expand_pods
 from sengu.experiments.config_files.assembly.lone_containers import (
@@ -362,7 +365,7 @@ def _relate_files(file_set: FileSet, files: Sequence[str], inputs: set[str]) -> 
 def _read_file(
     file_set: FileSet,
     source: str,
-    patches: Sequence[Patch],
+    patches: Sequence[KustomizePatch],
     overrides: Sequence[str] | None,
     *,
     in_directory: bool,

@@ -5,13 +5,13 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import Any, Final
 
-from sengu.experiments.config_files.base.findings import LEVELS, Finding
+from sengu.experiments.config_files.base.findings import LEVELS, Violation
 from sengu.experiments.config_files.programs.application.path_rules import LOOSE_END_RULES
 
 _INDENT: Final = "    "
 
 
-def as_text(finding: Finding, width: int) -> str:
+def as_text(finding: Violation, width: int) -> str:
     """Format a finding: position, title, values, consequence, fix and source.
 
     Lines are wrapped at ``width``, but URLs are not broken.
@@ -39,19 +39,19 @@ def as_text(finding: Finding, width: int) -> str:
     return "\n".join((format_finding_headline(finding), *wrapped))
 
 
-def format_finding_headline(finding: Finding) -> str:
+def format_finding_headline(finding: Violation) -> str:
     """Format a finding in one line: position, level, title and rule name."""
     rule = finding.rule
     return f"{finding.place}: {rule.level}: {rule.title} [{rule.name}]"
 
 
-def format_finding_lines(finding: Finding) -> str:
+def format_finding_lines(finding: Violation) -> str:
     """Format the headline of a design's finding, with its values and any fix in a design's keys."""
     fix = f". Write {finding.breach.advice}" if finding.rule.name in LOOSE_END_RULES else ""
     return f"{format_finding_headline(finding)}\n{_INDENT}{finding.breach.values}{fix}"
 
 
-def finding_to_row(finding: Finding) -> dict[str, Any]:
+def finding_to_row(finding: Violation) -> dict[str, Any]:
     """Convert a finding to a row for JSON and tables."""
     rule = finding.rule
     breach = finding.breach
@@ -68,7 +68,7 @@ def finding_to_row(finding: Finding) -> dict[str, Any]:
     }
 
 
-def format_github_annotation(finding: Finding) -> str:
+def format_github_annotation(finding: Violation) -> str:
     """Format a finding as a GitHub annotation, which appears beside the line in a pull request.
 
     Source: GitHub's "Workflow commands for GitHub Actions"; ``toolkit``, ``core/src/command.ts``.
@@ -88,7 +88,7 @@ def _escape(text: str, extra: str = "") -> str:
     return text
 
 
-def format_counts(findings: Sequence[Finding]) -> str:
+def format_counts(findings: Sequence[Violation]) -> str:
     """Count findings by level: ``2 errors, 1 warning``."""
     numbers = Counter(finding.rule.level for finding in findings)
 

@@ -70,7 +70,7 @@ Numbering = Callable[[RestState], int]
 """Returns the index of a state in the table."""
 
 
-class Point(NamedTuple):
+class IncidentPoint(NamedTuple):
     """A simulated incident; points sort by the duration of their fault."""
 
     position: float
@@ -118,7 +118,7 @@ class Cell:
         self._discarded = 0
         self._key = source.name, *stratum.key
         self._sequence = PointSequence(stratum.setup.seed, *self._key)
-        self.points: list[Point] = []
+        self.points: list[IncidentPoint] = []
         self._sample: CellSample | None = None
         self._sample_version: tuple[int, Numbering] | None = None
 
@@ -145,7 +145,7 @@ class Cell:
         results = yield from self._simulate(injections)
 
         for index, (history, outcome) in results.items():
-            point = Point(
+            point = IncidentPoint(
                 position=self._sequence.position(index),
                 place=index,
                 likelihood_ratio=ratios[index],

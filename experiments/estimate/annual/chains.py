@@ -15,7 +15,7 @@ from sengu.experiments.estimate.annual.batches import Steps, find_outline
 from sengu.experiments.estimate.annual.cells import Cell, Numbering
 from sengu.experiments.estimate.annual.harm import Columns, Floats
 from sengu.experiments.estimate.annual.incidents import History, Incident, NotIntegrable, Outcome
-from sengu.experiments.estimate.annual.routes import Goal, Move
+from sengu.experiments.estimate.annual.routes import Move, RouteGoal
 from sengu.experiments.estimate.annual.setup import Setup
 from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.estimate.annual.strata import Stratum
@@ -47,7 +47,7 @@ class _Unexplored(NamedTuple):
     state: RestState
 
 
-class Chain:
+class StateChain:
     """The explored states of one part, and its cells.
 
     ``sources`` are the representative sources that touch the part, by index, and ``scopes`` the
@@ -89,7 +89,7 @@ class Chain:
         self.couplings: set[Coupling] = set()
         self._histories = defaultdict[RestState, list[History]](list)
         self._max_worlds = _MAX_WORLDS if self.subjects is None else _MAX_PART_WORLDS
-        goals = (Goal(self.subjects, self._initial),)
+        goals = (RouteGoal(self.subjects, self._initial),)
         self._histories[self._initial] = [
             History(replication=n, goals=goals) for n in range(self._max_worlds // 2)
         ]
@@ -157,7 +157,7 @@ class Chain:
         for cell in self.cells:
             yield cell.to_sample(self._numbering, self._columns)
 
-    def find_route(self, target: RestState) -> Goal:
+    def find_route(self, target: RestState) -> RouteGoal:
         """Return the moves that lead from each state towards a target.
 
         The route avoids wide faults, and prefers short ones, which disturb other parts least.
@@ -168,7 +168,7 @@ class Chain:
         moves = [
             move for move, after in edges if after in ranks and ranks[after] < ranks[move.origin]
         ]
-        return Goal(self.subjects, target, tuple(moves))
+        return RouteGoal(self.subjects, target, tuple(moves))
 
     def _record(self, cell: Cell, incident: Incident, outcome: Outcome) -> None:
         """Check what an incident has touched, and remember how it has led to another state."""
@@ -194,7 +194,7 @@ class Chain:
         if history.is_shared and origin not in self._origins and len(worlds) < self._max_worlds:
             self._origins.add(origin)
             injections = (*history.injections, incident.first)
-            goal = Goal(self.subjects, after)
+            goal = RouteGoal(self.subjects, after)
             worlds.append(History(history.replication, injections, goals=(goal,)))
 
     def _frontier(self, rates: Floats) -> list[_Unexplored]:

@@ -17,11 +17,11 @@ from sengu.experiments.estimate.annual.harm import (
 from sengu.experiments.estimate.annual.injector import Armed, count_boot_faults, inject
 from sengu.experiments.estimate.annual.lasting import LIFE_S, Sequel, find_mean_within_life_s
 from sengu.experiments.estimate.annual.meter import IncidentMeter
-from sengu.experiments.estimate.annual.routes import Goal, Subjects, pursue
+from sengu.experiments.estimate.annual.routes import RouteGoal, Subjects, pursue
 from sengu.experiments.estimate.annual.sampling import Injection
 from sengu.experiments.estimate.annual.setup import Setup
 from sengu.experiments.estimate.annual.sources import IncidentSource, read_sources
-from sengu.experiments.estimate.annual.weighting import Placement, find_weighting
+from sengu.experiments.estimate.annual.weighting import WeightedFaults, find_weighting
 from sengu.experiments.simulation.recording.driven_world import (
     DrivenWorld,
     RunConfig,
@@ -91,7 +91,7 @@ class History(NamedTuple):
 
     replication: int
     injections: tuple[Injection, ...] = ()
-    goals: tuple[Goal, ...] = ()
+    goals: tuple[RouteGoal, ...] = ()
     is_shared: bool = True
 
 
@@ -339,7 +339,7 @@ def _read_undecided(weights: Weights | None) -> Undecided:
     return weights.read_undecided() if weights.have_recovered else Undecided(YEAR_S)
 
 
-def _place(incident: Incident) -> Placement | None:
+def _place(incident: Incident) -> WeightedFaults | None:
     """Return the faults of an incident on weighted hosts; None if they need the full design."""
     weighting = None if incident.needs_all_hosts else find_weighting(incident.setup)
     return weighting.place(incident.injections) if weighting else None

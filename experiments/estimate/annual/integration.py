@@ -23,7 +23,7 @@ from sengu.experiments.estimate.annual.ageing import (
 from sengu.experiments.estimate.annual.batches import BatchRunner, Steps, find_outline
 from sengu.experiments.estimate.annual.bounds import NEVER_SEEN, WIDE_RISK_BOUND
 from sengu.experiments.estimate.annual.cells import FIRST_SIZE, Cell
-from sengu.experiments.estimate.annual.chains import Chain
+from sengu.experiments.estimate.annual.chains import StateChain
 from sengu.experiments.estimate.annual.harm import (
     DOWN,
     EPISODE,
@@ -212,7 +212,7 @@ class Integration:
         sources = {number: self.sources[number] for number in sorted(self._representatives)}
         wide = {number: source for number, source in sources.items() if len(scopes[number]) > 1}
         self._chains = [
-            Chain(self._setup, parts, name, _select_for_part(name, sources, scopes), scopes)
+            StateChain(self._setup, parts, name, _select_for_part(name, sources, scopes), scopes)
             for name in parts.names
         ]
         self._joint = JointStrata(self._setup, self._chains, wide)

@@ -14,11 +14,11 @@ import numpy as np
 
 from sengu.experiments.estimate.annual.batches import Steps, find_outline
 from sengu.experiments.estimate.annual.cells import Cell, Numbering
-from sengu.experiments.estimate.annual.chains import Chain
+from sengu.experiments.estimate.annual.chains import StateChain
 from sengu.experiments.estimate.annual.harm import Columns, Floats, Ints
 from sengu.experiments.estimate.annual.incidents import History
 from sengu.experiments.estimate.annual.model import AnnualModel
-from sengu.experiments.estimate.annual.routes import Goal
+from sengu.experiments.estimate.annual.routes import RouteGoal
 from sengu.experiments.estimate.annual.sampling import PointSequence
 from sengu.experiments.estimate.annual.setup import Setup
 from sengu.experiments.estimate.annual.sources import IncidentSource
@@ -47,7 +47,7 @@ class JointStrata:
     """
 
     def __init__(
-        self, whole: Setup, chains: Sequence[Chain], sources: Mapping[int, IncidentSource]
+        self, whole: Setup, chains: Sequence[StateChain], sources: Mapping[int, IncidentSource]
     ) -> None:
         self._setup = whole
         self._chains = chains
@@ -153,7 +153,7 @@ class JointStrata:
             for place in places
         ]
 
-    def _find_goals(self, state: tuple[int, ...]) -> tuple[Goal, ...]:
+    def _find_goals(self, state: tuple[int, ...]) -> tuple[RouteGoal, ...]:
         """Return the route of each part to its place in a joint state."""
         places = zip(self._chains, state, strict=True)
         return tuple(chain.find_route(list(chain.strata)[place]) for chain, place in places)

@@ -24,7 +24,7 @@ from sengu.experiments.estimate.annual.harm import (
     harm_names,
     to_vector,
 )
-from sengu.experiments.estimate.annual.pairs import Opening, Pair, PairSampler, choose, to_shares
+from sengu.experiments.estimate.annual.pairs import Pair, PairSampler, PairStart, choose, to_shares
 from sengu.experiments.estimate.annual.sampling import PointSequence, find_mean_age_s
 from sengu.experiments.estimate.annual.second_faults import (
     Bools,
@@ -106,7 +106,7 @@ class PairCell:
             stores = (store for _, first in incidents for store in first.stores)
             is_stale = group.hits_master and any(store.has_stale_replica for store in stores)
             for stratum in strata:
-                self._openings.append(Opening(number, stratum, "age" if is_stale else "length"))
+                self._openings.append(PairStart(number, stratum, "age" if is_stale else "length"))
         self.pairs: list[tuple[float, Pair]] = []
 
     @property

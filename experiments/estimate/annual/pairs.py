@@ -46,7 +46,7 @@ _Measurement = Generator[list[Incident], list[Outcome], tuple[Floats, int]]
 """Work that returns an excess harm, and the cost of measuring it."""
 
 
-class Opening(NamedTuple):
+class PairStart(NamedTuple):
     """The source of a first fault, the state that it meets, and how its duration is drawn."""
 
     number: int
@@ -64,7 +64,7 @@ class Pair(NamedTuple):
         incident: both faults; None if no second fault was possible.
     """
 
-    opening: Opening
+    opening: PairStart
     second: int
     weight: float
     excess: Floats
@@ -83,7 +83,7 @@ class PairSampler:
         self._group = group
 
     def simulate(
-        self, opening: Opening, index: int
+        self, opening: PairStart, index: int
     ) -> Generator[list[Incident], list[Outcome], Pair]:
         """Return the pair at a point; its weight is 0 if no second fault is possible."""
         injection, ratio = self._inject(opening.number, index, _FIRST_DURATION, opening.proposal)

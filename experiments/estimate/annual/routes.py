@@ -29,7 +29,7 @@ class Move(NamedTuple):
         return self.is_wide, self.lasts_s
 
 
-class Goal(NamedTuple):
+class RouteGoal(NamedTuple):
     """The state in which a part must be, and the moves that lead there, the best first."""
 
     subjects: Subjects
@@ -38,7 +38,7 @@ class Goal(NamedTuple):
 
 
 def pursue(
-    goals: Sequence[Goal], world: World, run_incident: Callable[[Injection], object]
+    goals: Sequence[RouteGoal], world: World, run_incident: Callable[[Injection], object]
 ) -> frozenset[Subjects]:
     """Inject faults until every goal is met. Otherwise, return the parts that are to blame.
 
@@ -63,12 +63,12 @@ def pursue(
     return wrong.union(*(parts for parts in moved_together if parts & wrong))
 
 
-def _read_states(world: World, goals: Sequence[Goal]) -> tuple[RestState, ...]:
+def _read_states(world: World, goals: Sequence[RouteGoal]) -> tuple[RestState, ...]:
     return tuple(read_rest_state(world, goal.subjects) for goal in goals)
 
 
 def _choose_move(
-    goals: Sequence[Goal], states: Sequence[RestState], tried: set[Move]
+    goals: Sequence[RouteGoal], states: Sequence[RestState], tried: set[Move]
 ) -> Move | None:
     """Return the next move from a joint state, or None if no part has one left."""
     candidates = []

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
 from sengu.experiments.estimate.annual.incidents import History, Incident, Outcome
-from sengu.experiments.estimate.annual.routes import Goal, Subjects
+from sengu.experiments.estimate.annual.routes import RouteGoal, Subjects
 from sengu.experiments.estimate.annual.sampling import Injection
 from sengu.experiments.estimate.annual.setup import Setup
 from sengu.experiments.simulation.recording.rest_state import RestState
@@ -27,7 +27,7 @@ class Ageing(NamedTuple):
     """
 
     draw_past: Callable[[int], tuple[Injection, ...]]
-    goals: tuple[Goal, ...]
+    goals: tuple[RouteGoal, ...]
 
 
 class Draw(NamedTuple):

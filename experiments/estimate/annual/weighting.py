@@ -12,7 +12,7 @@ from sengu.experiments.spec.fleet import Block, Fleet, find_fleet
 from sengu.experiments.spec.symmetry import HostSymmetry
 
 
-class Placement(NamedTuple):
+class WeightedFaults(NamedTuple):
     """The faults of an incident in the smaller design, and the weights that they need."""
 
     injections: tuple[Injection, ...]
@@ -34,7 +34,7 @@ class Weighting:
         }
         self.sources = {source.name: source for source in list_sources(setup.design, setup.profile)}
 
-    def place(self, injections: Sequence[Injection]) -> Placement | None:
+    def place(self, injections: Sequence[Injection]) -> WeightedFaults | None:
         """Return the placement of some faults; None if they need the full design."""
         hits = []
         for injection in injections:
@@ -54,7 +54,7 @@ class Weighting:
             if on_stand_ins is None:
                 return None
             moved.append(on_stand_ins)
-        return Placement(tuple(moved), blocks)
+        return WeightedFaults(tuple(moved), blocks)
 
     def _can_weigh(self, source: IncidentSource) -> bool:
         """Return whether a fault hits no host of the fleet, one of them, or a known share.

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from sengu.experiments.estimate.analysis.sweep.grid import parse_numeric_values
-from sengu.experiments.estimate.conclusion.record import Caution, Choice, Option
+from sengu.experiments.estimate.conclusion.record import Caution, Choice, ComparedOption
 from sengu.experiments.estimate.conclusion.steps import weigh_summary
 from sengu.experiments.estimate.decisions.materiality import is_material, weigh
 from sengu.experiments.results.metrics import DETECTION_TIME, DOWNTIME, HARM
@@ -109,7 +109,7 @@ def _has_transient_faults(inputs: StudyPoint) -> bool:
     )
 
 
-def _is_lower(leader: Option, rival: Option) -> bool:
+def _is_lower(leader: ComparedOption, rival: ComparedOption) -> bool:
     """Return whether a row has a lower number or duration than its rival; True for a design."""
     for parameter, value in leader.values.items():
         numbers = parse_numeric_values([value, rival.values[parameter]])

@@ -4,7 +4,7 @@ from collections import defaultdict
 from typing import NamedTuple
 
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
-from sengu.experiments.estimate.conclusion.record import Change, Step
+from sengu.experiments.estimate.conclusion.record import Change, OptionStep
 from sengu.experiments.results.metrics import HARM, SPLIT_BRAIN, SPLIT_BRAIN_RISK, Metric
 
 
@@ -21,7 +21,9 @@ class DifferenceSource(NamedTuple):
     target: str
 
 
-def explain_difference(points: SweptPoints, step: Step, change: Change) -> DifferenceSource | None:
+def explain_difference(
+    points: SweptPoints, step: OptionStep, change: Change
+) -> DifferenceSource | None:
     """Return the source of a step's change; None unless one cause explains half of it."""
     metric = SPLIT_BRAIN if change.metric == SPLIT_BRAIN_RISK else change.metric
     if metric not in HARM:

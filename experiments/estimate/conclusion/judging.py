@@ -6,7 +6,13 @@ from typing import Final
 
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.conclusion.cautions import list_cautions
-from sengu.experiments.estimate.conclusion.record import Choice, Conclusion, Option, Outcome, Step
+from sengu.experiments.estimate.conclusion.record import (
+    Choice,
+    ComparedOption,
+    Conclusion,
+    OptionStep,
+    Outcome,
+)
 from sengu.experiments.estimate.conclusion.steps import (
     build_step,
     measure_harm_s,
@@ -75,11 +81,14 @@ def _compare(
 
 
 def _recommend(
-    points: SweptPoints, options: Sequence[Option], reference: Option, decided: Metric | None
+    points: SweptPoints,
+    options: Sequence[ComparedOption],
+    reference: ComparedOption,
+    decided: Metric | None,
 ) -> Recommendation | None:
     """Compare the options that can be chosen; None unless there are several."""
 
-    def rank(option: Option) -> tuple[bool, float, str]:
+    def rank(option: ComparedOption) -> tuple[bool, float, str]:
         return option is not reference, weigh_summary(option.summary), option.name
 
     real = [option for option in options if option.summary.runs and not option.is_hypothetical]
@@ -98,7 +107,7 @@ def _lacks_years(points: SweptPoints, advice: Recommendation) -> bool:
     return advice.outcome == "too few years" or is_doubtful_tie
 
 
-def _list_leaders(choice: Choice) -> list[Option]:
+def _list_leaders(choice: Choice) -> list[ComparedOption]:
     """Return the options that may be chosen, the preferred one first."""
     if choice.advice is None or choice.outcome == "too few years":
         return []
@@ -136,13 +145,13 @@ def _choose(points: SweptPoints, choice: Choice, preferred: Sequence[object]) ->
     return replace(choice, cautions=list(list_cautions(points, choice)))
 
 
-def _measure_effect(step: Step) -> tuple[float, float, str]:
+def _measure_effect(step: OptionStep) -> tuple[float, float, str]:
     """Return a sort key: the clear changes as weighted harm, and then as shares of their levels."""
     harm_s = sum(measure_harm_s(step, each) for each in step.changes if each.metric in HARM)
     return harm_s, sum(change.share for change in step.changes), step.end.name
 
 
-def _judge_lead(choice: Choice, leader: Option) -> Outcome:
+def _judge_lead(choice: Choice, leader: ComparedOption) -> Outcome:
     advice = choice.advice
     assert advice is not None
     if advice.design:
@@ -158,7 +167,7 @@ def _judge_lead(choice: Choice, leader: Option) -> Outcome:
     return "tie" if is_tied and leader is choice.reference else "ahead"
 
 
-def _find_nearest_step(choice: Choice) -> Step:
+def _find_nearest_step(choice: Choice) -> OptionStep:
     """Return the step that best shows what staying with the reference gains and costs."""
     advice = choice.advice
     assert advice is not None

@@ -28,7 +28,7 @@ CautionKind = Literal[
 
 
 @dataclass(frozen=True, eq=False)
-class Option:
+class ComparedOption:
     """A design, or a combination of swept values, under one condition.
 
     Attributes:
@@ -95,7 +95,7 @@ class Loss(NamedTuple):
     name: str
 
 
-class Step(NamedTuple):
+class OptionStep(NamedTuple):
     """The differences between the reference, ``start``, and another option.
 
     Attributes:
@@ -107,8 +107,8 @@ class Step(NamedTuple):
         survived: those whose loss is fatal only with the reference.
     """
 
-    start: Option
-    end: Option
+    start: ComparedOption
+    end: ComparedOption
     changes: Sequence[Change] = ()
     doubts: Sequence[Change] = ()
     hosts: int = 0
@@ -173,12 +173,12 @@ class Choice:
 
     outcome: Outcome
     rates: Mapping[str, str]
-    options: Sequence[Option]
-    reference: Option
-    steps: Mapping[str, Step]
-    leader: Option | None = None
-    equals: Sequence[Option] = ()
-    step: Step | None = None
+    options: Sequence[ComparedOption]
+    reference: ComparedOption
+    steps: Mapping[str, OptionStep]
+    leader: ComparedOption | None = None
+    equals: Sequence[ComparedOption] = ()
+    step: OptionStep | None = None
     cautions: Sequence[Caution] = ()
     advice: Recommendation | None = None
 
@@ -202,7 +202,7 @@ class Conclusion:
 
     choices: Sequence[Choice]
     main: Choice
-    leader: Option | None = None
+    leader: ComparedOption | None = None
     best: str | None = None
 
     @property

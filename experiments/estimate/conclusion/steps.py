@@ -5,7 +5,7 @@ from typing import Final
 
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.analysis.sweep.metrics import SIDE_METRICS, TRIAL_METRICS
-from sengu.experiments.estimate.conclusion.record import Change, Loss, Option, Step
+from sengu.experiments.estimate.conclusion.record import Change, ComparedOption, Loss, OptionStep
 from sengu.experiments.estimate.decisions.lead import loses_failover
 from sengu.experiments.estimate.decisions.materiality import weigh
 from sengu.experiments.estimate.decisions.recommendation import HEADLINE, Recommendation
@@ -27,7 +27,7 @@ _MAIN_METRIC: Final = {SPLIT_BRAIN: SPLIT_BRAIN_RISK, WORST_YEAR: DOWNTIME}
 """The metrics that usually repeat what another one says."""
 
 
-def read_options(points: SweptPoints, group: Sequence[DesignSummary]) -> list[Option]:
+def read_options(points: SweptPoints, group: Sequence[DesignSummary]) -> list[ComparedOption]:
     """Return the designs, or the swept values, under one condition."""
     reference = points.find_reference(group)
     unreal = [points.hypothetical.get(summary.design, {}) for summary in group]
@@ -45,7 +45,7 @@ def read_options(points: SweptPoints, group: Sequence[DesignSummary]) -> list[Op
             is_current = summary is reference
             is_hypothetical = any(settings.keys() - other.keys() for other in unreal)
 
-        option = Option(
+        option = ComparedOption(
             summary=summary,
             values=values,
             is_current=is_current,
@@ -60,10 +60,10 @@ def read_options(points: SweptPoints, group: Sequence[DesignSummary]) -> list[Op
 def build_step(
     points: SweptPoints,
     advice: Recommendation | None,
-    start: Option,
-    end: Option,
+    start: ComparedOption,
+    end: ComparedOption,
     asked: Sequence[Metric],
-) -> Step:
+) -> OptionStep:
     """Return the changes from one option to another, with their hardware and their fatal losses."""
     # In too small a sample, the rule finds nearly everything unclear.
     if advice and (advice.shortfall or (start.name, end.name) not in advice.clear):
@@ -72,7 +72,7 @@ def build_step(
     headline = advice.evidence.metrics if advice else HEADLINE
     metrics = dict.fromkeys((*headline, *points.store_metrics, *asked, *SIDE_METRICS))
     changes = [_judge(points, advice, metric, start, end) for metric in metrics]
-    step = Step(
+    step = OptionStep(
         start=start,
         end=end,
         fatal=_list_new_losses(points, start, end),
@@ -96,7 +96,11 @@ def build_step(
 
 
 def _judge(
-    points: SweptPoints, advice: Recommendation | None, metric: Metric, start: Option, end: Option
+    points: SweptPoints,
+    advice: Recommendation | None,
+    metric: Metric,
+    start: ComparedOption,
+    end: ComparedOption,
 ) -> Change | None:
     """Return the change of a metric, if it is clear."""
     before = start.summary.estimate(metric)
@@ -119,7 +123,7 @@ def _judge(
     return Change(metric, before, after, is_rise, decides=metric in HEADLINE)
 
 
-def _rank(step: Step, changes: Sequence[Change], decided: Metric | None) -> list[Change]:
+def _rank(step: OptionStep, changes: Sequence[Change], decided: Metric | None) -> list[Change]:
     """Sort some changes, the most harmful first, and mark those that repeat another."""
     by_metric = {change.metric: change for change in changes}
 
@@ -145,7 +149,7 @@ def weigh_summary(summary: DesignSummary) -> float:
     return sum(weigh(metric, mean.estimate_or_bound) for metric, mean in means.items() if mean)
 
 
-def measure_harm_s(step: Step, change: Change) -> float:
+def measure_harm_s(step: OptionStep, change: Change) -> float:
     """Return a change as seconds of downtime; a risk counts as its share of the split brain."""
     before = float(change.before or 0.0)
     after = float(change.after or 0.0)
@@ -158,7 +162,7 @@ def measure_harm_s(step: Step, change: Change) -> float:
     return abs(after - before) * max(per_risk_s, LONG_SPLIT_BRAIN_S)
 
 
-def _list_doubts(advice: Recommendation, step: Step) -> Iterator[Change]:
+def _list_doubts(advice: Recommendation, step: OptionStep) -> Iterator[Change]:
     """Yield the insignificant costs that add something to the clear ones."""
     possible = advice.possible[step.start.name, step.end.name]
     costs = {*possible, *(cost.metric for cost in step.costs)}
@@ -176,7 +180,7 @@ def _powers_off(design: DesignSpec) -> bool:
     return any(block.power_control == "out-of-band" for block in fencing)
 
 
-def _list_new_losses(points: SweptPoints, start: Option, end: Option) -> list[Loss]:
+def _list_new_losses(points: SweptPoints, start: ComparedOption, end: ComparedOption) -> list[Loss]:
     """Return the losses that are fatal with ``end``, but not with ``start``."""
     hosts = {*start.fatal_hosts, *end.fatal_hosts}
     sites: Sequence[str] = ()

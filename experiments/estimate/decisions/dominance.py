@@ -29,7 +29,7 @@ from sengu.experiments.results.metrics import (
 )
 from sengu.experiments.results.statistics.decision import CONFIDENCE
 from sengu.experiments.results.statistics.interval import Interval
-lazy from sengu.experiments.estimate.decisions.estimates import Estimates
+lazy from sengu.experiments.estimate.decisions.estimates import PointEstimates
 lazy from sengu.experiments.results.summary import Point
 
 Pair = tuple[str, str]
@@ -80,7 +80,7 @@ class Evidence:
 
     def __init__(
         self,
-        estimates: Estimates,
+        estimates: PointEstimates,
         points: Mapping[str, Point],
         metrics: Sequence[Metric],
         decided: Metric | None,

@@ -7,7 +7,7 @@ lazy from sengu.experiments.results.statistics.interval import Interval
 lazy from sengu.experiments.results.summary import Point
 
 
-class Estimates(Protocol):
+class PointEstimates(Protocol):
     """The estimates of some points, and their differences, in the units of their metrics."""
 
     def estimate(self, point: Point, metric: Metric) -> Interval | None:

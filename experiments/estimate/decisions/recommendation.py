@@ -25,7 +25,7 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
-lazy from sengu.experiments.estimate.decisions.estimates import Estimates
+lazy from sengu.experiments.estimate.decisions.estimates import PointEstimates
 lazy from sengu.experiments.results.summary import Point
 
 HEADLINE: Final = (DOWNTIME, WORST_YEAR, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
@@ -114,7 +114,7 @@ class Recommendation:
 
 
 def recommend(
-    estimates: Estimates,
+    estimates: PointEstimates,
     points: Sequence[Point],
     decided: Metric | None = None,
     *,

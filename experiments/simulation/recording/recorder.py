@@ -26,7 +26,7 @@ from sengu.sim.watch import Watch
 
 
 @dataclass
-class Incident:
+class RecordedIncident:
     """An incident: the period from the first fault until the system is nominal again.
 
     The fields with ``before`` in their names are the run's counters at the start of the incident.
@@ -165,8 +165,8 @@ class Recorder:
         self.outage = OutageStage(kernel, service, world.runbooks)
         self.failovers = FailoverCounter(world, self.outage.record_failover)
         self.split_brains = 0
-        self.incidents: list[Incident] = []
-        self.open: Incident | None = None
+        self.incidents: list[RecordedIncident] = []
+        self.open: RecordedIncident | None = None
 
         # Availability classes, outage stages and names
         initial_class: AvailabilityClass = "good"
@@ -383,7 +383,7 @@ class Recorder:
         self._close_incident_meters()
         writes_lost = self._attribute_lost_writes()
 
-        self.open = Incident(
+        self.open = RecordedIncident(
             start_ns=self.world.kernel.now,
             cause=cause,
             target=target,

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from typing import Any, NamedTuple, cast
 
 from sengu.experiments.results.schema import CLASS_COLUMNS, RUNS, incident_id
-from sengu.experiments.simulation.recording.recorder import Incident, Recorder
+from sengu.experiments.simulation.recording.recorder import RecordedIncident, Recorder
 from sengu.experiments.simulation.recording.rest_state import read_masters
 from sengu.experiments.simulation.world.service_state import AvailabilityClass
 from sengu.models.base.stores.stages import STAGES
@@ -15,7 +15,7 @@ Row = dict[str, Any]
 _CLASS_COLUMNS = cast("dict[AvailabilityClass, str]", CLASS_COLUMNS)
 
 
-class Point(NamedTuple):
+class RunKey(NamedTuple):
     """The key that identifies a run."""
 
     design: str
@@ -27,7 +27,7 @@ class Point(NamedTuple):
         return {"design": self.design, "profile": self.profile, "replication": self.replication}
 
 
-def run_row(point: Point, recorder: Recorder) -> Row:
+def run_row(point: RunKey, recorder: Recorder) -> Row:
     """Return the row of ``runs``; the recorder must be closed."""
     totals = recorder.totals()
     horizon_s = to_seconds(recorder.world.kernel.now - recorder.start_ns)
@@ -53,7 +53,7 @@ def run_row(point: Point, recorder: Recorder) -> Row:
     }
 
 
-def load_rows(point: Point, recorder: Recorder) -> list[Row]:
+def load_rows(point: RunKey, recorder: Recorder) -> list[Row]:
     """Return the rows of ``loads``, one for each backend instance, sorted by name."""
     counters = recorder.totals()
     requests_by_application: dict[str, float] = {}
@@ -79,7 +79,7 @@ def load_rows(point: Point, recorder: Recorder) -> list[Row]:
     return rows
 
 
-def incident_rows(point: Point, recorder: Recorder) -> list[Row]:
+def incident_rows(point: RunKey, recorder: Recorder) -> list[Row]:
     """Return the rows of ``incidents``, in order of time."""
     return [
         _incident_row(point, number, incident, recorder.start_ns)
@@ -87,7 +87,7 @@ def incident_rows(point: Point, recorder: Recorder) -> list[Row]:
     ]
 
 
-def _incident_row(point: Point, number: int, incident: Incident, origin_ns: int) -> Row:
+def _incident_row(point: RunKey, number: int, incident: RecordedIncident, origin_ns: int) -> Row:
     class_ns = incident.seconds_ns
     return {
         **point.columns(),
@@ -115,7 +115,7 @@ def _incident_row(point: Point, number: int, incident: Incident, origin_ns: int)
     }
 
 
-def cause_rows(point: Point, recorder: Recorder) -> list[Row]:
+def cause_rows(point: RunKey, recorder: Recorder) -> list[Row]:
     """Return the rows of ``causes``. Each incident is attributed to its first fault."""
     sums: dict[str, Row] = {}
     for incident in recorder.incidents:
@@ -127,7 +127,7 @@ def cause_rows(point: Point, recorder: Recorder) -> list[Row]:
     return [sums[cause] for cause in sorted(sums)]
 
 
-def _empty_cause_row(point: Point, cause: str) -> Row:
+def _empty_cause_row(point: RunKey, cause: str) -> Row:
     key = {**point.columns(), "cause": cause}
     return {
         **key,
@@ -138,7 +138,7 @@ def _empty_cause_row(point: Point, cause: str) -> Row:
     }
 
 
-def store_rows(point: Point, recorder: Recorder) -> list[Row]:
+def store_rows(point: RunKey, recorder: Recorder) -> list[Row]:
     """Return the rows of ``stores``: the impact on each store, attributed as in ``causes``."""
     rows = []
     for store in recorder.world.stores:
@@ -159,12 +159,12 @@ def store_rows(point: Point, recorder: Recorder) -> list[Row]:
     return rows
 
 
-def _empty_store_row(point: Point, store: str, cause: str) -> Row:
+def _empty_store_row(point: RunKey, store: str, cause: str) -> Row:
     key = {**point.columns(), "store": store, "cause": cause}
     return {**key, "split_brain_s": 0.0, "writes_lost": 0.0}
 
 
-def stage_rows(point: Point, recorder: Recorder) -> list[Row]:
+def stage_rows(point: RunKey, recorder: Recorder) -> list[Row]:
     """Return the rows of ``stages``: the downtime of each incident, by stage.
 
     The rows add up to the downtime of the incident and of the run, to the nanosecond. Raises

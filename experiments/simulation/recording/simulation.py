@@ -7,8 +7,8 @@ from typing import NamedTuple
 from sengu.experiments.simulation.recording.driven_world import DrivenWorld, RunConfig, build_run
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.recording.rows import (
-    Point,
     Row,
+    RunKey,
     cause_rows,
     incident_rows,
     load_rows,
@@ -40,7 +40,7 @@ def simulate(
     world.kernel.run_until(config.end_ns)
     recorder.close()
 
-    point = Point(config.design_name, config.profile_name, config.replication)
+    point = RunKey(config.design_name, config.profile_name, config.replication)
     rows = {
         "runs": [run_row(point, recorder)],
         "incidents": incident_rows(point, recorder),
@@ -75,7 +75,7 @@ def simulate_all(configs: Iterable[RunConfig]) -> Iterator[RunRecord]:
         except CodeError:
             raise
         except Exception:
-            point = Point(config.design_name, config.profile_name, config.replication)
+            point = RunKey(config.design_name, config.profile_name, config.replication)
             row = {**point.columns(), "status": "failed", "error": f"run: {traceback.format_exc()}"}
             record = RunRecord(rows={"runs": [row]}, trace=[])
             run = None

@@ -10,7 +10,7 @@ from functools import partial
 from operator import attrgetter
 from typing import Final, Literal, NamedTuple
 
-from sengu.experiments.simulation.trials.harm import Harm, measure_store
+from sengu.experiments.simulation.trials.harm import StoreDamage, measure_store
 from sengu.experiments.simulation.trials.master_terms import master_cause
 from sengu.experiments.simulation.trials.rejoining import describe_absent_servers
 from sengu.experiments.simulation.trials.stale_names import (
@@ -175,7 +175,7 @@ class CauseRecorder:
             return None
         return to_seconds(min(promotions_ns) - trial.fault_ns)
 
-    def measure_stores(self, trial: Trial) -> list[Harm]:
+    def measure_stores(self, trial: Trial) -> list[StoreDamage]:
         """Return the harm to each data store or shard since the recording began."""
         return [
             measure_store(trial, manager, self._stores[name].earlier_losses)

@@ -22,7 +22,7 @@ _ROUNDING_ERROR: Final = 0.001
 """A smaller count is a rounding error, not a probability of losing a write."""
 
 
-class Harm(NamedTuple):
+class StoreDamage(NamedTuple):
     """The split brain and lost writes of a data store at the end of a trial.
 
     Attributes:
@@ -66,13 +66,13 @@ class Losses(NamedTuple):
 _NO_LOSSES: Final = Losses()
 
 
-def harm_of(trial: Trial) -> list[Harm]:
+def harm_of(trial: Trial) -> list[StoreDamage]:
     """Return the harm to each data store or shard in a finished trial."""
     managers = trial.world.managers
     return [measure_store(trial, managers[name]) for name in trial.config.design.stores]
 
 
-def measure_store(trial: Trial, manager: Manager, earlier: Losses = _NO_LOSSES) -> Harm:
+def measure_store(trial: Trial, manager: Manager, earlier: Losses = _NO_LOSSES) -> StoreDamage:
     """Return the harm to one data store or shard in a finished trial, less ``earlier`` losses."""
     store = manager.store
     masters = _find_current_masters(manager)
@@ -100,7 +100,7 @@ def measure_store(trial: Trial, manager: Manager, earlier: Losses = _NO_LOSSES) 
     where = _describe_stranded(store, only_on, is_divergent=bool(divergent), replaced=bool(masters))
     split_ns = trial.recorder.two_masters[store.name].totals_ns.get(True, 0)
 
-    return Harm(
+    return StoreDamage(
         store=store.name,
         two_masters_s=to_seconds(split_ns),
         lost=min(float(min_lost), acked),
@@ -196,7 +196,7 @@ def _format_count(lost: float, sign: str = "") -> str:
     return "0 or 1" if _ROUNDING_ERROR < lost < 1 else f"{lost:{sign}.0f}"
 
 
-def describe_lost_writes(harm: Sequence[Harm]) -> str:
+def describe_lost_writes(harm: Sequence[StoreDamage]) -> str:
     """Describe the lost writes of a trial: how many, in which store, and on which server."""
     min_lost = sum(store.lost for store in harm)
     max_lost = sum(store.lost_at_worst for store in harm)

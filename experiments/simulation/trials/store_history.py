@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from itertools import groupby
 from typing import Final, NamedTuple
 
-from sengu.experiments.simulation.trials.harm import Harm, Losses
+from sengu.experiments.simulation.trials.harm import Losses, StoreDamage
 from sengu.experiments.simulation.trials.master_terms import master_cause
 from sengu.experiments.simulation.trials.trial import Trial
 from sengu.models.base.network.server import Server
@@ -17,7 +17,7 @@ _STALE_NS: Final = 60 * NS_PER_S
 """Heuristic: a replica that has missed the writes of this long a time is stale, not lagging."""
 
 
-class SplitEpisode(NamedTuple):
+class PastSplitBrain(NamedTuple):
     """The duration of a split brain, and its initial cause."""
 
     lasted_ns: int = 0
@@ -102,7 +102,7 @@ class StoreHistory:
         for meter in self._meters:
             meter.close()
 
-    def find_longest_split(self) -> SplitEpisode:
+    def find_longest_split(self) -> PastSplitBrain:
         """Return the longest split brain; one without a cause if there was none."""
         states: list[_StoreState] = []
         episodes = []
@@ -114,11 +114,11 @@ class StoreHistory:
                 # At the onset, the manager may not have declared the new master yet.
                 settled, _, _ = max(entries, key=lambda entry: entry[2] - entry[1])
                 cause = _describe_split(self._manager, [*states, onset], settled)
-                episodes.append(SplitEpisode(end_ns - start_ns, cause))
+                episodes.append(PastSplitBrain(end_ns - start_ns, cause))
             states += (state for state, _, _ in entries)
-        return max(episodes, key=lambda episode: episode.lasted_ns, default=SplitEpisode())
+        return max(episodes, key=lambda episode: episode.lasted_ns, default=PastSplitBrain())
 
-    def explain_loss(self, trial: Trial, harm: Harm, *, has_failed_over: bool) -> Cause:
+    def explain_loss(self, trial: Trial, harm: StoreDamage, *, has_failed_over: bool) -> Cause:
         """Return why the store has lost writes in a finished trial."""
         if harm.is_total:
             return self._describe_total_loss()

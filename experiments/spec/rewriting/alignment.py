@@ -5,11 +5,16 @@ from contextlib import suppress
 from difflib import SequenceMatcher
 from typing import Any, NamedTuple
 
-from sengu.experiments.spec.rewriting.source import OrderedTable, Span, format_canonical, is_same
+from sengu.experiments.spec.rewriting.source import (
+    OrderedTable,
+    ValueSpan,
+    format_canonical,
+    is_same,
+)
 from sengu.models.base.spec.host_ranges import expand_range, is_range
 
 
-class Entry(NamedTuple):
+class KeyedValue(NamedTuple):
     """A value with its key; the key of a list item is None."""
 
     key: str | None
@@ -25,16 +30,16 @@ class Alignment(NamedTuple):
             none if it is removed.
     """
 
-    leading: list[Entry]
-    successors: list[list[Entry]]
+    leading: list[KeyedValue]
+    successors: list[list[KeyedValue]]
 
 
-def list_entries(value: Any) -> list[Entry]:
+def list_entries(value: Any) -> list[KeyedValue]:
     """Return the entries of a mapping or list; a scalar has none."""
     if isinstance(value, dict):
-        return [Entry(key, inner) for key, inner in value.items()]
+        return [KeyedValue(key, inner) for key, inner in value.items()]
     if isinstance(value, list):
-        return [Entry(None, inner) for inner in value]
+        return [KeyedValue(None, inner) for inner in value]
     return []
 
 
@@ -58,7 +63,7 @@ def _iter_words(value: Any) -> Iterator[str]:
                 yield from expand_range(value)
 
 
-def align(span: Span, value: Any) -> Alignment | None:
+def align(span: ValueSpan, value: Any) -> Alignment | None:
     """Align a collection with its new value; None if it must be written anew."""
     if not span.items or not isinstance(value, type(span.value)):
         return None
@@ -84,12 +89,12 @@ def _is_reordered(old: Any, new: Any) -> bool:
 
 def _align_mapping(old: dict[str, Any], new: dict[str, Any]) -> Alignment:
     """Match entries by key. A new key follows the entry that it comes from, or else the last."""
-    successors = {key: [Entry(key, new[key])] if key in new else [] for key in old}
+    successors = {key: [KeyedValue(key, new[key])] if key in new else [] for key in old}
     removed = [key for key in old if key not in new]
-    added = [Entry(key, value) for key, value in new.items() if key not in old]
+    added = [KeyedValue(key, value) for key, value in new.items() if key not in old]
 
     # The hosts of a range, or of a site's list, may become keys of their own.
-    mentions = {word: key for key in removed for word in collect_words(Entry(key, old[key]))}
+    mentions = {word: key for key in removed for word in collect_words(KeyedValue(key, old[key]))}
     unrelated = []
     for entry in added:
         origins = sorted(mentions[word] for word in collect_words(entry.key) if word in mentions)

@@ -5,7 +5,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Any, Final, NamedTuple
 
-from sengu.experiments.spec.rewriting.alignment import Entry, collect_words, list_entries
+from sengu.experiments.spec.rewriting.alignment import KeyedValue, collect_words, list_entries
 from sengu.experiments.spec.rewriting.source import Item, Source
 from sengu.experiments.spec.scalars import parse_plain_scalar
 
@@ -55,7 +55,7 @@ def _is_plain(text: str, *, in_flow: bool) -> bool:
         return False
 
 
-def format_entry(entry: Entry, *, in_flow: bool) -> str:
+def format_entry(entry: KeyedValue, *, in_flow: bool) -> str:
     """Write an entry of a flow or block collection on one line."""
     value = format_value(entry.value, in_flow=in_flow)
     if entry.key is not None:
@@ -63,7 +63,7 @@ def format_entry(entry: Entry, *, in_flow: bool) -> str:
     return value if in_flow else f"- {value}"
 
 
-def rewrite_item(source: Source, item: Item, entries: Sequence[Entry]) -> list[str]:
+def rewrite_item(source: Source, item: Item, entries: Sequence[KeyedValue]) -> list[str]:
     """Return the lines that replace an item of a block, whose value has several lines.
 
     Each comment goes to the new line that has most of the words of its old line. If no line has
@@ -115,7 +115,7 @@ def _list_remarks(source: Source, item: Item) -> Iterator[Remark]:
         line = source.find_next_line(line)
 
 
-def _distribute(remarks: Sequence[Remark], entries: Sequence[Entry]) -> list[list[Remark]]:
+def _distribute(remarks: Sequence[Remark], entries: Sequence[KeyedValue]) -> list[list[Remark]]:
     """Give each remark to the first entry that shares the most words with it, if any does."""
     entry_words = [collect_words(entry) for entry in entries]
     shares: list[list[Remark]] = [[] for _ in entries]
@@ -127,7 +127,7 @@ def _distribute(remarks: Sequence[Remark], entries: Sequence[Entry]) -> list[lis
 
 
 def _lay_out(
-    entry: Entry, remarks: list[Remark], column: int, *, is_block: bool, indent: int = _INDENT
+    entry: KeyedValue, remarks: list[Remark], column: int, *, is_block: bool, indent: int = _INDENT
 ) -> list[str]:
     """Write an entry on one line, or as a block if its remarks need several lines."""
     children = list_entries(entry.value)

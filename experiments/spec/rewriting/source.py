@@ -22,7 +22,7 @@ _COLON: Final = re.compile(r"(?:[ \t]*:)?")
 
 
 @dataclass(frozen=True)
-class Span:
+class ValueSpan:
     """A value, and the characters from ``start`` to ``end`` that state it, with any anchor.
 
     Attributes:
@@ -40,7 +40,7 @@ class Span:
     quote: str = ""
     items: tuple[Item, ...] = ()
 
-    def walk(self) -> Iterator[Span]:
+    def walk(self) -> Iterator[ValueSpan]:
         """Yield this span and all keys and values within it, in the order of the text."""
         yield self
         for item in self.items:
@@ -52,15 +52,15 @@ class Item:
     """An entry of a mapping, or an item of a list; it starts at its key or dash."""
 
     start: int
-    key: Span | None
-    span: Span
+    key: ValueSpan | None
+    span: ValueSpan
 
     @property
     def end(self) -> int:
         """The position after its value."""
         return self.span.end
 
-    def walk(self) -> Iterator[Span]:
+    def walk(self) -> Iterator[ValueSpan]:
         """Yield its key, its value and all spans within them."""
         if self.key is not None:
             yield self.key
@@ -169,12 +169,12 @@ class Source:
         match = pattern.match(self.text, position)
         return match.end() if match else position
 
-    def _read_span(self, event: Any, earliest: int) -> Span:
+    def _read_span(self, event: Any, earliest: int) -> ValueSpan:
         """Read a value; ``earliest`` is where it would start if it were not omitted."""
         anchor = event.anchor or ""
         if isinstance(event, yaml.AliasEvent):
             value = self._anchors[anchor]
-            return Span(value, "alias", event.start_mark.index, event.end_mark.index, anchor)
+            return ValueSpan(value, "alias", event.start_mark.index, event.end_mark.index, anchor)
 
         if isinstance(event, yaml.ScalarEvent):
             span = self._read_scalar(event, earliest)
@@ -184,12 +184,12 @@ class Source:
             self._anchors[anchor] = span.value
         return span
 
-    def _read_scalar(self, event: Any, earliest: int) -> Span:
+    def _read_scalar(self, event: Any, earliest: int) -> ValueSpan:
         anchor = event.anchor or ""
         if not (event.value or event.style):
             # The parser gives an omitted value the position of whatever follows it.
             end = event.end_mark.index if anchor else earliest
-            return Span(None, "empty", earliest, end, anchor)
+            return ValueSpan(None, "empty", earliest, end, anchor)
 
         text = join_surrogates(unmask_ranges(event.value))
         value = text if event.style else parse_plain_scalar(text)
@@ -197,9 +197,9 @@ class Source:
         # A block scalar extends over the blank lines after it.
         end = start + len(self.text[start : event.end_mark.index].rstrip(" \t\r\n"))
         quote = event.style if event.style in ("'", '"') else ""
-        return Span(value, "scalar", start, end, anchor, quote)
+        return ValueSpan(value, "scalar", start, end, anchor, quote)
 
-    def _read_collection(self, opening: Any) -> Span:
+    def _read_collection(self, opening: Any) -> ValueSpan:
         is_mapping = isinstance(opening, yaml.MappingStartEvent)
         anchor = opening.anchor or ""
         start = opening.start_mark.index
@@ -217,10 +217,10 @@ class Source:
         if is_mapping:
             value = {item.key.value: item.span.value for item in items if item.key is not None}
         if not opening.flow_style:
-            return Span(value, "block", start, position, anchor, items=tuple(items))
+            return ValueSpan(value, "block", start, position, anchor, items=tuple(items))
         if event.end_mark.index == event.start_mark.index:
-            return Span(value, "pair", start, position, anchor, items=tuple(items))
-        return Span(value, "flow", start, event.end_mark.index, anchor, items=tuple(items))
+            return ValueSpan(value, "pair", start, position, anchor, items=tuple(items))
+        return ValueSpan(value, "flow", start, event.end_mark.index, anchor, items=tuple(items))
 
     def _read_item(self, event: Any, start: int, *, is_mapping: bool) -> Item:
         if not is_mapping:

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import Final
 
-from sengu.experiments.spec.rewriting.source import Source, Span, is_same
+from sengu.experiments.spec.rewriting.source import Source, ValueSpan, is_same
 from sengu.models.base.spec.sourced import SOURCES_HEADING
 
 _CHANGED: Final = "# changed;"
@@ -35,7 +35,7 @@ def mark_changes(before: str, after: str) -> str:
     return after
 
 
-def _iter_changes(old: Span, new: Span) -> Iterator[tuple[int, Span | None]]:
+def _iter_changes(old: ValueSpan, new: ValueSpan) -> Iterator[tuple[int, ValueSpan | None]]:
     """Yield where each changed entry of a block mapping starts, and its old value, if any."""
     old_spans = {item.key.value: item.span for item in old.items if item.key}
     for item in new.items:
@@ -51,7 +51,7 @@ def _iter_changes(old: Span, new: Span) -> Iterator[tuple[int, Span | None]]:
             yield item.start, old_span
 
 
-def _describe_value(source: Source, span: Span | None) -> str:
+def _describe_value(source: Source, span: ValueSpan | None) -> str:
     if span is None:
         return "not set"
     return " ".join(source.text[span.start : span.end].split())

@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 
 from sengu.experiments.spec.rewriting.alignment import (
     Alignment,
-    Entry,
+    KeyedValue,
     align,
     collect_words,
     list_entries,
@@ -16,7 +16,7 @@ from sengu.experiments.spec.rewriting.source import (
     BYTE_ORDER_MARK,
     Item,
     Source,
-    Span,
+    ValueSpan,
     detect_newline,
     is_same,
 )
@@ -95,17 +95,17 @@ class _Editor:
         else:
             self._replace(item, format_value(value, in_flow=in_flow, quote=span.quote))
 
-    def _keep(self, span: Span) -> None:
+    def _keep(self, span: ValueSpan) -> None:
         """Leave a value as it is. Its aliases still need their anchors."""
         if not self._aliased:
             return
         for item in span.items:
             key = item.key.value if item.key else None
-            self._edit_item(span, item, [Entry(key, item.span.value)])
+            self._edit_item(span, item, [KeyedValue(key, item.span.value)])
         if span.anchor:
             self._anchors[span.anchor] = span.value
 
-    def _edit_alias(self, alias: Span, value: Any, *, in_flow: bool) -> None:
+    def _edit_alias(self, alias: ValueSpan, value: Any, *, in_flow: bool) -> None:
         """Write out an alias if it changes, or if its anchor has changed."""
         is_defined = alias.anchor in self._anchors
         if is_defined and is_same(self._anchors[alias.anchor], value):
@@ -118,7 +118,7 @@ class _Editor:
             self._anchors[alias.anchor] = value
         self._replace_text(alias.start, alias.end, text)
 
-    def _remove_anchor(self, span: Span) -> None:
+    def _remove_anchor(self, span: ValueSpan) -> None:
         """Remove the anchor of a collection that changes, since its aliases must not change."""
         if span.anchor not in self._aliased:
             return
@@ -151,7 +151,7 @@ class _Editor:
 
     # Collections -----------------------------------------------------------------------------
 
-    def _align(self, span: Span, value: Any) -> Alignment | None:
+    def _align(self, span: ValueSpan, value: Any) -> Alignment | None:
         """Align a collection with a value, if its items can be edited one by one."""
         alignment = align(span, value)
         if alignment is None:
@@ -165,7 +165,7 @@ class _Editor:
             return alignment if first and not alignment.leading else None
         return alignment
 
-    def _edit_items(self, collection: Span, alignment: Alignment) -> None:
+    def _edit_items(self, collection: ValueSpan, alignment: Alignment) -> None:
         if alignment.leading:
             self._insert_first(collection, alignment.leading)
 
@@ -180,7 +180,7 @@ class _Editor:
         if collection.form == "flow" and not alignment.successors[-1]:
             self._remove_last_comma(collection, alignment)
 
-    def _edit_item(self, collection: Span, item: Item, entries: Sequence[Entry]) -> None:
+    def _edit_item(self, collection: ValueSpan, item: Item, entries: Sequence[KeyedValue]) -> None:
         """Turn an item into the first of some entries, and add the others after it."""
         first, *others = entries
         in_flow = collection.form != "block"
@@ -228,7 +228,7 @@ class _Editor:
                 return str(key)
         return None
 
-    def _nest(self, span: Span, key: str, value: dict[str, Any]) -> None:
+    def _nest(self, span: ValueSpan, key: str, value: dict[str, Any]) -> None:
         """Make a collection the value of one key of a new mapping."""
         others = [entry for entry in list_entries(value) if entry.key != key]
         alignment = self._align(span, value[key])
@@ -249,7 +249,7 @@ class _Editor:
 
     # Insertion and removal -------------------------------------------------------------------
 
-    def _insert_first(self, collection: Span, entries: Sequence[Entry]) -> None:
+    def _insert_first(self, collection: ValueSpan, entries: Sequence[KeyedValue]) -> None:
         first = collection.items[0]
         if collection.form == "block":
             self._insert_above(first, [format_entry(entry, in_flow=False) for entry in entries])
@@ -271,7 +271,7 @@ class _Editor:
             position = previous
         self._insert_lines(position, item, texts)
 
-    def _insert_block_items(self, item: Item, entries: Sequence[Entry]) -> None:
+    def _insert_block_items(self, item: Item, entries: Sequence[KeyedValue]) -> None:
         """Insert lines after an item and its own comments, and so before the next heading."""
         texts = [format_entry(entry, in_flow=False) for entry in entries]
         if item.key is not None and self._source.ends_in_open_text(item):
@@ -287,7 +287,7 @@ class _Editor:
             position = self._source.find_next_line(position)
         self._insert_lines(position, item, texts)
 
-    def _insert_flow_items(self, item: Item, entries: Sequence[Entry]) -> None:
+    def _insert_flow_items(self, item: Item, entries: Sequence[KeyedValue]) -> None:
         """Insert items after another: on lines of their own, if that one ends its line."""
         source = self._source
         texts = [format_entry(entry, in_flow=True) for entry in entries]
@@ -321,7 +321,7 @@ class _Editor:
         else:
             self._delete(start, self._skip_spaces(end))
 
-    def _remove_last_comma(self, collection: Span, alignment: Alignment) -> None:
+    def _remove_last_comma(self, collection: ValueSpan, alignment: Alignment) -> None:
         """Remove the comma before the removed end of a flow collection, if its line changes."""
         last = max(index for index, entries in enumerate(alignment.successors) if entries)
         kept = collection.items[last]

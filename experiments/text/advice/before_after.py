@@ -32,7 +32,7 @@ from sengu.experiments.text.outcomes.outcome_table import (
     tabulate_outcomes,
 )
 from sengu.models.assembly.design.design import DesignSpec
-lazy from sengu.experiments.advice.plan import Plan
+lazy from sengu.experiments.advice.plan import AdvicePlan
 lazy from sengu.experiments.assessment.verdict.verdict import DesignVerdict
 
 MAX_WORSE: Final = 3
@@ -121,17 +121,17 @@ class BeforeAfter:
         self._now = DesignTrials(self._evaluator, verdict.survival)
         self._examples = list_example_cases(findings)
 
-    def tabulate(self, plan: Plan | None = None) -> OutcomeTable:
+    def tabulate(self, plan: AdvicePlan | None = None) -> OutcomeTable:
         """Return the table; it has a second column if the steps of a ``plan`` are examined."""
         with self._evaluator.reporter.phase("table"):
             return tabulate_outcomes(self._list_columns(plan), self._examples)
 
-    def tabulate_whole(self, plan: Plan) -> Outlook:
+    def tabulate_whole(self, plan: AdvicePlan) -> Outlook:
         """Return that table as an outlook without statements."""
         design = plan.residual.survival.design if plan.residual else self._now.design
         return Outlook(self.tabulate(plan), design)
 
-    def summarise(self, plan: Plan | None = None) -> Outlook:
+    def summarise(self, plan: AdvicePlan | None = None) -> Outlook:
         """Return what the first screen shows of that table. Only that gets further trials."""
         columns = self._list_columns(plan)
         designs = list(columns.values())
@@ -170,13 +170,13 @@ class BeforeAfter:
             other_fatal=sorted(others, key=lambda fault: (-final.rates.per_year(fault), fault)),
         )
 
-    def _list_columns(self, plan: Plan | None) -> dict[str, DesignTrials]:
+    def _list_columns(self, plan: AdvicePlan | None) -> dict[str, DesignTrials]:
         columns = {NOW: self._now}
         if plan and plan.residual:
             columns[CHANGED] = DesignTrials(self._evaluator, plan.residual.survival, plan.settings)
         return columns
 
-    def _add_frequency(self, effect: FaultEffect, plan: Plan) -> FaultEffect:
+    def _add_frequency(self, effect: FaultEffect, plan: AdvicePlan) -> FaultEffect:
         """Add the rate of a loss that is nearly always fatal with the masters as designed."""
         harm = effect.harm
         is_certain = harm in FATAL and effect.trials.is_nearly_certain(harm)
@@ -192,7 +192,7 @@ class BeforeAfter:
         )
         return effect._replace(per_year=per_year)
 
-    def _blame_step(self, effect: FaultEffect, plan: Plan) -> FaultEffect:
+    def _blame_step(self, effect: FaultEffect, plan: AdvicePlan) -> FaultEffect:
         """Add the step with which a harm appears, or without which its placement is impossible."""
         costs = plan.residual.costs if plan.residual else ()
         for cost in costs:

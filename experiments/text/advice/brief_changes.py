@@ -20,11 +20,11 @@ from sengu.experiments.text.advice.proposals import (
     find_open_findings,
 )
 from sengu.models.base.system import ProposedChange
-lazy from sengu.experiments.advice.plan import Plan
+lazy from sengu.experiments.advice.plan import AdvicePlan
 lazy from sengu.experiments.assessment.verdict.verdict import DesignVerdict
 
 MAIN_MARK: Final = "*"
-"""Follows the number of each of the `Plan.main_steps`."""
+"""Follows the number of each of the `AdvicePlan.main_steps`."""
 
 _REASONS: Final = {
     DOWNTIME.name: "for less downtime",
@@ -34,7 +34,7 @@ _REASONS: Final = {
 """The reason for a step, by the harm that it reduces most."""
 
 
-def format_advice(plan: Plan, verdict: DesignVerdict) -> Iterator[str]:
+def format_advice(plan: AdvicePlan, verdict: DesignVerdict) -> Iterator[str]:
     """Yield the steps, and the findings that they leave."""
     if plan.steps:
         yield ""
@@ -52,7 +52,7 @@ def format_advice(plan: Plan, verdict: DesignVerdict) -> Iterator[str]:
         yield from describe_open_findings(plan)
 
 
-def _choose_heading(plan: Plan) -> str:
+def _choose_heading(plan: AdvicePlan) -> str:
     if len(plan.steps) == 1:
         return "Change"
     if not plan.main_steps:
@@ -60,14 +60,14 @@ def _choose_heading(plan: Plan) -> str:
     return f"Changes, in this order ({MAIN_MARK} main steps, given the earlier ones)"
 
 
-def list_steps_so_far(plan: Plan) -> Iterator[str]:
+def list_steps_so_far(plan: AdvicePlan) -> Iterator[str]:
     """Yield one line for each step of a draft, so that a terminal has room for the table."""
     for step in describe_steps(plan):
         line = f"{step.label}  {step.remedy.change.text}"
         yield Verbatim(line if len(line) < width() else f"{line[: width() - 2]}…")
 
 
-def give_reason(step: Proposal, plan: Plan) -> str:
+def give_reason(step: Proposal, plan: AdvicePlan) -> str:
     """Return what a step is for, if that is measured or needs no gain. A draft may not know."""
     if step.findings:
         return _name_findings_reduced(step.findings, plan)
@@ -90,7 +90,7 @@ def give_reason(step: Proposal, plan: Plan) -> str:
     return f"for step {served[0]}" if served else ""
 
 
-def _name_findings_reduced(numbers: Sequence[int], plan: Plan) -> str:
+def _name_findings_reduced(numbers: Sequence[int], plan: AdvicePlan) -> str:
     """Return a reason such as ``for A, and partly for C``."""
     fatal = [number for number, each in enumerate(plan.findings, 1) if _stays_fatal(each, plan)]
     partial = [number for number in numbers if number in fatal]
@@ -102,7 +102,7 @@ def _name_findings_reduced(numbers: Sequence[int], plan: Plan) -> str:
     return ", and ".join(reasons)
 
 
-def _stays_fatal(finding: Finding, plan: Plan) -> bool:
+def _stays_fatal(finding: Finding, plan: AdvicePlan) -> bool:
     """Return whether a finding's example is a loss that usually does the same lasting harm."""
     losses = plan.residual.survival.losses if plan.residual else ()
     for loss in losses:
@@ -167,7 +167,7 @@ def _format_proposal(
         yield from format_fields([Field(" " * len(label), [" ".join(sentences)])])
 
 
-def describe_open_findings(plan: Plan) -> Iterator[str]:
+def describe_open_findings(plan: AdvicePlan) -> Iterator[str]:
     """Yield the flaws that no change clearly reduces."""
     left = find_open_findings(plan)
     if left.reduced_partly:

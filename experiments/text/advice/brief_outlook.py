@@ -29,16 +29,20 @@ from sengu.experiments.text.advice.before_after import (
 from sengu.experiments.text.advice.error_line import count_error_needs
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.host_ranges import compress_names
-lazy from sengu.experiments.advice.plan import Plan
+lazy from sengu.experiments.advice.plan import AdvicePlan
 lazy from sengu.experiments.assessment.findings.harm_coverage import HarmCoverage
 
 
-def format_outlook(outlook: Outlook, plan: Plan, coverage: Sequence[HarmCoverage]) -> Iterator[str]:
+def format_outlook(
+    outlook: Outlook, plan: AdvicePlan, coverage: Sequence[HarmCoverage]
+) -> Iterator[str]:
     """Yield the labelled statements. ``coverage`` is that of the printed findings."""
     return format_fields(list_outlook(outlook, plan, coverage))
 
 
-def list_outlook(outlook: Outlook, plan: Plan, coverage: Sequence[HarmCoverage]) -> list[Field]:
+def list_outlook(
+    outlook: Outlook, plan: AdvicePlan, coverage: Sequence[HarmCoverage]
+) -> list[Field]:
     """Return what gets worse, and then what remains. A field may have no value."""
     errors = list(count_error_needs(plan.residual.errors if plan.residual else plan.errors))
     losses, other_faults = _describe_fatal_faults(outlook, has_errors=bool(errors))
@@ -56,7 +60,7 @@ def list_outlook(outlook: Outlook, plan: Plan, coverage: Sequence[HarmCoverage])
     return fields
 
 
-def _describe_worse(outlook: Outlook, plan: Plan) -> Iterator[str]:
+def _describe_worse(outlook: Outlook, plan: AdvicePlan) -> Iterator[str]:
     """Yield the faults that the steps make worse, and the annual harms and errors that they add."""
     for group in group_by_store(outlook.worse):
         effect = group[0]

@@ -3,14 +3,14 @@
 from collections import defaultdict
 from collections.abc import Sequence
 
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.advice.search.confirmation import estimate_effect
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 
 ByFault = defaultdict[str, list[object]]
 
 
-def export_steps(evaluator: FixEvaluator, plan: Plan, faults: Sequence[str]) -> ByFault:
+def export_steps(evaluator: FixEvaluator, plan: AdvicePlan, faults: Sequence[str]) -> ByFault:
     """Return each step under the fault of its example, or else under the first of ``faults``."""
     steps = ByFault(list)
     for number, step in enumerate(plan.steps, 1):
@@ -48,7 +48,7 @@ def export_steps(evaluator: FixEvaluator, plan: Plan, faults: Sequence[str]) -> 
 
 
 def export_alternative(
-    evaluator: FixEvaluator, plan: Plan, faults: Sequence[str]
+    evaluator: FixEvaluator, plan: AdvicePlan, faults: Sequence[str]
 ) -> dict[str, object]:
     """Return the alternative under the loss of each site that it survives, or the first fault."""
     alternative = plan.alternative

@@ -10,7 +10,7 @@ from sengu.experiments.assessment.differences.variants import Settings
 from sengu.experiments.estimate.annual.amounts import write_downtime
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.text.advice.error_line import describe_errors
-lazy from sengu.experiments.advice.plan import Plan
+lazy from sengu.experiments.advice.plan import AdvicePlan
 lazy from sengu.experiments.advice.steps.alternative import Alternative
 lazy from sengu.experiments.advice.steps.step import PlanStep
 
@@ -26,7 +26,7 @@ class Proposal(NamedTuple):
         settings: the overrides that simulate it, with those of the earlier steps.
         results: sentences on what it does in a trial.
         findings: the numbers of the findings that it reduces.
-        is_main: it is one of the `Plan.main_steps`.
+        is_main: it is one of the `AdvicePlan.main_steps`.
         completed_by, has_final_costs: see `PlanStep`.
         harm: the name of the harm that falls most in the example of a step.
         aims: what a required step does, such as "fixes majority-at-one-site".
@@ -134,7 +134,7 @@ def describe_price(alternative: Alternative) -> str:
     return f"{purchases or 'other changes'}, with {downtime} of downtime a year"
 
 
-def describe_steps(plan: Plan) -> list[Proposal]:
+def describe_steps(plan: AdvicePlan) -> list[Proposal]:
     """Return the steps of a plan, numbered from 1."""
     proposals = []
     for number, step in enumerate(plan.steps, 1):
@@ -174,7 +174,7 @@ def _describe_step(step: PlanStep, earlier: Sequence[PlanStep]) -> Iterator[str]
             return
 
 
-def describe_vetoes(plan: Plan) -> Iterator[tuple[str, str]]:
+def describe_vetoes(plan: AdvicePlan) -> Iterator[tuple[str, str]]:
     """Yield each vetoed change with the reason as a clause."""
     for veto in plan.vetoes:
         title = veto.change.text
@@ -186,7 +186,7 @@ def describe_vetoes(plan: Plan) -> Iterator[tuple[str, str]]:
             yield title, "two masters accept writes without any fault"
 
 
-def find_open_findings(plan: Plan) -> OpenFindings:
+def find_open_findings(plan: AdvicePlan) -> OpenFindings:
     """Return the flaws that the titles of the changes do not name."""
     reduced_jointly = [
         number for number, credit in plan.credits.items() if credit.is_reduced and not credit.steps
@@ -213,7 +213,7 @@ def find_open_findings(plan: Plan) -> OpenFindings:
     )
 
 
-def describe_unfixed(plan: Plan) -> Iterator[str]:
+def describe_unfixed(plan: AdvicePlan) -> Iterator[str]:
     """Yield sentences on the `OpenFindings`."""
     left = find_open_findings(plan)
     if left.reduced_jointly:
@@ -234,7 +234,7 @@ def _join_numbers(numbers: Iterable[int], conjunction: str = "and") -> str:
     return join_words([str(number) for number in numbers], conjunction)
 
 
-def describe_unchanged_errors(plan: Plan) -> Iterator[str]:
+def describe_unchanged_errors(plan: AdvicePlan) -> Iterator[str]:
     """Yield a sentence on what the errors of a design need, if it has some and gets no step."""
     if plan.errors:
         yield describe_errors(plan.errors)

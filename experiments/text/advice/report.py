@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 
 lazy from rich.table import Table
 
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.advice.steps.alternative import Alternative
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.config_files.base.instructions import Step, format_steps
@@ -27,7 +27,7 @@ from sengu.experiments.text.outcomes.outcome_table import NOW
 
 
 def format_changes(
-    plan: Plan,
+    plan: AdvicePlan,
     command: str = "",
     *,
     everything: bool = False,
@@ -78,7 +78,7 @@ def format_changes(
             yield wrap_item(f"   Why: {reason}.")
 
 
-def format_lines(plan: Plan) -> Iterator[str]:
+def format_lines(plan: AdvicePlan) -> Iterator[str]:
     """Yield each step with its lines for the real programs, which need no further simulation."""
     if plan.steps:
         yield ""

@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 
 lazy from rich.table import Table
 
-from sengu.experiments.assessment.differences.changes import Change
+from sengu.experiments.assessment.differences.changes import FaultChange
 from sengu.experiments.assessment.findings.harm_rules import harms_of
 from sengu.experiments.assessment.verdict.outcome_wording import (
     NOT_APPLICABLE,
@@ -28,7 +28,7 @@ from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.margins import NOTABLE_S, NOTABLE_WRITES, judge_trials
-from sengu.experiments.text.outcomes.outcome_cell import Cell
+from sengu.experiments.text.outcomes.outcome_cell import OutcomeCell
 from sengu.models.assembly.design.design import DesignSpec
 lazy from sengu.experiments.display.compact_table import Section
 
@@ -80,7 +80,7 @@ def select_harmful(outcomes: Outcomes) -> list[FaultCase]:
     harmful = []
     for case in outcomes.cases:
         trials = by_fault[case.outcome.fault]
-        is_stated = INITIAL not in trials or case.placement in Cell.of(trials).stated
+        is_stated = INITIAL not in trials or case.placement in OutcomeCell.of(trials).stated
         if is_stated and not case.outcome.harmless:
             harmful.append(case)
     return harmful
@@ -187,7 +187,7 @@ def format_partial(outcomes: Iterable[FaultOutcome], design: DesignSpec) -> Tabl
 
 
 def format_changed(
-    groups: Mapping[str, Sequence[Change]], *, before: DesignSpec, now: DesignSpec
+    groups: Mapping[str, Sequence[FaultChange]], *, before: DesignSpec, now: DesignSpec
 ) -> Table:
     """Return the table of the rows that a change affects, with a part for each title."""
     rows: list[list[str]] = []

@@ -9,7 +9,7 @@ from sengu.experiments.outcomes.trial_summary import FATAL, Harm, TrialSummary
 from sengu.experiments.results.margins import NOTABLE_S, judge_trials
 
 
-class Cell(NamedTuple):
+class OutcomeCell(NamedTuple):
     """The trials of a fault in one design.
 
     Attributes:
@@ -21,7 +21,7 @@ class Cell(NamedTuple):
     moved: tuple[Placement, ...] = ()
 
     @classmethod
-    def of(cls, outcomes: Mapping[Placement, FaultOutcome]) -> Cell:
+    def of(cls, outcomes: Mapping[Placement, FaultOutcome]) -> OutcomeCell:
         """Summarise a fault's trials in the initial placement, and in any others."""
         trials = {placement: TrialSummary(outcomes[placement]) for placement in sorted(outcomes)}
 
@@ -66,7 +66,7 @@ class Cell(NamedTuple):
         """Whether the trials of a placement end in different ways."""
         return any(trials.varies for trials in self.stated.values())
 
-    def list_worse_placements(self, other: Cell | None) -> list[Placement]:
+    def list_worse_placements(self, other: OutcomeCell | None) -> list[Placement]:
         """Return the placements in which the fault does clearly more harm than in another design.
 
         ``other`` is None if that design lacks the fault's target.
@@ -80,7 +80,7 @@ class Cell(NamedTuple):
                 worse.append(placement)
         return worse
 
-    def is_worse(self, other: Cell | None) -> bool:
+    def is_worse(self, other: OutcomeCell | None) -> bool:
         """Return whether the fault does clearly more harm than in another design."""
         return bool(self.list_worse_placements(other))
 

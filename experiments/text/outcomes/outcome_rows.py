@@ -19,7 +19,7 @@ from sengu.experiments.outcomes.rates import FaultRates
 from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import FATAL, Harm, TrialSummary
 from sengu.experiments.results.wording import MAX_STORES
-from sengu.experiments.text.outcomes.outcome_cell import Cell
+from sengu.experiments.text.outcomes.outcome_cell import OutcomeCell
 lazy from sengu.experiments.assessment.verdict.survival import Survival
 
 _MAX_WORSE: Final = 3
@@ -63,9 +63,9 @@ class DesignTrials:
         """The placements in which any fault was tried."""
         return sorted({*trials for trials in self.outcomes.values()})
 
-    def read(self, fault: Fault) -> Cell:
+    def read(self, fault: Fault) -> OutcomeCell:
         """Summarise the trials of a fault so far."""
-        return Cell.of(self.outcomes[fault])
+        return OutcomeCell.of(self.outcomes[fault])
 
     def complete(self, cases: Sequence[Case]) -> dict[Case, TrialSummary]:
         """Return the possible ones of some cases with the usual trials, or many if those differ."""
@@ -125,10 +125,10 @@ class Row(NamedTuple):
 
     fault: Fault
     faults: tuple[Fault | None, ...]
-    cells: tuple[Cell | None, ...]
+    cells: tuple[OutcomeCell | None, ...]
 
     @property
-    def known_cells(self) -> list[Cell]:
+    def known_cells(self) -> list[OutcomeCell]:
         """The cells of the designs that have the fault."""
         return [cell for cell in self.cells if cell]
 
@@ -213,7 +213,7 @@ def _align_trials(designs: Sequence[DesignTrials]) -> None:
         for fault, outcomes in trials.outcomes.items():
             if INITIAL not in outcomes:
                 continue
-            cell = Cell.of(outcomes)
+            cell = OutcomeCell.of(outcomes)
             if cell.harms or cell.moved:
                 harmful += [(fault, placement) for placement in cell.stated]
 

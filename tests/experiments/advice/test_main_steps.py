@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from sengu.experiments.advice.effects.credit import Credit
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.advice.steps.step import PlanStep
 from sengu.experiments.assessment.differences.remedy import Remedy
 from sengu.experiments.commands.assess.export import export_step
@@ -15,14 +15,14 @@ from sengu.experiments.text.advice.proposals import describe_steps
 from sengu.models.base.system import ProposedChange
 
 
-def plan_of(credited: tuple[int, ...], needs: dict[int, int]) -> Plan:
+def plan_of(credited: tuple[int, ...], needs: dict[int, int]) -> AdvicePlan:
     """Return four steps, of which some reduce a finding, and some need a later one."""
     steps = []
     for number in range(1, 5):
         change = ProposedChange(f"Set option {number}", (f"option{number}=yes",))
         step = PlanStep(Remedy(change), change.settings, example=None)
         steps.append(step._replace(completed_by=needs.get(number, 0)))
-    return Plan(tuple(steps), credits={1: Credit(is_reduced=True, steps=credited)})
+    return AdvicePlan(tuple(steps), credits={1: Credit(is_reduced=True, steps=credited)})
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,7 @@ from sengu.experiments.advice.advise import (
     plan_changes,
 )
 from sengu.experiments.advice.cached_plan import credit_findings
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.advice.search.attempts import _shorten
 from sengu.experiments.advice.search.confirmation import confirm_first
 from sengu.experiments.advice.search.forward_pass import SearchHistory, StepSearch
@@ -104,7 +104,7 @@ def test_details_change_no_step(faults):
     )
     assert plan.settings == faults._plan.settings
 
-    (text,) = describe_unfixed(Plan(plan.steps, findings=plan.findings[:1]))
+    (text,) = describe_unfixed(AdvicePlan(plan.steps, findings=plan.findings[:1]))
     assert text == "No step reduces finding 1."
 
 
@@ -131,7 +131,7 @@ def test_a_step_that_needs_the_next_says_so():
     design = Design.of(SHOP, ["hosts=[a, b, c]"])
     evaluator = FixEvaluator(design, map, analyse_design(design, trials=1, workers=1).outcomes)
     steps = examine_steps(evaluator, make_steps(evaluator, *settings), [])
-    first, second = (" ".join(step.list_remarks()) for step in describe_steps(Plan(steps)))
+    first, second = (" ".join(step.list_remarks()) for step in describe_steps(AdvicePlan(steps)))
     assert "Do not stop here: step 2 removes" in first
     assert "Do not stop" not in second
 
@@ -147,7 +147,7 @@ def test_a_fatal_loss_is_printed_beside_a_worse_cost(faults):
 def test_a_step_is_not_credited_with_a_harm_that_remains(faults):
     """A step that only moves a weakness would end the search for a real fix."""
     plan, evaluator = faults._plan, faults._evaluator
-    unchanged = Plan(plan.steps, plan.effect._replace(after=plan.effect.before))
+    unchanged = AdvicePlan(plan.steps, plan.effect._replace(after=plan.effect.before))
     assert match_findings(evaluator, plan, plan.findings[:1]).reduced_by
     assert not match_findings(evaluator, unchanged, plan.findings[:1]).reduced_by
 
@@ -170,7 +170,7 @@ def test_a_brief_split_brain_of_another_store_earns_no_credit():
     outcome = evaluator.trials.replay_one(BASELINE, mode)
     finding = describe_harm(outcome, "split brain", design.spec, BASELINE.placement)
     redis = "redis.cache.min-replicas-to-write=1", "redis.cache.replicas=[web02, consul02]"
-    plan = Plan((PlanStep(Remedy(SETTING), redis, None),))
+    plan = AdvicePlan((PlanStep(Remedy(SETTING), redis, None),))
     assert {*outcome.two_masters_of} == {"cache", "db"}
     assert not match_findings(evaluator, plan, [finding]).reduced_by
 

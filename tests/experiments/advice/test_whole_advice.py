@@ -8,7 +8,7 @@ import pytest
 
 import sengu
 from sengu.experiments.advice.advise import plan_changes
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.advice.search.confirmation import estimate_final_effect
 from sengu.experiments.advice.search.incident_sample import Case
 from sengu.experiments.advice.search.race import Race
@@ -114,7 +114,7 @@ def test_only_vetoes_outside_the_plan_are_named():
     vetoes = select_vetoes([Veto(PERSIST), Veto(MOVE), relevant], PERSIST.settings)
     assert vetoes == (relevant,)
 
-    plan = Plan((make_step(PERSIST),), vetoes=vetoes)
+    plan = AdvicePlan((make_step(PERSIST),), vetoes=vetoes)
     assert list(format_changes(plan, everything=True))[-2:] == [
         "-  Move c.",
         "   Why: it gains next to nothing over a year.",

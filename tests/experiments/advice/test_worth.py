@@ -2,7 +2,7 @@
 
 import pytest
 
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.screening import screen_change
@@ -70,7 +70,7 @@ def test_a_sound_design_is_called_sound():
     verdict = design_verdict(SENTINEL.spec, outcomes, [finding])
     assert verdict.text.startswith("The design is sound: it survives the loss of any host or site")
     assert "only one side of a partition" in " ".join(" ".join(format_findings([finding])).split())
-    assert [*format_changes(Plan(findings=[finding]))] == []
+    assert [*format_changes(AdvicePlan(findings=[finding]))] == []
 
 
 @pytest.mark.parametrize(

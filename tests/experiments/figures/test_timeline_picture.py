@@ -16,7 +16,7 @@ from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.figures.style import STATE_STYLES
 from sengu.experiments.figures.timeline import plot_timeline
 from sengu.experiments.figures.timeline_layout import select_lanes
-from sengu.experiments.figures.timeline_marks import Mark, merge_repeats, place_labels
+from sengu.experiments.figures.timeline_marks import EventMark, merge_repeats, place_labels
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE
 
 NO_MARKS = pd.DataFrame({"lane": [], "time_s": [], "label": []})
@@ -166,7 +166,7 @@ def test_the_last_marks_of_a_burst_are_labelled() -> None:
     """If this fails, a failover would show its first suspicion, and not its outcome."""
     _, ax = new_figure()
     ax.set_xlim(0, 180)
-    placed = place_labels([Mark(10.0, text) for text in "abcde"], ax, levels=2)
+    placed = place_labels([EventMark(10.0, text) for text in "abcde"], ax, levels=2)
     assert [label.text for label in placed] == ["e", "d"]
 
 

@@ -8,7 +8,7 @@ import sengu
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.conclusion.judging import conclude
-from sengu.experiments.estimate.fault_trials import Losses
+from sengu.experiments.estimate.fault_trials import LossVerdicts
 from sengu.experiments.results.metrics import DOWNTIME, FAILOVERS_FALSE, WRITES_LOST
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.plan import StudyPoint
@@ -41,7 +41,7 @@ def build(downtime_min, changes, *, base=PAIR, rates="two-regions", **options) -
 
 
 def survive(*fatal):
-    return Losses(fatal=fatal, survived=[target for target in TARGETS if target not in fatal])
+    return LossVerdicts(fatal=fatal, survived=[target for target in TARGETS if target not in fatal])
 
 
 def read_all(picture) -> str:

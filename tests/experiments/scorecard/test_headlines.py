@@ -5,7 +5,7 @@ import pytest
 from sengu.experiments.estimate.analysis.sweep.labels import label_name, label_values
 from sengu.experiments.estimate.conclusion.judging import conclude
 from sengu.experiments.estimate.decisions.lead import loses_failover
-from sengu.experiments.estimate.fault_trials import Incident, IncidentRow
+from sengu.experiments.estimate.fault_trials import ComparedFault, FaultResult
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
 from sengu.experiments.text.parameter_names import name_in_words
 from tests.support.given_sweeps import given_sweep, read_row, scorecard_of, title_of_sweep
@@ -121,10 +121,10 @@ def test_each_rate_has_its_block_of_annual_rows():
 def build_intervals(*waits_s, marks):
     names = ["interval=2s", "interval=10s", "interval=30s"]
     incidents = {
-        name: Incident(wait_s, "", (), 30, mark)
+        name: FaultResult(wait_s, "", (), 30, mark)
         for name, wait_s, mark in zip(names, waits_s, marks, strict=True)
     }
-    row = IncidentRow("Host a dies", "down a", "as designed", incidents, is_failover=True)
+    row = ComparedFault("Host a dies", "down a", "as designed", incidents, is_failover=True)
     options = {"settings": ["interval"], "current": {"interval": "30s"}, "incidents": [row]}
     return build(dict.fromkeys(names, TODAY), **options)
 
@@ -243,10 +243,10 @@ def test_a_name_never_shows_json():
 def test_a_late_failover_is_not_called_absent(harm, cost):
     """A headline would deny the failover whose second master its own column shows."""
     incidents = {
-        "quorum=2": Incident(30.0, "", (), 30),
-        "quorum=3": Incident(None, harm, ["until the repair"], 8, "worse"),
+        "quorum=2": FaultResult(30.0, "", (), 30),
+        "quorum=3": FaultResult(None, harm, ["until the repair"], 8, "worse"),
     }
     options = {"settings": ["quorum"], "current": {"quorum": "2"}}
-    options["incidents"] = [IncidentRow("Host a dies", "down a", "as designed", incidents)]
+    options["incidents"] = [ComparedFault("Host a dies", "down a", "as designed", incidents)]
     sweep = build({"quorum=2": TODAY, "quorum=3": QUORUM_3}, **options)
     assert scorecard_of(sweep, WORDS).headline.endswith(f" but {cost}")

@@ -6,7 +6,7 @@ import pytest
 
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.scorecard.incident_cells import read_incident
-from sengu.experiments.scorecard.incident_rows import Case
+from sengu.experiments.scorecard.incident_rows import ComparedCase
 from sengu.experiments.simulation.trials.unserved import EVERYBODY
 
 
@@ -47,4 +47,4 @@ def test_a_fault_without_an_outage_needs_no_further_trials():
     row = SimpleNamespace(
         cells=[SimpleNamespace(trials={None: each}) for each in (reference, changed)]
     )
-    assert Case(row, None).marks == ["", "worse"]
+    assert ComparedCase(row, None).marks == ["", "worse"]

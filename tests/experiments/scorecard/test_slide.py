@@ -2,7 +2,7 @@
 
 import pytest
 
-from sengu.experiments.estimate.fault_trials import Incident, IncidentRow
+from sengu.experiments.estimate.fault_trials import ComparedFault, FaultResult
 from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.figures.scorecard import plot_scorecard
 from sengu.experiments.figures.size import SIZES
@@ -11,10 +11,10 @@ from tests.support.figure_texts import require_slide
 from tests.support.given_sweeps import given_sweep, scorecard_of
 
 OUTCOMES = [
-    Incident(36.0, "", ["5 min in 2 of 5"], 30),
-    Incident(None, "two masters", ["until an operator acts"], 8, "worse"),
-    Incident(122.0, "", ["560 writes lost"], 30, "worse"),
-    Incident(None, "down", ["until the repair"], 8, "worse"),
+    FaultResult(36.0, "", ["5 min in 2 of 5"], 30),
+    FaultResult(None, "two masters", ["until an operator acts"], 8, "worse"),
+    FaultResult(122.0, "", ["560 writes lost"], 30, "worse"),
+    FaultResult(None, "down", ["until the repair"], 8, "worse"),
 ]
 
 
@@ -27,7 +27,7 @@ def build(names):
     }
     incidents = {name: OUTCOMES[index % len(OUTCOMES)] for index, name in enumerate(names)}
     labels = ["PostgreSQL primary's host (orders-db-01) dies", "Link frankfurt-amsterdam is cut"]
-    rows = [IncidentRow(label, "down a", "as designed", incidents) for label in labels]
+    rows = [ComparedFault(label, "down a", "as designed", incidents) for label in labels]
     return scorecard_of(given_sweep(names, means, incidents=rows))
 
 

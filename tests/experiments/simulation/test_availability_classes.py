@@ -2,7 +2,7 @@
 
 import pytest
 
-from sengu.experiments.simulation.recording.rows import Point, run_row
+from sengu.experiments.simulation.recording.rows import RunKey, run_row
 from tests.support.people_worlds import OperatorWorld
 
 NO_PEOPLE = "operator.restore-redundancy=null"
@@ -77,7 +77,7 @@ def test_unserved_time_during_a_split_brain_is_counted_separately() -> None:
     world.run_until(749.0)
     before_s = world.recorder.unserved.totals_ns.get(True, 0)
     world.run_until(800.0)
-    row = run_row(Point("d", "p", 0), world.close())
+    row = run_row(RunKey("d", "p", 0), world.close())
     assert before_s == 0
     assert row["split_brain_downtime_s"] == pytest.approx(20.0, abs=2.0)
     assert row["split_brain_s"] > 90.0

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from sengu.experiments.simulation.recording.rows import Point, incident_rows, run_row
+from sengu.experiments.simulation.recording.rows import RunKey, incident_rows, run_row
 from sengu.models.base.people.escalation import ESCALATION_TIMEOUT_S
 from tests.support.people_worlds import ACKNOWLEDGE_S, ESCALATION_S, RESTART_S, OperatorWorld
 
@@ -36,7 +36,7 @@ def test_a_lost_address_is_restored_after_escalation() -> None:
 def test_the_tables_report_the_downtime_that_rests_on_escalation() -> None:
     """If this fails, an assumed repair time is reported like a simulated failover."""
     recorder = run(VIP, faults=LOST_ADDRESS, until_s=DAY_S).close()
-    point = Point("vip", "no-faults", 0)
+    point = RunKey("vip", "no-faults", 0)
     (incident,) = incident_rows(point, recorder)
     assert incident["escalated_s"] == pytest.approx(ESCALATION_S, abs=5.0)
     assert incident["total_downtime_s"] > incident["escalated_s"] + ESCALATION_TIMEOUT_S

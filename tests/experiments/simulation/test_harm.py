@@ -16,7 +16,7 @@ from sengu.experiments.outcomes.survey import survey_faults
 from sengu.experiments.simulation.timeline.timeline import record_timeline
 from sengu.experiments.simulation.trials.harm import (
     AffectedApplications,
-    Harm,
+    StoreDamage,
     describe_lost_writes,
     harm_of,
 )
@@ -46,7 +46,7 @@ def promoter(host):
 
 def _simulate(
     design: str, directory: Path, *faults: str, until: str, scripts: Sequence[str] = ()
-) -> tuple[Trial, list[Harm]]:
+) -> tuple[Trial, list[StoreDamage]]:
     file = directory / "design.yaml"
     file.write_text(design)
     loaded = sengu.design(str(file), scripts=scripts)

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.config_files.base.findings import Finding
+from sengu.experiments.config_files.base.findings import Violation
 from sengu.experiments.simulation.trials.trial import run_trial
 from sengu.experiments.study.serialization import from_json, to_json
 from tests.support.deployments import design_of, write
@@ -22,7 +22,7 @@ ASK = "redis-cli -h s1 -p 26379 sentinel get-master-addr-by-name cache | head -1
 Service = dict[str, object]
 
 
-def find(directory: Path) -> list[Finding]:
+def find(directory: Path) -> list[Violation]:
     return [finding for finding in sengu.check(directory) if finding.rule.name == RULE]
 
 

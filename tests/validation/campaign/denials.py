@@ -13,7 +13,7 @@ from string import ascii_uppercase
 from typing import Final
 
 import sengu
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.assessment.differences.violations import list_violations
 from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
@@ -112,7 +112,9 @@ def _find_trial_gain(finding: Finding, faults: Faults, path: Path) -> str:
     return f"its trials fall from {before} to {after}" if is_halved else ""
 
 
-def _check_other_losses(table: OutcomeTable, path: Path, plan: Plan) -> Iterator[tuple[str, str]]:
+def _check_other_losses(
+    table: OutcomeTable, path: Path, plan: AdvicePlan
+) -> Iterator[tuple[str, str]]:
     """Yield each loss that the row "any other host" covers, and any harm that it hides."""
     for line in table.lines:
         if not line.label.startswith("any other"):

@@ -12,7 +12,7 @@ from typing import Any, Final, cast
 
 from sengu.experiments.config_files.assembly.instructions import NO_TEXT, list_steps
 from sengu.experiments.config_files.base.instructions import AFTERWARDS, Step
-from sengu.experiments.config_files.base.targets import State, Target, identify
+from sengu.experiments.config_files.base.targets import HostState, Target, identify
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.fencing.names import list_actions
 from sengu.models.base.spec.base import StrictModel
@@ -90,16 +90,16 @@ def list_targets(before: DesignSpec, after: DesignSpec) -> set[Target]:
     moved = _list_moved(before, after)
     replaced = moved - pods
     placed = moved | (new_hosts - pods)
-    targets = {Target(State.PLACED, after.hosts[host].site, host) for host in placed}
+    targets = {Target(HostState.PLACED, after.hosts[host].site, host) for host in placed}
 
     old, new = _list_states(before), _list_states(after)
     for target in new:
-        is_new = target not in old and target.state is not State.MASTER
+        is_new = target not in old and target.state is not HostState.MASTER
         if is_new or target.host in replaced:
             targets.add(target)
     for target in old:
-        if target.state is State.RUNS and (target not in new or target.host in replaced):
-            targets.add(target._replace(state=State.STOPPED))
+        if target.state is HostState.RUNS and (target not in new or target.host in replaced):
+            targets.add(target._replace(state=HostState.STOPPED))
 
     # The settings of a new proxy or resolver say where it connects. A new service has no such key.
     old_lists = _list_implied_addresses(before)
@@ -112,11 +112,11 @@ def list_targets(before: DesignSpec, after: DesignSpec) -> set[Target]:
         if path in old_lists or path.startswith("consul.services."):
             previous = old_lists.get(path, set())
             unchanged = ((hosts & previous) - replaced) | pods
-            targets |= State.LISTED.on(path, hosts - unchanged)
-            targets |= State.UNLISTED.on(path, previous - unchanged)
+            targets |= HostState.LISTED.on(path, hosts - unchanged)
+            targets |= HostState.UNLISTED.on(path, previous - unchanged)
 
     for path, hosts in _list_stated_addresses(after).items():
-        targets |= State.LISTED.on(path, hosts & replaced)
+        targets |= HostState.LISTED.on(path, hosts & replaced)
     return targets
 
 
@@ -133,18 +133,18 @@ def _list_states(design: DesignSpec) -> set[Target]:
         place = program.place[:2] if program.place[:2] in blocks else program.place[:1]
         block, host, system = _format_place(place), program.host, program.system
         if program.text:
-            states.add(Target(State.RUNS, block, host))
+            states.add(Target(HostState.RUNS, block, host))
         if system.stores_data and not (program.copies or system.is_multi_primary):
-            states.add(Target(State.MASTER, block, host))
+            states.add(Target(HostState.MASTER, block, host))
         if design.hosts[host].pod or _is_started_by_another(design, program):
             continue
 
         if not program.text:
-            states.add(Target(State.AGENT, program.process, host))
-        states.add(Target(State.BOOTS, identify(program), host))
+            states.add(Target(HostState.AGENT, program.process, host))
+        states.add(Target(HostState.BOOTS, identify(program), host))
         section = getattr(blocks[place], program.process.replace("-", "_"), None)
         if getattr(section, "restart", None) or getattr(blocks[place], "restart", None):
-            states.add(Target(State.SUPERVISED, identify(program), host))
+            states.add(Target(HostState.SUPERVISED, identify(program), host))
     return states
 
 
@@ -362,7 +362,9 @@ def _list_host_settings(before: DesignSpec, after: DesignSpec) -> Iterator[Path]
             continue
 
         block = _format_place(path[:2])
-        hosts = {host for state, owner, host in targets if state is State.RUNS and owner == block}
+        hosts = {
+            host for state, owner, host in targets if state is HostState.RUNS and owner == block
+        }
         if hosts and path[2] in _OF_THE_HOST:
             yield path[:3]
         elif hosts.intersection(path[3:]) and not _lists_members(path, members):

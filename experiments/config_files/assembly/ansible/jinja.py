@@ -62,7 +62,7 @@ class UncertainValue(NamedTuple):
     gap: Gap
 
 
-class Renderer:
+class JinjaRenderer:
     """A Jinja environment that caches compiled templates; ``include`` loads included files.
 
     Attributes:
@@ -217,7 +217,7 @@ class Renderer:
 class Scope(Mapping[str, Any]):
     """Layers of variables, highest precedence first. Templates in them are evaluated on access."""
 
-    def __init__(self, renderer: Renderer, *layers: dict[str, Any]) -> None:
+    def __init__(self, renderer: JinjaRenderer, *layers: dict[str, Any]) -> None:
         self._renderer = renderer
         self._values = ChainMap(*layers)
         self._known: dict[str, Any] = {}
@@ -346,7 +346,7 @@ def _is_undefined(value: object) -> bool:
     return isinstance(value, Undefined) and not _is_set_at_run_time(value)
 
 
-def _make_placeholder_class(renderer: Renderer) -> type[Undefined]:
+def _make_placeholder_class(renderer: JinjaRenderer) -> type[Undefined]:
     """Build the ``Undefined`` subclass, which reports each use to the renderer."""
 
     class Placeholder(ChainableUndefined):

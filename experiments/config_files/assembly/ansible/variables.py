@@ -12,7 +12,7 @@ from typing import Any, Final, NamedTuple
 
 from sengu.experiments.config_files.assembly.ansible.filters import FILTERS, flatten
 from sengu.experiments.config_files.assembly.ansible.hosts import AnsibleInventory
-from sengu.experiments.config_files.assembly.ansible.jinja import Renderer, Scope
+from sengu.experiments.config_files.assembly.ansible.jinja import JinjaRenderer, Scope
 from sengu.experiments.config_files.assembly.ansible.modules import Host
 from sengu.experiments.config_files.assembly.ansible.sources import Sources, Variables, as_mapping
 from sengu.experiments.config_files.base.hosts import is_generic_host
@@ -65,7 +65,7 @@ class InventoryState:
     ) -> None:
         self.inventory = inventory
         self.sources = sources
-        self.renderer = Renderer(sources.read_included)
+        self.renderer = JinjaRenderer(sources.read_included)
         self.groups = inventory.groups()
         self.hostvars: dict[str, Scope] = {}
         self.special: Variables = {"groups": self.groups, "hostvars": self.hostvars, "omit": None}

@@ -36,7 +36,7 @@ _PATCHES: Final = ("patchesStrategicMerge", "patches", "patchesJson6902")
 _OPERATIONS: Final = re.compile(r"(?:\s*(?:#.*|---)\n)*\s*(?=-\s|\[)")
 
 
-class Patch(NamedTuple):
+class KustomizePatch(NamedTuple):
     """A patch, with the kind and name of its target.
 
     ``body`` is either a merge patch, or a list of JSON Patch operations under ``ops``.
@@ -58,7 +58,7 @@ class Overlays:
         skipped: kustomizations that were not applied, and why.
     """
 
-    patches: dict[str, list[Patch]] = field(default_factory=dict)
+    patches: dict[str, list[KustomizePatch]] = field(default_factory=dict)
     used: set[str] = field(default_factory=set)
     skipped: dict[str, str] = field(default_factory=dict)
 
@@ -74,19 +74,21 @@ class _Build:
     """
 
     top: str
-    resources: dict[str, list[Patch]] = field(default_factory=dict)
+    resources: dict[str, list[KustomizePatch]] = field(default_factory=dict)
     used: set[str] = field(default_factory=set)
     skipped: list[tuple[str, Mark]] = field(default_factory=list)
 
-    def read_kustomization(self, file: str) -> tuple[dict[str, list[Patch]], list[Patch]]:
+    def read_kustomization(
+        self, file: str
+    ) -> tuple[dict[str, list[KustomizePatch]], list[KustomizePatch]]:
         """Return a kustomization's resource files with all their patches, and its own patches."""
         self.used.add(file)
         root = read_yaml(read_text(Path(file)), file)
         directory = Path(file).parent
         self.skipped += unknown_keys(root)
 
-        resources: dict[str, list[Patch]] = {}
-        patches: list[Patch] = []
+        resources: dict[str, list[KustomizePatch]] = {}
+        patches: list[KustomizePatch] = []
         for line in (*root.each("resources"), *root.each("bases"), *root.each("components")):
             path = os.path.normpath(directory / line.value)
             inner = (os.path.normpath(os.path.join(path, name)) for name in _NAMES)
@@ -105,7 +107,7 @@ class _Build:
         patches += self._read_patches(root, directory)
         return {path: [*earlier, *patches] for path, earlier in resources.items()}, patches
 
-    def _read_patches(self, root: Directive, directory: Path) -> Iterator[Patch]:
+    def _read_patches(self, root: Directive, directory: Path) -> Iterator[KustomizePatch]:
         for key in _PATCHES:
             for entry in root.each(key):
                 yield from self._read_patch(entry, directory)
@@ -114,9 +116,9 @@ class _Build:
             count = replace(entry.section("count"), words=("replicas", entry.text("count")))
             spec = directive(entry.mark, "spec", inside=[count])
             body = directive(entry.mark, inside=[spec])
-            yield Patch(kind="", name=entry.text("name"), body=body, overlay=self.top)
+            yield KustomizePatch(kind="", name=entry.text("name"), body=body, overlay=self.top)
 
-    def _read_patch(self, entry: Directive, directory: Path) -> Iterator[Patch]:
+    def _read_patch(self, entry: Directive, directory: Path) -> Iterator[KustomizePatch]:
         """Yield a patch for each document of an entry, which is inline or names a file."""
         inline = entry.last("patch") or (entry if "\n" in entry.value else None)
         if inline is not None:
@@ -142,7 +144,7 @@ class _Build:
         for body in read_documents(text, name, offset):
             kind = (target or body).text("kind")
             selected = target.text("name") if target else body.text("metadata", "name")
-            yield Patch(kind=kind, name=selected, body=body, overlay=self.top)
+            yield KustomizePatch(kind=kind, name=selected, body=body, overlay=self.top)
 
     def report_gaps(self, files: Sequence[str]) -> None:
         """Report skipped constructs, and nearby manifests not listed in any kustomization."""
@@ -216,7 +218,7 @@ def _read_builds(files: Sequence[str]) -> dict[str, _Build]:
     return builds
 
 
-def apply_patches(resource: Directive, patches: Sequence[Patch]) -> Directive:
+def apply_patches(resource: Directive, patches: Sequence[KustomizePatch]) -> Directive:
     """Apply the patches that select a resource, and return the result."""
     kind = resource.text("kind")
     name = resource.text("metadata", "name")

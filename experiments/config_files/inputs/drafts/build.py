@@ -9,7 +9,7 @@ from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.draft import Draft
 from sengu.experiments.config_files.assembly.programs import STORE_PROGRAMS
 from sengu.experiments.config_files.assembly.reading import NOISE
-from sengu.experiments.config_files.assembly.summary import Summary
+from sengu.experiments.config_files.assembly.summary import DeploymentSummary
 from sengu.experiments.config_files.inputs.drafts.sites import assign_sites
 from sengu.experiments.config_files.inputs.drafts.writing import format_draft
 from sengu.experiments.config_files.programs.application.reader import connections
@@ -55,10 +55,10 @@ def list_not_simulated(deployment: Deployment) -> list[str]:
     return _build(deployment, outline=False).list_unsimulated()
 
 
-def summarise(deployment: Deployment) -> Summary:
+def summarise(deployment: Deployment) -> DeploymentSummary:
     """Return a summary of how the files were read, even if no design can be drafted from them."""
     # The option specs are needed to know whether the design uses an uncertain line.
-    return Summary(_build(deployment, outline=not deployment.has_uncertain_lines))
+    return DeploymentSummary(_build(deployment, outline=not deployment.has_uncertain_lines))
 
 
 def unused_options(deployment: Deployment) -> list[str]:
@@ -103,7 +103,7 @@ def _explain_empty_draft(draft: Draft, programs: list[str]) -> str:
     if "MySQL" in programs and not has_mysql_manager:
         missing += ", Orchestrator or mysqlfailover"
 
-    causes = (*draft.deployment.unread, *Summary(draft).uncertain)
+    causes = (*draft.deployment.unread, *DeploymentSummary(draft).uncertain)
     relevant = [cause for cause in causes if not NOISE.search(cause)]
     note = f". Note: {relevant[0]}" if relevant else ""
 

@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final
 
 from sengu.experiments.config_files.assembly.draft import Draft, strip_origins
-from sengu.experiments.config_files.assembly.summary import Summary
+from sengu.experiments.config_files.assembly.summary import DeploymentSummary
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.inputs.drafts.sites import assign_sites
 from sengu.experiments.spec.scalars import parse_plain_scalar
@@ -89,7 +89,7 @@ def _insert(block: Any, path: Sequence[str], value: Any) -> Any:
 
 def _provenance(draft: Draft) -> Iterator[str]:
     """Yield the lines of the ``provenance`` block. Call this after all hosts are placed."""
-    summary = Summary(draft)
+    summary = DeploymentSummary(draft)
     not_simulated = draft.list_unsimulated()
     lists = {
         "read": summary.read,

@@ -18,8 +18,8 @@ from sengu.experiments.config_files.base.instructions import (
     require,
     to_json_value,
 )
-from sengu.experiments.config_files.base.places import Place, find_places, format_places
-from sengu.experiments.config_files.base.targets import State
+from sengu.experiments.config_files.base.places import FilePlace, find_places, format_places
+from sengu.experiments.config_files.base.targets import HostState
 from sengu.experiments.config_files.programs.consul.reader import CONSUL_FILES
 from sengu.experiments.config_files.programs.consul.services import registrations
 from sengu.models.base.spec.quantities import file_key
@@ -76,7 +76,7 @@ class _ConsulRenderer(Renderer):
 
         if clients:
             state = f"Consul runs as a client agent on {', '.join(clients)}"
-            yield require(state, targets=State.AGENT.on("consul", clients))
+            yield require(state, targets=HostState.AGENT.on("consul", clients))
 
     def write(self, change: BlockChange) -> Iterator[Step]:
         allows_stale = change.values.get(("dns-config", "allow-stale"))
@@ -126,7 +126,7 @@ def _describe_service(change: BlockChange, name: str, check: Mapping[str, object
     return require(
         f"Consul's agent on {', '.join(hosts)} registers the service {name} for {service.of}, "
         f"with an HTTP check: {options}",
-        targets=State.LISTED.on(f"consul.services.{name}", hosts),
+        targets=HostState.LISTED.on(f"consul.services.{name}", hosts),
     )
 
 
@@ -136,7 +136,7 @@ def _to_agent_path(path: Path) -> Path:
     return _PLACES.get(path, tuple(keys))
 
 
-def _locate_agent_options(change: BlockChange, paths: Iterable[Path]) -> list[Place]:
+def _locate_agent_options(change: BlockChange, paths: Iterable[Path]) -> list[FilePlace]:
     """Return the lines that set some options, and the agents' files if one of them is not set."""
     configs = change.deployment.of(CONSUL_FILES) if change.deployment else []
     roots = [config.root for config in configs]
@@ -146,9 +146,9 @@ def _locate_agent_options(change: BlockChange, paths: Iterable[Path]) -> list[Pl
         lines = [root.at(*path) for root in roots]
         marks = [line.mark for line in lines if line]
         if marks:
-            places += [Place(mark.source, mark.line) for mark in marks]
+            places += [FilePlace(mark.source, mark.line) for mark in marks]
         else:
-            places += [Place(root.mark.source) for root in roots if _has_agent_options(root)]
+            places += [FilePlace(root.mark.source) for root in roots if _has_agent_options(root)]
     return places
 
 
@@ -156,7 +156,7 @@ def _has_agent_options(root: Directive) -> bool:
     return any(line.words[0] not in _REGISTRATION_KEYS for line in root.inside)
 
 
-def _locate_checks(change: BlockChange, service: str, names: Iterable[str]) -> list[Place]:
+def _locate_checks(change: BlockChange, service: str, names: Iterable[str]) -> list[FilePlace]:
     """Return the places of some options in the checks of a service."""
     configs = change.deployment.of(CONSUL_FILES) if change.deployment else []
     checks: list[Directive] = []
@@ -167,9 +167,11 @@ def _locate_checks(change: BlockChange, service: str, names: Iterable[str]) -> l
     return [*find_places(checks, name) for name in names]
 
 
-def _edit(text: str, content: Mapping[str, Any], places: list[Place], file: str) -> Iterator[Step]:
+def _edit(
+    text: str, content: Mapping[str, Any], places: list[FilePlace], file: str
+) -> Iterator[Step]:
     """Yield some options once for each format among their files; ``text`` takes the places."""
-    places = places or [Place(file)]
+    places = places or [FilePlace(file)]
     for is_hcl in (True, False):
         in_format = [place for place in places if place.file.endswith(".hcl") == is_hcl]
         if not in_format:

@@ -11,8 +11,8 @@ from sengu.experiments.config_files.base.instructions import (
     read_duration,
     require,
 )
-from sengu.experiments.config_files.base.places import Place, find_places
-from sengu.experiments.config_files.base.targets import State
+from sengu.experiments.config_files.base.places import FilePlace, find_places
+from sengu.experiments.config_files.base.targets import HostState
 from sengu.experiments.config_files.programs.galera.reader import nodes, provider_option_name
 
 _MANUAL: Final = "https://galeracluster.com/library/documentation"
@@ -46,7 +46,7 @@ class _GaleraRenderer(Renderer):
         if arbitrators:
             state = f"garbd on {', '.join(arbitrators)} is a member"
             link = f"{_MANUAL}/arbitrator.html"
-            targets = State.RUNS.on(change.path, arbitrators)
+            targets = HostState.RUNS.on(change.path, arbitrators)
             yield require(
                 f"{state}. The host receives all replication traffic", link, targets=targets
             )
@@ -54,7 +54,7 @@ class _GaleraRenderer(Renderer):
         nodes_added = tuple(host for host in change.added if host not in arbitrators)
         yield from super().change_members(change._replace(added=nodes_added))
 
-    def locate(self, change: BlockChange, path: Path) -> Iterable[Place]:
+    def locate(self, change: BlockChange, path: Path) -> Iterable[FilePlace]:
         if change.deployment is None or path == ("pc-weight",):
             return ()
         return find_places(nodes(change.deployment), "wsrep_provider_options")

@@ -52,7 +52,7 @@ from sengu.experiments.config_files.programs.haproxy.routes import find_main_bac
 from sengu.experiments.config_files.programs.haproxy.sections import (
     PROXY,
     SERVER,
-    Section,
+    ProxySection,
     build_application_section,
     build_store_section,
     iter_servers,
@@ -340,9 +340,9 @@ def _list_masters(deployment: Deployment, backend: Backend) -> Iterator[str]:
             yield as_name(name)
 
 
-def _store_sections(draft: Draft) -> Iterable[Section]:
+def _store_sections(draft: Draft) -> Iterable[ProxySection]:
     """Return the sections that route to data stores. For a repeated name, the first is used."""
-    sections: dict[str, Section] = {}
+    sections: dict[str, ProxySection] = {}
     for backend in backends(draft.deployment):
         store = _find_store(draft, backend)
         if store is None:
@@ -360,7 +360,7 @@ def _store_sections(draft: Draft) -> Iterable[Section]:
                 continue  # over all servers, this check would send writes to replicas
 
         name = as_name(backend.section.words[1])
-        section = Section(name, store, backend, build_store_section(draft, backend, store))
+        section = ProxySection(name, store, backend, build_store_section(draft, backend, store))
         first = sections.setdefault(name, section)
         if first.check != section.check:
             simulated = draft.place(first.backend.section)

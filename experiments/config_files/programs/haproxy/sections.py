@@ -34,7 +34,7 @@ PROXY: Final = Options("haproxy.HaproxySpec")
 SERVER: Final = Options("haproxy.ListenSpec", exclude=("of", "check", "expect", "uri"))
 
 
-class Section(NamedTuple):
+class ProxySection(NamedTuple):
     """A section that routes to a data store, with its name and options in the design."""
 
     name: str
@@ -104,7 +104,7 @@ def _design_uri(check: Check) -> str:
     return path + separator + query
 
 
-def route_clients(draft: Draft, sections: Iterable[Section]) -> None:
+def route_clients(draft: Draft, sections: Iterable[ProxySection]) -> None:
     """Route each store's clients through the section that best identifies its primary.
 
     In a design, a section lists all servers, so any server that the file omits becomes a backup.
@@ -119,7 +119,7 @@ def route_clients(draft: Draft, sections: Iterable[Section]) -> None:
             _add_unlisted_backups(draft, section)
 
 
-def _add_unlisted_backups(draft: Draft, section: Section) -> None:
+def _add_unlisted_backups(draft: Draft, section: ProxySection) -> None:
     """Add the servers that a section omits as its backups, and report that guess."""
     _, store, backend, options = section
     missing = _unlisted_servers(draft, backend, store)
@@ -153,7 +153,7 @@ def _may_be_needed(draft: Draft, store: str, hosts: Sequence[str]) -> bool:
     return False
 
 
-def _can_route_writes(draft: Draft, section: Section) -> bool:
+def _can_route_writes(draft: Draft, section: ProxySection) -> bool:
     """Return whether a section has health checks and can route to the primary."""
     _, store, backend, _ = section
     if not backend.checked_servers or backend.check.passes == "readers":

@@ -10,7 +10,7 @@ from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.groups import Group, Member
 from sengu.experiments.config_files.base.hosts import host_aliases, host_in_path, is_site_name
 from sengu.experiments.config_files.base.servers import Server
-from sengu.experiments.config_files.programs.keepalived.instance import Instance
+from sengu.experiments.config_files.programs.keepalived.instance import VrrpBlock
 from sengu.models.base.spec.sourced import ASSUMED, as_name
 
 if TYPE_CHECKING:
@@ -22,7 +22,7 @@ PROXIES: Final = ("haproxy", "proxysql", "mysql-router", "nginx", "maxscale", "p
 
 
 def locate(
-    inventory: Inventory, configs: Sequence[Config], sharing: list[Instance], target: str
+    inventory: Inventory, configs: Sequence[Config], sharing: list[VrrpBlock], target: str
 ) -> None:
     """Add keepalived on the hosts of the program behind the virtual IP.
 
@@ -47,7 +47,7 @@ def _has_declared_hosts(inventory: Inventory, proxy: Group) -> bool:
     return proxy.hosts[0] in inventory.instances or len(proxy.known_hosts) > 1
 
 
-def find_hosts(sharing: Iterable[Instance]) -> list[Server]:
+def find_hosts(sharing: Iterable[VrrpBlock]) -> list[Server]:
     """Return the hosts of the instances and of their unicast peers, padded to at least two."""
     servers: list[Server] = []
     peers: dict[str, Directive] = {}
@@ -68,7 +68,7 @@ def find_hosts(sharing: Iterable[Instance]) -> list[Server]:
     return servers
 
 
-def _read_own_host(instance: Instance) -> Server:
+def _read_own_host(instance: VrrpBlock) -> Server:
     """Return the host that runs an instance, with the line that identifies it."""
     sources = [instance.line.last(key) for key in ("unicast_src_ip", "mcast_src_ip")]
     lines = [line for line in sources if line is not None]
@@ -82,7 +82,7 @@ def _read_own_host(instance: Instance) -> Server:
 
 
 def _resolve_host_names(
-    inventory: Inventory, configs: Sequence[Config], sharing: list[Instance]
+    inventory: Inventory, configs: Sequence[Config], sharing: list[VrrpBlock]
 ) -> list[str]:
     """Return the host of each instance and peer, by address or path; empty if unknown."""
     has_file_per_instance = len(configs) == len(sharing)
@@ -92,7 +92,7 @@ def _resolve_host_names(
 
 
 def _match_members(
-    inventory: Inventory, configs: Sequence[Config], sharing: list[Instance], group: Group
+    inventory: Inventory, configs: Sequence[Config], sharing: list[VrrpBlock], group: Group
 ) -> list[Member]:
     """Match each instance to a member of the group; a single file applies to all proxies."""
     names = [as_name(name) for name in _resolve_host_names(inventory, configs, sharing)]
@@ -118,7 +118,7 @@ def _match_members(
 
 
 def _assign_own_hosts(
-    inventory: Inventory, configs: Sequence[Config], sharing: list[Instance]
+    inventory: Inventory, configs: Sequence[Config], sharing: list[VrrpBlock]
 ) -> Iterator[Member]:
     """Yield a host for each instance and peer, even if no host appears in its file."""
     names = _resolve_host_names(inventory, configs, sharing)
@@ -140,7 +140,7 @@ def _assign_own_hosts(
         yield Member(inventory.host(host, origin), origin)
 
 
-def _directory_names(sharing: Sequence[Instance]) -> list[str]:
+def _directory_names(sharing: Sequence[VrrpBlock]) -> list[str]:
     """Return the directory names, if each file has its own: ``lb1/keepalived.conf``."""
     names = [PurePath(instance.line.mark.source).parent.name for instance in sharing]
     are_distinct = len(names) > 1 and len(set(names)) == len(names)

@@ -18,7 +18,7 @@ _OWNER: Final = 255
 
 
 @dataclass(frozen=True)
-class Instance:
+class VrrpBlock:
     """A ``vrrp_instance``, its file, and the names of the container or host that reads it."""
 
     line: Directive
@@ -71,7 +71,7 @@ class Instance:
             addresses.add(address)
         return frozenset(addresses)
 
-    def shares_address(self, other: Instance) -> bool:
+    def shares_address(self, other: VrrpBlock) -> bool:
         """Return whether both instances manage the same address."""
         if self.addresses and other.addresses:
             return not self.addresses.isdisjoint(other.addresses)

@@ -24,7 +24,11 @@ from sengu.experiments.config_files.base.programs import ConfiguredProgram, line
 from sengu.experiments.config_files.base.servers import Server
 from sengu.experiments.config_files.programs.keepalived.braces import read_braces
 from sengu.experiments.config_files.programs.keepalived.hosts import PROXIES, find_hosts, locate
-from sengu.experiments.config_files.programs.keepalived.instance import TRACKED, TRACKS, Instance
+from sengu.experiments.config_files.programs.keepalived.instance import (
+    TRACKED,
+    TRACKS,
+    VrrpBlock,
+)
 from sengu.models.base.spec.sourced import ASSUMED, Sourced, as_name
 
 if TYPE_CHECKING:
@@ -40,7 +44,6 @@ __all__ = [
     "SCRIPT",
     "TRACKED",
     "TRACKS",
-    "Instance",
     "find_hosts",
     "instances",
     "instances_of_first_address",
@@ -62,10 +65,10 @@ _ROLE_QUERY: Final = re.compile(
 """Role queries in a script: Patroni's API, ``pg_is_in_recovery``, ``read_only``, INFO."""
 
 
-def instances(deployment: Deployment) -> list[Instance]:
+def instances(deployment: Deployment) -> list[VrrpBlock]:
     """Return the instances in all files; each host has its own file."""
     return [
-        Instance(line, config.root, config.hosts)
+        VrrpBlock(line, config.root, config.hosts)
         for config in deployment.of(KEEPALIVED_FILES)
         for line in config.root.each("vrrp_instance")
     ]
@@ -140,8 +143,8 @@ def _add(draft: Draft) -> None:
 
 
 def _read_peers(
-    draft: Draft, sharing: list[Instance], hosts: list[str]
-) -> list[tuple[Instance, ServerSettings]]:
+    draft: Draft, sharing: list[VrrpBlock], hosts: list[str]
+) -> list[tuple[VrrpBlock, ServerSettings]]:
     """Return each instance with the settings that are compared between hosts."""
     files = {id(config.root): config for config in draft.deployment.of(KEEPALIVED_FILES)}
 
@@ -153,7 +156,7 @@ def _read_peers(
     return peers
 
 
-def _report_other_addresses(draft: Draft, sharing: list[Instance]) -> None:
+def _report_other_addresses(draft: Draft, sharing: list[VrrpBlock]) -> None:
     other_addresses: set[str] = set()
     for instance in instances(draft.deployment):
         other_addresses |= instance.addresses
@@ -168,7 +171,7 @@ def _report_other_addresses(draft: Draft, sharing: list[Instance]) -> None:
         )
 
 
-def instances_of_first_address(deployment: Deployment) -> list[Instance]:
+def instances_of_first_address(deployment: Deployment) -> list[VrrpBlock]:
     """Return the instances that share the first virtual IP.
 
     An address on a database or proxy host takes precedence over other addresses.
@@ -181,7 +184,7 @@ def instances_of_first_address(deployment: Deployment) -> list[Instance]:
     candidates = instances(deployment)
     candidates.sort(key=lambda instance: preferred_hosts.isdisjoint(instance.hosts))
 
-    sharing: list[Instance] = []
+    sharing: list[VrrpBlock] = []
     for instance in candidates:
         if any(instance.root is other.root and instance.hosts == other.hosts for other in sharing):
             continue  # its host already has an instance
@@ -190,13 +193,13 @@ def instances_of_first_address(deployment: Deployment) -> list[Instance]:
     return sharing
 
 
-def _find_lines(sharing: list[Instance], name: str) -> list[Directive]:
+def _find_lines(sharing: list[VrrpBlock], name: str) -> list[Directive]:
     """Return the line that sets an option, from each instance that has one."""
     lines = [instance.line.last(name) for instance in sharing]
     return [line for line in lines if line is not None]
 
 
-def _priorities(draft: Draft, sharing: list[Instance], hosts: list[str]) -> Sourced:
+def _priorities(draft: Draft, sharing: list[VrrpBlock], hosts: list[str]) -> Sourced:
     """Return the priority of each host; a host without a file gets the lowest.
 
     A design allows at most 254, so a priority of 255 pushes the next ones down.
@@ -218,7 +221,7 @@ def _priorities(draft: Draft, sharing: list[Instance], hosts: list[str]) -> Sour
     return Sourced(dict(zip(hosts, priorities, strict=True)), origin)
 
 
-def _higher_prio_advert_option(draft: Draft, sharing: list[Instance]) -> dict[str, Sourced]:
+def _higher_prio_advert_option(draft: Draft, sharing: list[VrrpBlock]) -> dict[str, Sourced]:
     """Return ``higher_prio_send_advert`` if it is on for every host that may have to yield.
 
     It defaults to the global setting, and strict mode clears it (``vrrp_complete_instance``).
@@ -238,7 +241,7 @@ def _higher_prio_advert_option(draft: Draft, sharing: list[Instance]) -> dict[st
     return {"higher-prio-send-advert": Sourced("yes", draft.origin(*lines))}
 
 
-def _find_setting(instance: Instance, name: str, global_name: str) -> Directive | None:
+def _find_setting(instance: VrrpBlock, name: str, global_name: str) -> Directive | None:
     return instance.line.last(name) or instance.root.at("global_defs", global_name)
 
 
@@ -247,7 +250,7 @@ def _is_enabled(line: Directive) -> bool:
     return is_bare_keyword or line.words[1] not in ("no", "false", "off")
 
 
-def _nopreempt_option(draft: Draft, sharing: list[Instance]) -> dict[str, Sourced]:
+def _nopreempt_option(draft: Draft, sharing: list[VrrpBlock]) -> dict[str, Sourced]:
     """Return ``nopreempt`` if it takes effect on the host with the highest priority."""
     lines = _find_lines(sharing, "nopreempt")
     if not lines:
@@ -280,14 +283,14 @@ def _checked_program(draft: Draft, command: Directive, target: str) -> str:
     return target
 
 
-def _list_tracked(instance: Instance) -> list[Directive]:
+def _list_tracked(instance: VrrpBlock) -> list[Directive]:
     """Return the scripts and processes that an instance tracks."""
     names = {line.words[0] for kind in TRACKED.values() for line in instance.line.inside_of(kind)}
     return [script for script in list_scripts(instance.root) if script.value in names]
 
 
 def _track_scripts(
-    draft: Draft, peers: Sequence[tuple[Instance, ServerSettings]], target: str
+    draft: Draft, peers: Sequence[tuple[VrrpBlock, ServerSettings]], target: str
 ) -> Iterator[tuple[str, Any]]:
     """Yield the tracked scripts and processes, as blocks of a design."""
     # An incomplete file without scripts does not show that its host has none.

@@ -8,6 +8,7 @@ from sengu.experiments.config_files.base.findings import Breach, rule
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.values import format_seconds, read_int, time_setting
 from sengu.experiments.config_files.programs.haproxy.reader import HAPROXY_FILES
+from sengu.experiments.config_files.programs.keepalived.instance import VrrpBlock
 from sengu.experiments.config_files.programs.keepalived.instructions import (
     HAPROXY_IS_ALIVE,
     SCRIPT_WARNING,
@@ -16,7 +17,6 @@ from sengu.experiments.config_files.programs.keepalived.reader import (
     KEEPALIVED_FILES,
     TRACKED,
     TRACKS,
-    Instance,
     instances,
     list_scripts,
 )
@@ -35,17 +35,17 @@ _TRACK_HAPROXY: Final = (
 )
 
 
-def _locate_option(instance: Instance, name: str) -> Mark:
+def _locate_option(instance: VrrpBlock, name: str) -> Mark:
     """Return the position of an option, or that of the instance if the option is not set."""
     line = instance.line.last(name) or instance.line
     return line.mark
 
 
-def _comparable_instances(deployment: Deployment) -> list[Instance]:
+def _comparable_instances(deployment: Deployment) -> list[VrrpBlock]:
     return [instance for instance in instances(deployment) if instance.has_no_placeholders]
 
 
-def _find_peers(instance: Instance, candidates: list[Instance]) -> list[Instance]:
+def _find_peers(instance: VrrpBlock, candidates: list[VrrpBlock]) -> list[VrrpBlock]:
     """Return the instances on other hosts that share the address; each host has its own file."""
     return [
         other
@@ -236,11 +236,11 @@ def both_have_the_address(deployment: Deployment) -> Iterator[Breach]:
                 yield Breach(mark, values, "the same advert_int on all hosts", unless=doubt)
 
 
-def _interval(instance: Instance) -> str:
+def _interval(instance: VrrpBlock) -> str:
     setting = time_setting("advert_int", instance.line.last("advert_int"), 1.0)
     return format_seconds(setting.value_s)
 
 
-def _is_version_3(instance: Instance) -> bool:
+def _is_version_3(instance: VrrpBlock) -> bool:
     version = instance.line.last("version") or instance.root.at("global_defs", "vrrp_version")
     return version is not None and version.value == "3"

@@ -53,7 +53,7 @@ _PROGRAM: Final = re.compile(r"mysqlfailover(?:\.py)?[\"']?(?=\s)")
 _SHELL_OPERATOR: Final = re.compile(r"\d?[<>]|[&|;]")
 
 
-class Argument(NamedTuple):
+class CommandOption(NamedTuple):
     """An option under its full name, its value (empty for a switch), and its position."""
 
     name: str
@@ -69,7 +69,7 @@ def spellings(name: str) -> list[str]:
     return long_flags + short_flags
 
 
-def find_commands(text: str, file: str) -> Iterator[list[Argument]]:
+def find_commands(text: str, file: str) -> Iterator[list[CommandOption]]:
     """Yield the options of each mysqlfailover command in a script or systemd unit."""
     for lines in _logical_lines(text, file):
         command = " ".join(line.removesuffix("\\") for _, line in lines)
@@ -79,7 +79,9 @@ def find_commands(text: str, file: str) -> Iterator[list[Argument]]:
 
         first_mark, _ = lines[0]
         words = _split_arguments(command, program.end(), first_mark)
-        yield [Argument(name, value, _locate(flag, lines)) for flag, name, value in _parse(words)]
+        yield [
+            CommandOption(name, value, _locate(flag, lines)) for flag, name, value in _parse(words)
+        ]
 
 
 def _split_arguments(command: str, start: int, mark: Mark) -> list[str]:

@@ -23,7 +23,7 @@ from sengu.experiments.config_files.base.servers import Server
 from sengu.experiments.config_files.programs.mysql.drafting import read_only_lines, release_origin
 from sengu.experiments.config_files.programs.mysql.reader import MYSQL_FILES, STORE, mysql_servers
 from sengu.experiments.config_files.programs.mysqlfailover.command_line import (
-    Argument,
+    CommandOption,
     find_commands,
     spellings,
 )
@@ -248,7 +248,7 @@ def _read(text: str, name: str) -> Directive:
     return Directive((), Mark(name, 1, 1), tuple(options))
 
 
-def _choose_command(text: str, file: str) -> list[Argument]:
+def _choose_command(text: str, file: str) -> list[CommandOption]:
     """Return the first command that has ``--master``, or else the first that has any option."""
     commands = [arguments for arguments in find_commands(text, file) if arguments]
     for arguments in commands:

@@ -43,7 +43,7 @@ class Hook(NamedTuple):
     line: Directive
 
 
-class PublishedName(NamedTuple):
+class ConsulName(NamedTuple):
     """A name under which Consul publishes the master of a store.
 
     Attributes:
@@ -163,7 +163,7 @@ def _report_extended_ttls(draft: Draft) -> None:
             return
 
 
-def _master_services(draft: Draft) -> Iterator[PublishedName]:
+def _master_services(draft: Draft) -> Iterator[ConsulName]:
     """Yield the services that publish a Redis master."""
     services = draft.blocks["consul"].get("services", {})
     for name, service in services.items():
@@ -172,7 +172,7 @@ def _master_services(draft: Draft) -> Iterator[PublishedName]:
 
         tags = service["tags"].value if "tags" in service else []
         any_tag = "|".join(re.escape(f"{tag}.") for tag in tags)
-        yield PublishedName(
+        yield ConsulName(
             store=service["of"].value,
             block="redis",
             pattern=rf"(?:{any_tag})?{re.escape(name)}\.service{_domain(draft)}",
@@ -186,7 +186,7 @@ def _domain(draft: Draft) -> str:
     return rf"(?:\.{re.escape(datacenter)})?\.consul"
 
 
-def _route_clients(draft: Draft, published: PublishedName, *, has_hosts_file: bool) -> None:
+def _route_clients(draft: Draft, published: ConsulName, *, has_hosts_file: bool) -> None:
     """Make the application resolve a published name, unless its files give another address."""
     connections = list(draft.connections(published.block))
     matches = []
@@ -286,7 +286,7 @@ def _hook_names(draft: Draft, keys: Mapping[str, Directive]) -> Iterator[tuple[H
         yield hook, key.value, origin
 
 
-def _add_external_nodes(draft: Draft, keys: Mapping[str, Directive]) -> Iterator[PublishedName]:
+def _add_external_nodes(draft: Draft, keys: Mapping[str, Directive]) -> Iterator[ConsulName]:
     """Add an external node for each name that a hook points at a new master, and yield it."""
     for hook, word, origin in _hook_names(draft, keys):
         name = as_name(word)
@@ -313,7 +313,7 @@ def _add_external_nodes(draft: Draft, keys: Mapping[str, Directive]) -> Iterator
                 _add_monitor_hooks(draft, name, origin)
 
         pattern = rf"{re.escape(name)}(?:\.node{_domain(draft)})?"
-        yield PublishedName(hook.store, hook.block, pattern, default=name)
+        yield ConsulName(hook.store, hook.block, pattern, default=name)
 
 
 def _add_monitor_hooks(draft: Draft, name: str, origin: str) -> None:

@@ -20,7 +20,7 @@ from sengu.experiments.config_files.base.instructions import (
     require,
     warn,
 )
-from sengu.experiments.config_files.base.places import Place
+from sengu.experiments.config_files.base.places import FilePlace
 from sengu.experiments.config_files.programs.patroni.dynamic import CLUSTER_WIDE, is_member_file
 from sengu.experiments.config_files.programs.patroni.reader import PATRONI_FILES
 from sengu.experiments.config_files.programs.postgresql.instructions import PostgresqlRenderer
@@ -61,7 +61,7 @@ class _YamlRenderer(Renderer):
         options = [(name.split("."), value) for name, value in self.spell(change).items()]
         return format_yaml(nest(options))
 
-    def locate(self, change: BlockChange, path: Path) -> Iterable[Place]:
+    def locate(self, change: BlockChange, path: Path) -> Iterable[FilePlace]:
         files = _list_local_files(change)
         if path[0] == "tags":
             files = [file for file in files if file.text("name") == path[1]]
@@ -73,9 +73,9 @@ class _YamlRenderer(Renderer):
         places = []
         for source, line in lines.items():
             if line:
-                places.append(Place(line.mark.source, line.mark.line))
+                places.append(FilePlace(line.mark.source, line.mark.line))
             elif is_local_only:
-                places.append(Place(source))
+                places.append(FilePlace(source))
         return places
 
     def write(self, change: BlockChange) -> Iterator[Step]:

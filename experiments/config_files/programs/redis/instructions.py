@@ -15,7 +15,7 @@ from sengu.experiments.config_files.base.instructions import (
     warn,
 )
 from sengu.experiments.config_files.base.placeholders import is_placeholder
-from sengu.experiments.config_files.base.places import Place, find_places
+from sengu.experiments.config_files.base.places import FilePlace, find_places
 from sengu.models.redis.versions import REDIS_RELEASES, USES_REPLICA_TERM, option_for_version
 
 if TYPE_CHECKING:
@@ -112,7 +112,7 @@ class RedisRenderer(Renderer):
     ) -> Iterable[Directive]:
         return list_server_files(change).values()
 
-    def locate(self, change: BlockChange, path: Path) -> Iterable[Place]:
+    def locate(self, change: BlockChange, path: Path) -> Iterable[FilePlace]:
         if change.deployment is None:
             return ()
         return find_places(self.list_sections(change, change.deployment, path), path[-1])

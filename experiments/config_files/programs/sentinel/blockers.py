@@ -24,7 +24,7 @@ _FAILOVER_COMMANDS: Final = frozenset(
 sends the last five in one transaction, which a single unknown command aborts."""
 
 
-class Blocker(NamedTuple):
+class FailoverBlocker(NamedTuple):
     """A setting that prevents failovers: its file, its line, and the offending values.
 
     ``unless`` says why the setting may be harmless; it is empty if the files prove the harm.
@@ -69,7 +69,9 @@ def is_protected(deployment: Deployment, config: Config) -> bool:
     return True
 
 
-def protected_mode_blockers(deployment: Deployment, configs: Sequence[Config]) -> Iterator[Blocker]:
+def protected_mode_blockers(
+    deployment: Deployment, configs: Sequence[Config]
+) -> Iterator[FailoverBlocker]:
     """Yield the processes that refuse other hosts (``networking.c``, ``clientAcceptHandler``).
 
     Up to 6.2, a ``bind`` line lifts the protection. A server's default is not checked, because
@@ -87,12 +89,12 @@ def protected_mode_blockers(deployment: Deployment, configs: Sequence[Config]) -
         doubt = _find_doubt(deployment, config, mode) or config.find_doubt(None)
         if config.instance and config.instance.has_password_variables:
             doubt = UNREAD_SETTING
-        yield Blocker(config, mode or config.root, f"{setting}, and no password", doubt)
+        yield FailoverBlocker(config, mode or config.root, f"{setting}, and no password", doubt)
 
 
 def local_binds(
     deployment: Deployment, configs: Sequence[Config], masters: Sequence[str]
-) -> Iterator[Blocker]:
+) -> Iterator[FailoverBlocker]:
     """Yield the processes that listen only on loopback, although a master is elsewhere."""
     if all(is_local(master) for master in masters):
         return
@@ -102,10 +104,12 @@ def local_binds(
         if not bind or not bind.value:
             continue
         if all(is_local(address.lstrip("-")) for address in bind.words[1:]):
-            yield Blocker(config, bind, " ".join(bind.words), _find_doubt(deployment, config, bind))
+            yield FailoverBlocker(
+                config, bind, " ".join(bind.words), _find_doubt(deployment, config, bind)
+            )
 
 
-def shared_ids(deployment: Deployment, sentinels: Sequence[Config]) -> Iterator[Blocker]:
+def shared_ids(deployment: Deployment, sentinels: Sequence[Config]) -> Iterator[FailoverBlocker]:
     """Yield the Sentinels that share their ID with a Sentinel on another host.
 
     A Sentinel ignores hello messages that carry its own ID (7.0.15,
@@ -125,7 +129,7 @@ def shared_ids(deployment: Deployment, sentinels: Sequence[Config]) -> Iterator[
         hosts = ", ".join(files_by_host)
         for config in files_by_host.values():
             line = config.root.last("sentinel", "myid") or config.root
-            yield Blocker(config, line, f"the same sentinel myid on {hosts}")
+            yield FailoverBlocker(config, line, f"the same sentinel myid on {hosts}")
 
 
 def may_resolve_names(sentinel: Config) -> bool:
@@ -149,7 +153,7 @@ def accepts_only_addresses(deployment: Deployment, sentinel: Config) -> bool | N
     return None if is_older is None else not is_older
 
 
-def unresolved_masters(sentinels: Sequence[Config]) -> Iterator[Blocker]:
+def unresolved_masters(sentinels: Sequence[Config]) -> Iterator[FailoverBlocker]:
     """Yield the Sentinels that monitor a host name without ``resolve-hostnames yes``."""
     for config in sentinels:
         if may_resolve_names(config):
@@ -161,7 +165,9 @@ def unresolved_masters(sentinels: Sequence[Config]) -> Iterator[Blocker]:
             is_variable = is_placeholder(host) or host.isupper()
             if host and not is_address(host) and not is_variable:
                 doubt = config.find_doubt(option) or find_host_doubt(config, line)
-                yield Blocker(config, line, f"monitor {host}, and no resolve-hostnames yes", doubt)
+                yield FailoverBlocker(
+                    config, line, f"monitor {host}, and no resolve-hostnames yes", doubt
+                )
 
 
 def find_host_doubt(sentinel: Config, monitor: Directive) -> str:
@@ -169,7 +175,9 @@ def find_host_doubt(sentinel: Config, monitor: Directive) -> str:
     return sentinel.find_doubt(Directive(("monitor", *monitor.words[3:4]), monitor.mark))
 
 
-def refused_hostnames(deployment: Deployment, sentinels: Sequence[Config]) -> Iterator[Blocker]:
+def refused_hostnames(
+    deployment: Deployment, sentinels: Sequence[Config]
+) -> Iterator[FailoverBlocker]:
     """Yield the Sentinels that do not start because their master is given as a host name."""
     for blocker in unresolved_masters(sentinels):
         if accepts_only_addresses(deployment, blocker.config):
@@ -178,7 +186,7 @@ def refused_hostnames(deployment: Deployment, sentinels: Sequence[Config]) -> It
 
 def renamed_commands(
     deployment: Deployment, servers: Sequence[Config], sentinels: Sequence[Config]
-) -> Iterator[Blocker]:
+) -> Iterator[FailoverBlocker]:
     """Yield the servers that rename a failover command while Sentinel uses the old name."""
     if not sentinels:
         return
@@ -197,12 +205,12 @@ def renamed_commands(
                 doubt = deployment.redis_membership.find_doubt(config)
                 if may_be_mapped and line.value:
                     doubt = "an unread file of Sentinel has the new name"
-                yield Blocker(config, line, f"rename-command {command}", doubt)
+                yield FailoverBlocker(config, line, f"rename-command {command}", doubt)
 
 
 def find_blockers(
     deployment: Deployment, servers: Sequence[Config], sentinels: Sequence[Config]
-) -> list[Blocker]:
+) -> list[FailoverBlocker]:
     """Return the proven blockers in the files of a master's servers and Sentinels."""
     blockers = [
         *protected_mode_blockers(deployment, [*sentinels, *servers]),

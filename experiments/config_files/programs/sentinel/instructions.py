@@ -21,7 +21,7 @@ from sengu.experiments.config_files.base.instructions import (
     warn,
 )
 from sengu.experiments.config_files.base.placeholders import is_placeholder
-from sengu.experiments.config_files.base.places import Place
+from sengu.experiments.config_files.base.places import FilePlace
 from sengu.experiments.config_files.programs.redis.instructions import (
     MANUAL,
     format_login,
@@ -142,14 +142,14 @@ class _SentinelRenderer(Renderer):
             targets=change.member_targets,
         )
 
-    def locate(self, change: BlockChange, path: Path) -> Iterable[Place]:
+    def locate(self, change: BlockChange, path: Path) -> Iterable[FilePlace]:
         files = _files(change.deployment)
         monitors = {line.mark for file in files for line in file.root.each("sentinel", "monitor")}
 
         single_change = change._replace(values={path: change.values[path]})
         for mark, _, _ in self._list_edits(single_change):
             is_insertion = mark in monitors and path != ("quorum",)
-            yield Place(mark.source, mark.line, is_insertion=is_insertion)
+            yield FilePlace(mark.source, mark.line, is_insertion=is_insertion)
 
     def _list_edits(self, change: BlockChange) -> Iterator[Edit]:
         if not change.deployment:

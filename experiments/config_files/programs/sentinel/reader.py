@@ -40,7 +40,7 @@ from sengu.experiments.config_files.programs.sentinel.announcements import (
     list_unbound_announcements,
 )
 from sengu.experiments.config_files.programs.sentinel.blockers import (
-    Blocker,
+    FailoverBlocker,
     find_blockers,
     harmless_access_lines,
     shared_ids,
@@ -477,7 +477,7 @@ def _is_blocked(draft: Draft, monitored: MonitoredMaster) -> bool:
     return True
 
 
-def _entrypoint_may_fix(blocker: Blocker) -> bool:
+def _entrypoint_may_fix(blocker: FailoverBlocker) -> bool:
     """Return whether a blocker is a host name, which a container's entrypoint may replace."""
     return blocker.config.instance is not None and blocker.line.words[1:2] == ("monitor",)
 

@@ -17,7 +17,7 @@ from sengu.experiments.config_files.programs.sentinel.blockers import find_host_
 from sengu.experiments.config_files.programs.sentinel.instructions import format_set
 from sengu.experiments.config_files.programs.sentinel.reader import SENTINEL_FILES
 from sengu.experiments.config_files.programs.sentinel.write_quorum import (
-    Topology,
+    SentinelTopology,
     smallest_topology,
 )
 from sengu.sim.clock import parse_duration, to_seconds
@@ -135,7 +135,9 @@ def cut_off_master_takes_writes(deployment: Deployment) -> Iterator[Breach]:
             yield breach
 
 
-def _check_min_replicas(config: Config, topology: Topology, replica_term: str) -> Breach | None:
+def _check_min_replicas(
+    config: Config, topology: SentinelTopology, replica_term: str
+) -> Breach | None:
     """Return the first ``min-replicas`` option that is too low; None after an unknown value."""
     options = (("to-write", 0, topology.safe_value), ("max-lag", 10, 1))
     for name, default, minimum in options:
@@ -157,7 +159,7 @@ def _check_min_replicas(config: Config, topology: Topology, replica_term: str) -
     return None
 
 
-def _format_min_replicas_advice(topology: Topology, replica_term: str) -> str:
+def _format_min_replicas_advice(topology: SentinelTopology, replica_term: str) -> str:
     """Return the advice on ``min-replicas-to-write``, with its cost in redundancy."""
     value = topology.safe_value
     options = f"min-{replica_term}-to-write {value} and min-{replica_term}-max-lag 10"

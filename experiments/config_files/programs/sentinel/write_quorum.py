@@ -9,7 +9,7 @@ if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.inventory import Inventory
 
 
-class Topology(NamedTuple):
+class SentinelTopology(NamedTuple):
     """A master, its replicas and its Sentinels.
 
     Attributes:
@@ -66,7 +66,7 @@ class Topology(NamedTuple):
         return f". Cost: the loss of {sites} then stops all writes" if sites else ""
 
 
-def smallest_topology(inventory: Inventory) -> Topology:
+def smallest_topology(inventory: Inventory) -> SentinelTopology:
     """Return the topology of the master with the fewest replicas.
 
     All masters share the same configuration files, so advice must suit the smallest group.
@@ -78,7 +78,7 @@ def smallest_topology(inventory: Inventory) -> Topology:
         quorum = read_int(sentinels.line, 1) if sentinels else 1
         majority = len(hosts) // 2 + 1
 
-        topology = Topology(
+        topology = SentinelTopology(
             servers=[inventory.site_of(host) for host in group.known_hosts],
             sentinels=[inventory.site_of(host) for host in hosts],
             votes=max(majority, quorum),
@@ -86,5 +86,5 @@ def smallest_topology(inventory: Inventory) -> Topology:
         topologies.append(topology)
 
     if not topologies:
-        return Topology(servers=[], sentinels=[], votes=0)
+        return SentinelTopology(servers=[], sentinels=[], votes=0)
     return min(topologies, key=lambda topology: topology.replicas)

@@ -21,7 +21,7 @@ from sengu.experiments.estimate.analysis.sweep.metrics import (
 from sengu.experiments.estimate.analysis.verdict import SignTestCounts
 from sengu.experiments.estimate.decisions.lead import loses_failover
 from sengu.experiments.estimate.decisions.materiality import is_material
-from sengu.experiments.estimate.fault_trials import IncidentRow, Losses
+from sengu.experiments.estimate.fault_trials import ComparedFault, LossVerdicts
 from sengu.experiments.estimate.swept_parts import find_swept_stores
 from sengu.experiments.results.margins import NOTABLE_S, judge_trials
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
@@ -90,8 +90,8 @@ class SweptPoints:
     settings: Sequence[str] = ()
     inputs: Mapping[str, StudyPoint] = field(default_factory=dict)
     stores: Sequence[str] = ()
-    losses: Mapping[str, Losses] = field(default_factory=dict)
-    incidents: Sequence[IncidentRow] = ()
+    losses: Mapping[str, LossVerdicts] = field(default_factory=dict)
+    incidents: Sequence[ComparedFault] = ()
     profiles: Mapping[str, ProfileSpec] = field(default_factory=dict)
     _changes: dict[object, MetricChange | None] = field(default_factory=dict, init=False)
 

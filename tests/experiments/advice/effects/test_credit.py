@@ -13,7 +13,7 @@ from sengu.experiments.advice.effects.residual import (
     _find_rated_fault,
 )
 from sengu.experiments.advice.effects.rises import find_rises
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.advice.steps.step import PlanStep
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
@@ -99,7 +99,7 @@ def test_every_step_with_a_lasting_large_gain_is_credited(amounts, expected):
 def test_a_finding_has_one_step_in_json():
     """A finding would not name the one step that gains most."""
     credits = {1: Credit(is_reduced=True, steps=(2, 1)), 2: Credit(is_reduced=True)}
-    plan = Plan(STEPS, credits=credits)
+    plan = AdvicePlan(STEPS, credits=credits)
     assert plan.reduced_by == {1: 2, 2: 3}
     titles = [step.title for step in describe_steps(plan)]
     assert titles == ["A (finding 1).", "B (finding 1).", "C."]
@@ -110,7 +110,7 @@ def test_a_finding_has_one_step_in_json():
 def test_a_denial_needs_evidence(persists, words):
     """An imprecise estimate would pass for proof that no step helps."""
     finding = Finding("outage", "", "", "a cause", make_outcome("down a", wait(90)))
-    plan = Plan(STEPS, findings=[finding], credits={1: Credit(persists=persists)})
+    plan = AdvicePlan(STEPS, findings=[finding], credits={1: Credit(persists=persists)})
     (text,) = describe_unfixed(plan)
     assert text == f"No step {words} finding 1."
 
@@ -226,5 +226,5 @@ def test_a_split_brain_that_loses_fewer_writes_is_partly_reduced(
     effect = AnnualEffect(year_of(pause=1), year_of(pause=1))
 
     credits = {1: credit.credit_steps(finding, None, [()], effect, None)}
-    (sentence,) = describe_unfixed(Plan(STEPS, effect, [finding], credits))
+    (sentence,) = describe_unfixed(AdvicePlan(STEPS, effect, [finding], credits))
     assert sentence.startswith(expected)

@@ -6,7 +6,7 @@ import pytest
 
 import sengu
 from sengu.experiments.advice.effects.residual import find_residual
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.advice.steps.costs import (
     CLEAN_TRIALS,
     assign_final_costs,
@@ -72,7 +72,7 @@ def step_with(*settings):
 def test_an_error_and_a_fatal_loss_are_printed(evaluator):
     """A user would follow all steps, and not learn that the design still fails `check`."""
     steps = (step_with("redis.shop.appendonly=yes"),)
-    plan = Plan(steps, residual=find_residual(evaluator, steps))
+    plan = AdvicePlan(steps, residual=find_residual(evaluator, steps))
     assert " ".join(render_text(format_changes(plan)).split()).endswith(
         "Then it survives the loss of any host, but not of site west while b is master. "
         "Nor does it survive a partition or the isolation of host a. "

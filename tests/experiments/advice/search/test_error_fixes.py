@@ -5,7 +5,7 @@ import pytest
 
 import sengu
 from sengu.experiments.advice.advise import plan_changes
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.advice.search import required_steps
 from sengu.experiments.advice.search.attempts import _shorten
 from sengu.experiments.advice.search.confirmation import is_worth_making
@@ -162,7 +162,7 @@ def test_a_new_error_has_its_title():
 def test_a_design_without_steps_learns_what_its_error_needs():
     """The screen would end with "no change", although `check` fails."""
     design = parse_design(TWO_SITES + "sentinel: {kv: [a, b, c]}")
-    plan = Plan(errors=list_remaining_errors(FixEvaluator(design, map), ()))
+    plan = AdvicePlan(errors=list_remaining_errors(FixEvaluator(design, map), ()))
     (text,) = format_outlook(Outlook(table=None, design=design.spec), plan, ())
     assert text == "Also  The error majority-at-one-site needs a third site."
 

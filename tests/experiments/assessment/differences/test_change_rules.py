@@ -8,7 +8,7 @@ from sengu.experiments.assessment.differences.changes import (
     LOST,
     OUTAGE,
     TWO_MASTERS,
-    Change,
+    FaultChange,
     change_headline,
     is_reduced,
     is_serious,
@@ -56,7 +56,7 @@ def outcome_of(trials):
 
 
 def change_of(before, now):
-    return Change("down a", outcome_of(before), outcome_of(now))
+    return FaultChange("down a", outcome_of(before), outcome_of(now))
 
 
 @pytest.mark.parametrize(

@@ -21,7 +21,7 @@ from sengu.experiments.commands.board import routes
 from sengu.experiments.commands.board.edits import apply_edit
 from sengu.experiments.commands.board.playback import record_playback
 from sengu.experiments.commands.board.routes import ROUTES
-from sengu.experiments.commands.board.server import LOOPBACK, Server, open_board
+from sengu.experiments.commands.board.server import LOOPBACK, BoardServer, open_board
 from sengu.experiments.commands.board.simulator import OutdatedError, Simulator
 from sengu.experiments.commands.board.state import BoardState
 from sengu.experiments.commands.board.table import _list_harms
@@ -74,7 +74,7 @@ def ask(board: BoardState, route: str, **body: object) -> Any:
     return json.loads(json.dumps(messages[-1]))
 
 
-def send(server: Server, path: str, body: str | None, headers: dict[str, str]) -> HTTPResponse:
+def send(server: BoardServer, path: str, body: str | None, headers: dict[str, str]) -> HTTPResponse:
     connection = HTTPConnection(LOOPBACK, server.server_port, timeout=10)
     connection.request("GET" if body is None else "POST", path, body, headers)
     with connection.getresponse() as response:
@@ -82,11 +82,13 @@ def send(server: Server, path: str, body: str | None, headers: dict[str, str]) -
 
 
 @pytest.fixture
-def server(request: pytest.FixtureRequest, tmp_path: Path, few_trials: None) -> Iterator[Server]:
+def server(
+    request: pytest.FixtureRequest, tmp_path: Path, few_trials: None
+) -> Iterator[BoardServer]:
     text = getattr(request, "param", DESIGN)
     file = tmp_path / "shop.yaml"
     file.write_text(text)
-    server = Server((LOOPBACK, 0), make_board(text, file, profile=PROFILE))
+    server = BoardServer((LOOPBACK, 0), make_board(text, file, profile=PROFILE))
     threading.Thread(target=server.serve_forever, args=[0.02], daemon=True).start()
     yield server
     server.shutdown()
@@ -104,7 +106,7 @@ def server(request: pytest.FixtureRequest, tmp_path: Path, few_trials: None) -> 
     ],
     ids=["no token", "a wrong token", "a page of another origin", "DNS rebinding"],
 )
-def test_only_the_page_gets_an_answer(server: Server, headers: dict[str, str]) -> None:
+def test_only_the_page_gets_an_answer(server: BoardServer, headers: dict[str, str]) -> None:
     """If this fails, any page in the same browser could read the design and write the file."""
     sent = {name: value.replace("KEY", server.token) for name, value in headers.items()}
     assert send(server, "/save", json.dumps({"text": "gone"}), sent).status == 403
@@ -112,19 +114,19 @@ def test_only_the_page_gets_an_answer(server: Server, headers: dict[str, str]) -
     assert server.board.file.read_text() == DESIGN
 
 
-def test_only_the_files_of_the_page_are_served(server: Server) -> None:
+def test_only_the_files_of_the_page_are_served(server: BoardServer) -> None:
     """If this fails, a path with the token could reach other files of the package."""
     assert send(server, f"/{server.token}/main.js", None, {}).status == 200
     assert send(server, f"/{server.token}/../server.py", None, {}).status == 403
 
 
 @pytest.mark.parametrize("body", ["not JSON", "[]", "\xff"])
-def test_a_body_that_is_not_a_json_object_is_a_bad_request(server: Server, body: str) -> None:
+def test_a_body_that_is_not_a_json_object_is_a_bad_request(server: BoardServer, body: str) -> None:
     """If this fails, such a request would get no response, and cause a traceback."""
     assert send(server, "/save", body, {"X-Key": server.token}).status == 400
 
 
-def test_an_oversized_request_is_refused(server: Server) -> None:
+def test_an_oversized_request_is_refused(server: BoardServer) -> None:
     """If this fails, the server would read a body of any size into memory."""
     headers = {"X-Key": server.token, "Content-Length": "1000000000"}
     assert send(server, "/save", "", headers).status == 413
@@ -480,7 +482,7 @@ window.press = (label) =>
 """
 
 
-def await_stored(tab: Tab, server: Server, part: str) -> None:
+def await_stored(tab: Tab, server: BoardServer, part: str) -> None:
     """Wait until the server has stored a text that contains a part."""
     for _ in range(1000):
         if any(part in text for text in [*server.board.session.list_texts()]):
@@ -490,7 +492,7 @@ def await_stored(tab: Tab, server: Server, part: str) -> None:
 
 
 @pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
-def test_an_editing_session_in_the_browser(server: Server, tmp_path: Path) -> None:
+def test_an_editing_session_in_the_browser(server: BoardServer, tmp_path: Path) -> None:
     """If this fails, the page would not respond to the user's actions."""
     with Tab(server.address, tmp_path / "profile", height=800) as tab:
         tab.find(HELPERS)
@@ -575,7 +577,7 @@ def test_an_editing_session_in_the_browser(server: Server, tmp_path: Path) -> No
 
 
 @pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
-def test_the_steps_are_applied_in_order_in_the_browser(server: Server, tmp_path: Path) -> None:
+def test_the_steps_are_applied_in_order_in_the_browser(server: BoardServer, tmp_path: Path) -> None:
     """If this fails, the board would give no advice, or apply a step without the earlier ones."""
     with Tab(server.address, tmp_path / "profile", height=800) as tab:
         tab.find(HELPERS)
@@ -605,7 +607,7 @@ def test_the_steps_are_applied_in_order_in_the_browser(server: Server, tmp_path:
 
 
 @pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
-def test_no_work_is_lost_in_the_browser(server: Server, tmp_path: Path) -> None:
+def test_no_work_is_lost_in_the_browser(server: BoardServer, tmp_path: Path) -> None:
     """If this fails, a second tab, a wrong click, a reload or a quick Ctrl-S would lose an edit."""
     tabs = "document.querySelectorAll('#variants [aria-pressed]').length"
     with (
@@ -647,7 +649,7 @@ def test_no_work_is_lost_in_the_browser(server: Server, tmp_path: Path) -> None:
         tab.wait("yaml().includes('[unfinished') && !document.querySelector('#yaml-error').hidden")
 
 
-def open_page(tab: Tab, server: Server) -> None:
+def open_page(tab: Tab, server: BoardServer) -> None:
     """Load the page again, and wait for its design."""
     tab.open(server.address)
     tab.find(HELPERS)
@@ -672,7 +674,7 @@ def without_analysis(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
 @pytest.mark.parametrize("server", [TWO_SITES], indirect=True, ids=["two sites"])
 def test_a_playback_follows_the_design_in_the_browser(
-    server: Server, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    server: BoardServer, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """If this fails, a row that says 8 s plays an outage of half an hour, after the changes."""
     outages_s = []
@@ -722,7 +724,7 @@ def test_a_playback_follows_the_design_in_the_browser(
 
 @pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
 @pytest.mark.usefixtures("without_analysis")
-def test_two_tabs_keep_each_others_work_in_the_browser(server: Server, tmp_path: Path) -> None:
+def test_two_tabs_keep_each_others_work_in_the_browser(server: BoardServer, tmp_path: Path) -> None:
     """If this fails, a click in one tab drops a variant, a name or a price of the other."""
 
     def set_timeout(tab: Tab, value: str) -> None:
@@ -773,7 +775,9 @@ def test_two_tabs_keep_each_others_work_in_the_browser(server: Server, tmp_path:
 
 @pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
 @pytest.mark.usefixtures("without_analysis")
-def test_closing_keeps_the_replaced_original_in_the_browser(server: Server, tmp_path: Path) -> None:
+def test_closing_keeps_the_replaced_original_in_the_browser(
+    server: BoardServer, tmp_path: Path
+) -> None:
     """If this fails, saving a variant leaves no copy of the original, although its tab stayed."""
     with Tab("data:,", tmp_path / "profile") as tab:
         open_page(tab, server)
@@ -789,7 +793,7 @@ def test_closing_keeps_the_replaced_original_in_the_browser(server: Server, tmp_
 @pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
 @pytest.mark.usefixtures("without_analysis")
 def test_an_edit_keeps_invalid_yaml_in_the_browser(
-    server: Server, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    server: BoardServer, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """If this fails, a new host in the drawing erases typed text, or the notice of an export."""
     is_exported = threading.Event()

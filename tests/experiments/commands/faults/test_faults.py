@@ -6,12 +6,12 @@ import shlex
 import pytest
 
 import sengu
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.assessment.differences.changes import (
     LOST,
     OUTAGE,
     TWO_MASTERS,
-    Change,
+    FaultChange,
     find_changes,
 )
 from sengu.experiments.cli import main
@@ -135,7 +135,7 @@ def make_outcome(fault: str, down_s: float, service: Return = "by itself") -> Fa
     return outcome_with(fault, trial)
 
 
-def changed(before: list[FaultOutcome], now: list[FaultOutcome]) -> list[Change]:
+def changed(before: list[FaultOutcome], now: list[FaultOutcome]) -> list[FaultChange]:
     """Return the changes between two sets of outcomes of one design."""
     design = load_design(DESIGN)[1]
     return find_changes((design, before), (design, now))
@@ -261,7 +261,7 @@ def test_a_row_s_command_replays_the_changed_design(tmp_path, monkeypatch) -> No
 def test_a_display_in_python_starts_no_search(monkeypatch) -> None:
     """If this fails, the last line of a notebook's cell would take minutes."""
     searches = []
-    monkeypatch.setattr(answer, "plan_changes", lambda *_: searches.append(1) or Plan())
+    monkeypatch.setattr(answer, "plan_changes", lambda *_: searches.append(1) or AdvicePlan())
     design = sengu.parse_design("{hosts: [a, w], redis: {db: [a]}, applications: {web: [w]}}")
     result = sengu.faults(design, workers=1)
 

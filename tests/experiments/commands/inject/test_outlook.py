@@ -2,7 +2,7 @@
 
 import pytest
 
-from sengu.experiments.commands.inject.outlook import Outlook, is_down
+from sengu.experiments.commands.inject.outlook import TrialOutlook, is_down
 from tests.support.short_trials import run_faults
 
 UNMANAGED = """
@@ -27,7 +27,7 @@ MANAGED = READ_ONLY + "orchestrator: {db: [ops]}"
 )
 def test_a_repair_is_promised_only_if_it_helps(design: str, fault: str, end: str) -> None:
     """If this fails, users are told that an outage ends with a repair that does not end it."""
-    outlook = Outlook(run_faults(design, fault, until_s=300))
+    outlook = TrialOutlook(run_faults(design, fault, until_s=300))
     assert outlook.describe_duration(240, is_down) == f"{end} (4 min in this trial)"
     assert f"the outage lasts {end}." in outlook.describe()
 
@@ -45,7 +45,7 @@ applications: {web: {instances: [web], stores: [catalog]}}
 def test_an_outage_that_a_ttl_ends_needs_no_operator(ttl: str) -> None:
     """If this fails, an outage that outlasts the longer trial passes for an endless one."""
     design = CACHED_NAME.replace("12h", ttl)
-    outlook = Outlook(run_faults(design, "down pg1 at 60s", until_s=300))
+    outlook = TrialOutlook(run_faults(design, "down pg1 at 60s", until_s=300))
 
     assert outlook.describe_duration(240, is_down) == "for more than 4 min (the trial ends first)"
     assert outlook.describe().startswith("The outage also outlasts a trial of 1h.")
@@ -58,4 +58,4 @@ def test_an_outage_that_a_ttl_ends_needs_no_operator(ttl: str) -> None:
 def test_only_the_needed_repairs_are_named(other: str, end: str) -> None:
     """If this fails, users wait for a host that has no part in the outage."""
     trial = run_faults(UNMANAGED, "hang db1 at 60s", f"down {other} at 60s", until_s=300)
-    assert Outlook(trial).describe_duration(240, is_down).startswith(end)
+    assert TrialOutlook(trial).describe_duration(240, is_down).startswith(end)

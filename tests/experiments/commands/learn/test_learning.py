@@ -11,7 +11,7 @@ import pytest
 import sengu
 from sengu.experiments.commands.learn.causes import NO_FAULT, CauseClassifier
 from sengu.experiments.commands.learn.fault_effects import (
-    FaultEffect,
+    InjectionResult,
     TrialSettings,
     measure_effects,
 )
@@ -21,7 +21,7 @@ from sengu.experiments.commands.learn.observation_period import (
     infer_period,
     merge_spans,
 )
-from sengu.experiments.commands.learn.outage import Outage, Records, Span
+from sengu.experiments.commands.learn.outage import ObservedSpan, Outage, Records
 from sengu.experiments.commands.learn.profile import (
     LearningContext,
     estimate_profile,
@@ -34,7 +34,7 @@ from sengu.experiments.commands.learn.significance import (
     describe_last_year,
     describe_trend,
 )
-from sengu.experiments.commands.learn.yearly_counts import FaultCount
+from sengu.experiments.commands.learn.yearly_counts import CauseCount
 from sengu.experiments.outcomes.consequences import Consequences
 from sengu.experiments.results.statistics.rates import poisson_rate
 from sengu.experiments.simulation.recording.driven_world import RunConfig
@@ -93,7 +93,7 @@ def test_unlucky_year_is_distinguished_from_a_worse_system(outages: Path) -> Non
     )
 
 
-def _effect(down_s: float, *more: float, serving: str = "after repair") -> FaultEffect:
+def _effect(down_s: float, *more: float, serving: str = "after repair") -> InjectionResult:
     """Return the effect of a fault with this downtime on each of its targets."""
     trials = [
         Consequences(
@@ -101,22 +101,22 @@ def _effect(down_s: float, *more: float, serving: str = "after repair") -> Fault
         )  # type: ignore[arg-type]
         for seconds in (down_s, *more)
     ]
-    return FaultEffect(len(trials), {60.0: trials})
+    return InjectionResult(len(trials), {60.0: trials})
 
 
-def _context(effects: Mapping[str, FaultEffect]) -> LearningContext:
+def _context(effects: Mapping[str, InjectionResult]) -> LearningContext:
     return LearningContext(
         "evidence-2026",
         EVIDENCE,
         EVIDENCE.faults,
-        Span(),
+        ObservedSpan(),
         NOW,
         design="shop",
         effects=lambda faults: effects,
     )
 
 
-def _outages_a_year(fault: FaultSpec, effect: FaultEffect) -> float:
+def _outages_a_year(fault: FaultSpec, effect: InjectionResult) -> float:
     assert fault.every is not None
     return YEAR_S / fault.every.mean_s * effect.expected_outages(fault.lasts, 30)
 
@@ -150,7 +150,7 @@ def test_moving_masters_add_no_extra_outages(outages: int, one_in: int) -> None:
     cuts = [Outage(start, start + timedelta(minutes=9), "cut between zones") for start in starts]
     known = replace(
         _context(effects),
-        count_in_years=lambda profile, min_outage_s: {"zone-cut": FaultCount(600, outages)},
+        count_in_years=lambda profile, min_outage_s: {"zone-cut": CauseCount(600, outages)},
     )
     (fault,) = (estimate_profile([Records(tuple(cuts))], known).faults[cause] for cause in effects)
     assert fault.every is not None
@@ -202,7 +202,9 @@ def test_a_design_that_would_have_survived_is_questioned() -> None:
     """If this fails, a team would keep using a design that does not match its real system."""
     effects = {"zone-cut": _effect(0, 0, 0), "host-crash": _effect(35, serving="by itself")}
     cuts = [Outage(datetime(2024 + at, 5, 1), None, "cut between zones") for at in range(3)]
-    known = LearningContext(**{**vars(_context(effects)), "span": Span(datetime(2025, 1, 1))})
+    known = LearningContext(
+        **{**vars(_context(effects)), "span": ObservedSpan(datetime(2025, 1, 1))}
+    )
     profile = estimate_profile([Records(tuple(cuts))], known)
     assert (
         "In shop, 'cut between zones' alone would cause no outage: "
@@ -258,7 +260,8 @@ def test_interval_of_a_rate_covers_the_true_rate(years: int) -> None:
     # Enough critical targets for a few outages a year.
     targets = {"zone-cut": 300, "host-crash": 20, "zone-outage": 20}
     effects = {
-        cause: FaultEffect(number, _effect(1800).by_duration) for cause, number in targets.items()
+        cause: InjectionResult(number, _effect(1800).by_duration)
+        for cause, number in targets.items()
     }
     draws = np.random.default_rng(years)
     since, until = NOW - years * YEAR, NOW
@@ -270,7 +273,7 @@ def test_interval_of_a_rate_covers_the_true_rate(years: int) -> None:
             for at in draws.random(draws.poisson(truth[cause] * number * years))
         ]
         known = _context(effects)
-        known = LearningContext(**{**vars(known), "span": Span(since, until)})
+        known = LearningContext(**{**vars(known), "span": ObservedSpan(since, until)})
         faults = estimate_profile([Records(tuple(outages))], known).faults
         for cause, rate in truth.items():
             low, high = _get_range(faults[cause])
@@ -304,8 +307,12 @@ def test_files_of_the_same_machine_may_overlap() -> None:
     twice.
     """
     months = [datetime(2026, month, 1) for month in range(1, 7)]
-    spans = [Span(months[0], months[2]), Span(months[1], months[3]), Span(months[4], None)]
-    assert merge_spans(spans) == [Span(months[0], months[3]), Span(months[4], None)]
+    spans = [
+        ObservedSpan(months[0], months[2]),
+        ObservedSpan(months[1], months[3]),
+        ObservedSpan(months[4], None),
+    ]
+    assert merge_spans(spans) == [ObservedSpan(months[0], months[3]), ObservedSpan(months[4], None)]
 
 
 def test_several_alerts_are_one_outage() -> None:
@@ -347,11 +354,13 @@ def test_observation_period_extends_beyond_the_outages() -> None:
     last outage.
     """
     starts = [datetime(2024, 2, 1), datetime(2025, 1, 1), datetime(2025, 12, 1)]
-    time = infer_period(starts, Span(), NOW)
+    time = infer_period(starts, ObservedSpan(), NOW)
     assert (time.since, time.until) == (datetime(2024, 1, 1), datetime(2026, 1, 1))
-    assert infer_period(starts, Span(datetime(2023, 1, 1)), datetime(2025, 12, 24)).years > 2.9
+    assert (
+        infer_period(starts, ObservedSpan(datetime(2023, 1, 1)), datetime(2025, 12, 24)).years > 2.9
+    )
     with pytest.raises(ValueError, match="add --since"):
-        infer_period(starts[:1], Span(), NOW)
+        infer_period(starts[:1], ObservedSpan(), NOW)
 
 
 def test_tail_probabilities_of_counts_and_durations() -> None:
@@ -395,9 +404,9 @@ def test_downtime_during_a_split_brain_is_part_of_an_outage(both_s: float) -> No
     )
     recovered = replace(waited, serving="by itself")
 
-    assert FaultEffect(1, {300.0: [waited]}).expected_outages(None, 30) == 1
-    assert FaultEffect(1, {300.0: [waited]}).lasts_until_repair(300.0)
-    assert FaultEffect(1, {300.0: [recovered]}).find_failover_time_s("") == 304.0
+    assert InjectionResult(1, {300.0: [waited]}).expected_outages(None, 30) == 1
+    assert InjectionResult(1, {300.0: [waited]}).lasts_until_repair(300.0)
+    assert InjectionResult(1, {300.0: [recovered]}).find_failover_time_s("") == 304.0
 
 
 def test_a_log_of_every_crash_is_recognised() -> None:

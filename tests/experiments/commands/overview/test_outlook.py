@@ -9,7 +9,7 @@ import sengu
 from sengu.experiments.advice.effects.credit import Credit
 from sengu.experiments.advice.effects.final_survival import find_final_survival
 from sengu.experiments.advice.effects.residual import Residual, find_residual
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.advice.steps.costs import assign_final_costs
 from sengu.experiments.advice.steps.step import PlanStep
 from sengu.experiments.assessment.differences.remedy import Remedy
@@ -49,7 +49,7 @@ def _use_long_lines(monkeypatch):
 def make_plan(survival):
     """Return a plan of one step, which ends with this verdict."""
     step = PlanStep(Remedy(ProposedChange("Do it", ())), (), example=None)
-    return Plan((step,), residual=Residual((), survival, ()))
+    return AdvicePlan((step,), residual=Residual((), survival, ()))
 
 
 def summarise(before, after=None, examples=(), design=TWO):
@@ -60,7 +60,7 @@ def summarise(before, after=None, examples=(), design=TWO):
         fault = outcome.mode.fault
         findings.append(SimpleNamespace(outcome=outcome, fault=fault, placement=placement))
 
-    plan = make_plan(after.survival) if after else Plan()
+    plan = make_plan(after.survival) if after else AdvicePlan()
     return BeforeAfter(build_evaluator(design), before, findings).summarise(plan), plan
 
 
@@ -230,7 +230,7 @@ def test_the_step_that_makes_a_loss_fatal_is_found_by_simulation():
     remedy = Remedy(ProposedChange("Do it", ()))
     steps = tuple(PlanStep(remedy, settings, example=None) for settings in (first, second, third))
     steps = assign_final_costs(evaluator, steps)
-    plan = Plan(steps, residual=find_residual(evaluator, steps))
+    plan = AdvicePlan(steps, residual=find_residual(evaluator, steps))
 
     outlook = BeforeAfter(evaluator, before, []).summarise(plan)
     text = next(format_outlook(outlook, plan, ()))

@@ -9,7 +9,7 @@ import pytest
 
 import sengu
 from sengu.experiments.advice.advise import plan_changes
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.advice.steps.step import PlanStep
 from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.cli import main
@@ -100,7 +100,7 @@ def test_a_refusal_precedes_the_simulation(words, reason, capsys, monkeypatch):
 
 def test_without_changes_nothing_is_written(capsys, monkeypatch):
     """An unchanged copy would pass for an improved design."""
-    monkeypatch.setattr(computation, "plan_changes", lambda *_, **__: Plan())
+    monkeypatch.setattr(computation, "plan_changes", lambda *_, **__: AdvicePlan())
 
     assert main(["my shop.yaml", "rates.yaml", "--workers", "1", "--save", "new.yaml"]) == 0
     assert "new.yaml was not written" in capsys.readouterr().out
@@ -142,7 +142,7 @@ def test_the_saved_design_keeps_its_default_profile(replicas, kind):
         applications: {web: [a]}
     """)
     settings = (f"redis.db.replicas={replicas}",)
-    plan = Plan(steps=(PlanStep(remedy=None, settings=settings, example=None),))
+    plan = AdvicePlan(steps=(PlanStep(remedy=None, settings=settings, example=None),))
 
     saved = sengu.Design.of(design, list_saved_settings(plan, design))
     assert saved.spec.network.sites == kind

@@ -7,7 +7,7 @@ import pytest
 
 import sengu
 from sengu.experiments.advice.effects.credit import Credit
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.advice.steps.step import PlanStep
 from sengu.experiments.assessment.differences.remedy import Remedy
 from sengu.experiments.assessment.verdict.survival import Survival
@@ -43,7 +43,7 @@ def make_plan(risks=()):
     """Return a plan of nine steps, the first of which needs the second."""
     remedy = Remedy(ProposedChange("Do it", ("a=1",)), steps=risks, added_hosts=1)
     step = PlanStep(remedy=remedy, settings=("a=1",), example=None)
-    return Plan(steps=(step._replace(completed_by=2), *[step] * 8))
+    return AdvicePlan(steps=(step._replace(completed_by=2), *[step] * 8))
 
 
 def print_advice(risks=()):
@@ -69,7 +69,7 @@ def test_a_blocking_error_is_repeated_below_the_table():
     verdict = VERDICT._replace(errors=(error,))
     (line,) = describe_blocking_errors(make_plan(), verdict)
     assert line == "All this holds only once you fix: Sentinel cannot authenticate."
-    assert not list(describe_blocking_errors(Plan(), verdict))
+    assert not list(describe_blocking_errors(AdvicePlan(), verdict))
 
 
 def test_a_decisive_guess_is_stated_and_no_host_is_called_harmless():
@@ -88,7 +88,9 @@ def test_a_precaution_is_omitted_if_a_step_automates_it(last_setting, is_printed
     """The screen would ask for the same thing twice, or omit what keeps the data safe."""
     change = ProposedChange("Do it", ("a=1",), precaution="take care", automated_by="b=1")
     step = PlanStep(Remedy(change), settings=("a=1", last_setting), example=None)
-    assert ("Take care." in " ".join(format_advice(Plan(steps=(step,)), VERDICT))) == is_printed
+    assert (
+        "Take care." in " ".join(format_advice(AdvicePlan(steps=(step,)), VERDICT))
+    ) == is_printed
 
 
 @pytest.mark.parametrize(
@@ -110,7 +112,7 @@ def test_a_precaution_is_omitted_if_a_step_automates_it(last_setting, is_printed
 def test_a_reason_is_measured_or_needs_no_gain(fields, change, text):
     """A step would have to be taken on trust, or claim a gain that was only intended."""
     remedy = Remedy(ProposedChange("Do it", ("a=1",), **change))
-    plan = Plan(steps=(PlanStep(remedy, ("a=1",), example=None, **fields),))
+    plan = AdvicePlan(steps=(PlanStep(remedy, ("a=1",), example=None, **fields),))
     assert render_text(format_advice(plan, VERDICT)).strip() == f"Change\n{text}"
 
     credits = dict.fromkeys((1, 3), Credit(is_reduced=True, steps=(1,)))

@@ -7,7 +7,7 @@ import pytest
 
 import sengu
 from sengu.experiments.advice import advise
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.advice.steps.alternative import Alternative
 from sengu.experiments.commands.assess import computation
 from sengu.models.base.system import ProposedChange
@@ -29,8 +29,10 @@ def test_the_page_has_the_price_and_the_changes_of_the_alternative(tmp_path, mon
     cost = SimpleNamespace(text="when <link> is cut, users are down")
     alternative = alternative._replace(costs=(cost,))
     monkeypatch.setattr(advise, "estimate_full_year", lambda *_: full)
-    monkeypatch.setattr(computation, "plan_changes", lambda *_, **__: Plan())
-    monkeypatch.setattr(computation, "add_details", lambda *_, **__: Plan(alternative=alternative))
+    monkeypatch.setattr(computation, "plan_changes", lambda *_, **__: AdvicePlan())
+    monkeypatch.setattr(
+        computation, "add_details", lambda *_, **__: AdvicePlan(alternative=alternative)
+    )
 
     path = sengu.review(DESIGN, sengu.profile(PROFILE), out=tmp_path / "page.html", workers=1)
     html = path.read_text(encoding="utf-8")

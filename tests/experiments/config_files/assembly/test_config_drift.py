@@ -9,7 +9,7 @@ import pytest
 
 import sengu
 from sengu.experiments.assessment.verdict.verdict import design_verdict
-from sengu.experiments.config_files.base.findings import Finding
+from sengu.experiments.config_files.base.findings import Violation
 from sengu.experiments.config_files.inputs.file_set import list_input_files
 from tests.support.deployments import design_of, write
 from tests.support.paths import TESTS
@@ -25,7 +25,7 @@ def fill(files: dict[str, str], *lines: str) -> dict[str, str]:
     return {name: text.replace("~", by_host.get(name[:2], "")) for name, text in files.items()}
 
 
-def differences(folder: Path) -> list[Finding]:
+def differences(folder: Path) -> list[Violation]:
     return [finding for finding in sengu.check(folder) if finding.rule.name == "servers-differ"]
 
 

@@ -5,7 +5,7 @@ import shlex
 import pytest
 
 from sengu.experiments.advice.effects.credit import Credit
-from sengu.experiments.advice.plan import Plan
+from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.advice.search.recipe import build_recipe
 from sengu.experiments.advice.steps.step import PlanStep
 from sengu.experiments.api.designs import Design, parse_design
@@ -51,7 +51,7 @@ def test_a_step_that_sets_the_blamed_option_is_for_that_finding(
     """A finding would name an option, and the step that sets it would seem to be unrelated."""
     blaming = finding._replace(reason=finding.reason.suspecting("appendonly"))
     step = PlanStep(Remedy(ProposedChange("Do it", (setting,))), (setting,), example=None)
-    plan = Plan((step,), findings=[blaming], credits={1: Credit(is_reduced=is_reduced)})
+    plan = AdvicePlan((step,), findings=[blaming], credits={1: Credit(is_reduced=is_reduced)})
     assert describe_steps(plan)[0].findings == findings
 
 
@@ -60,7 +60,9 @@ def test_a_step_for_two_findings_has_one_row_and_one_warning(finding):
     lines = warn("it can stop the cluster"), Step("in patroni.yml", ("watchdog:",))
     remedy = Remedy(FENCE._replace(needs_power_control=True), steps=lines, added_hosts=1)
     credits = dict.fromkeys((1, 3), Credit(is_reduced=True, steps=(1,)))
-    plan = Plan((PlanStep(remedy, FENCE.settings, None),), findings=[finding] * 3, credits=credits)
+    plan = AdvicePlan(
+        (PlanStep(remedy, FENCE.settings, None),), findings=[finding] * 3, credits=credits
+    )
 
     assert " ".join(render_text(format_changes(plan)).split()).endswith(
         "1 Fence the old master by cutting its power (findings 1 and 3). "
@@ -80,7 +82,7 @@ def test_several_edits_have_a_short_name():
 
 
 def plan_with(*settings, effect=None):
-    return Plan((PlanStep(Remedy(FENCE), settings, None),), effect)
+    return AdvicePlan((PlanStep(Remedy(FENCE), settings, None),), effect)
 
 
 def test_a_harm_that_rises_is_a_cost():

@@ -28,7 +28,7 @@ READER: Final = "reader"
 """The marker inside a connection whose name says that it is for reads only."""
 
 
-class Setting(NamedTuple):
+class ClientSetting(NamedTuple):
     """An option in a file; ``prefix`` is the text before its value, such as ``maxLifetime=``."""
 
     name: str
@@ -42,7 +42,7 @@ def connection(
     client: str,
     form: Form,
     hosts: Iterable[str],
-    settings: Iterable[Setting],
+    settings: Iterable[ClientSetting],
     mark: Mark,
 ) -> Directive:
     """Build the directive of a connection, keeping only the relevant settings.
@@ -69,7 +69,7 @@ def extend_connection(
     drivers: Mapping[str, str],
     client: str,
     form: Form,
-    settings: Iterable[Setting],
+    settings: Iterable[ClientSetting],
 ) -> Directive:
     """Add settings to a connection; ``drivers`` maps generic URL schemes to drivers."""
     keyword, old_driver, *_ = directive.words
@@ -82,7 +82,7 @@ def extend_connection(
             markers.append(line)
         else:
             name, prefix, *_ = line.words
-            existing.append(Setting(name, prefix, line.value, line.mark))
+            existing.append(ClientSetting(name, prefix, line.value, line.mark))
 
     driver = drivers.get(old_driver, old_driver)
     hosts = host_list.words[1:]

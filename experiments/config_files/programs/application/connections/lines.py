@@ -14,7 +14,7 @@ from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.programs.application.connections.connection import (
     HOST_VARIABLE,
     READER,
-    Setting,
+    ClientSetting,
     connection,
 )
 from sengu.experiments.config_files.programs.application.connections.urls import (
@@ -126,7 +126,7 @@ def find_connections(lines: Iterable[Line]) -> list[Directive]:
 def _connection_strings(lines: list[Line]) -> Iterator[Directive]:
     """Yield the connection of each URL and libpq string."""
     settings_by_source = _group_settings(lines)
-    all_settings: dict[str, Setting] = {}
+    all_settings: dict[str, ClientSetting] = {}
     for settings in settings_by_source.values():
         all_settings.update(settings)
 
@@ -146,9 +146,9 @@ def _connection_strings(lines: list[Line]) -> Iterator[Directive]:
             yield _mark_reader(directive, line)
 
 
-def _group_settings(lines: Iterable[Line]) -> dict[str, dict[str, Setting]]:
+def _group_settings(lines: Iterable[Line]) -> dict[str, dict[str, ClientSetting]]:
     """Return the Java pool and driver settings, by data source and name."""
-    by_source: dict[str, dict[str, Setting]] = {}
+    by_source: dict[str, dict[str, ClientSetting]] = {}
     for mark, line in lines:
         for setting in _parse_settings(mark, line):
             settings = by_source.setdefault(_data_source_name(line), {})
@@ -182,7 +182,7 @@ def _host_variables(lines: Iterable[Line]) -> Iterator[Directive]:
         if not hosts:
             continue
 
-        settings = [Setting(_LIBPQ_ROLE, f"{_LIBPQ_ROLE}=", role, mark)]
+        settings = [ClientSetting(_LIBPQ_ROLE, f"{_LIBPQ_ROLE}=", role, mark)]
         schemes = [scheme for scheme, pattern in _SCHEMES.items() if re.search(pattern, name)]
         for scheme in schemes or ("postgresql", "mysql"):
             directive = connection(f"{scheme}://", "", "words", hosts, settings, mark)
@@ -210,7 +210,7 @@ def _data_source_name(line: str) -> str:
     return re.sub(r"hikari\..*", "", path, flags=re.IGNORECASE)
 
 
-def _parse_settings(mark: Mark, line: str) -> Iterator[Setting]:
+def _parse_settings(mark: Mark, line: str) -> Iterator[ClientSetting]:
     """Yield the Java pool and driver settings found in a line."""
     in_pool = _POOL_CONTEXT.search(line)
     for match in _POOL_SETTING.finditer(line):
@@ -223,19 +223,19 @@ def _parse_settings(mark: Mark, line: str) -> Iterator[Setting]:
         if in_pool or (is_unqualified and not is_foreign):
             word = re.split(r"[^\w-]", preceding_text)[-1] + match["key"]
             prefix = word + match["sign"].rstrip("\"'")
-            yield Setting(name, prefix, match["value"], mark)
+            yield ClientSetting(name, prefix, match["value"], mark)
 
 
 def _spring_redis(lines: Iterable[Line]) -> Iterator[Directive]:
     """Yield the Redis connection that Spring Boot builds from its settings, if any."""
-    settings: list[Setting] = []
+    settings: list[ClientSetting] = []
     for mark, line in lines:
         if match := _REDIS.search(line):
             key = _normalise(match["key"])
             name = _REDIS_TIMEOUTS.get(key, key)
             prefix = match["key"].rpartition(".")[2] + match["sign"]
             value = match["value"].strip("\"' ")
-            settings.append(Setting(name, prefix, value, mark))
+            settings.append(ClientSetting(name, prefix, value, mark))
 
     host_settings = [
         setting for setting in settings if re.fullmatch(r"host|\w*nodes\d*", setting.name)

@@ -10,7 +10,7 @@ from typing import Final
 
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.programs.application.connections.connection import (
-    Setting,
+    ClientSetting,
     connection,
     extend_connection,
 )
@@ -67,7 +67,7 @@ class _Source:
     def mark(self, node: ast.expr) -> Mark:
         return Mark(self.name, node.lineno, node.col_offset + 1)
 
-    def settings(self, entries: Mapping[str, ast.expr], form: str) -> list[Setting]:
+    def settings(self, entries: Mapping[str, ast.expr], form: str) -> list[ClientSetting]:
         """Convert scalar entries to settings; ``form`` is `_DICT_ENTRY` or `_KEYWORD`."""
         settings = []
         for key, value in entries.items():
@@ -77,10 +77,10 @@ class _Source:
             text = self.values.text(value)
             if text:
                 name = key.lower() if key.isupper() else key
-                settings.append(Setting(name, form.format(key), text, self.mark(value)))
+                settings.append(ClientSetting(name, form.format(key), text, self.mark(value)))
         return settings
 
-    def _read_options(self, node: ast.expr | None) -> list[Setting]:
+    def _read_options(self, node: ast.expr | None) -> list[ClientSetting]:
         """Return the settings in a dict of driver options."""
         return self.settings(self.values.entries(node), _DICT_ENTRY)
 
@@ -132,7 +132,7 @@ class _Source:
             hosts = split_hosts(self.values.text(entries.get("HOST")))
             yield connection(driver, "django", "OPTIONS", hosts, settings, self.mark(node))
 
-    def _read_max_age(self, entries: Mapping[str, ast.expr], form: str) -> list[Setting]:
+    def _read_max_age(self, entries: Mapping[str, ast.expr], form: str) -> list[ClientSetting]:
         key = "CONN_MAX_AGE"
         if key not in entries:
             return []
@@ -185,7 +185,7 @@ class _Source:
             yield extend_connection(directive, _DEFAULT, "sqlalchemy", "connect_args", settings)
 
 
-def _add_overflow(setting: Setting, overflow: str) -> Setting:
+def _add_overflow(setting: ClientSetting, overflow: str) -> ClientSetting:
     """Add ``max_overflow`` to ``pool_size``, and return any other setting unchanged."""
     are_numbers = setting.value.isdecimal() and overflow.isdecimal()
     if setting.name != "pool_size" or not are_numbers:

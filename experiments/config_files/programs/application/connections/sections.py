@@ -11,7 +11,7 @@ from typing import Final
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.formats.lines import numbered_lines
 from sengu.experiments.config_files.programs.application.connections.connection import (
-    Setting,
+    ClientSetting,
     connection,
     extend_connection,
 )
@@ -49,7 +49,7 @@ def read_pgbouncer(text: str, file: str) -> Iterator[Directive]:
             if host := re.search(r"(?<!\w)host\s*=\s*'?([^\s']+)", value):
                 databases.setdefault(host[1], mark)
         elif section == "pgbouncer":
-            settings.append(Setting(name, f"{name} = ", value, mark))
+            settings.append(ClientSetting(name, f"{name} = ", value, mark))
 
     for hosts, mark in databases.items():
         yield connection("PgBouncer", "pgbouncer", "ini", split_hosts(hosts), settings, mark)
@@ -70,7 +70,7 @@ def read_rails(root: Directive) -> Iterator[Directive]:
         settings = []
         for entry in section.inside:
             name = entry.words[0]
-            settings.append(Setting(name, f"{name}: ", entry.value, entry.mark))
+            settings.append(ClientSetting(name, f"{name}: ", entry.value, entry.mark))
 
         if url:
             for directive in parse_urls(url.value, url.mark):

@@ -10,7 +10,7 @@ from typing import Final
 
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.programs.application.connections.connection import (
-    Setting,
+    ClientSetting,
     connection,
 )
 from sengu.experiments.spec.errors import Mark
@@ -68,7 +68,7 @@ _PAIR: Final = re.compile(rf"(\w+)=({_WORD})")
 
 
 def parse_urls(
-    text: str, mark: Mark, java_pool: str = "", pool_settings: Sequence[Setting] = ()
+    text: str, mark: Mark, java_pool: str = "", pool_settings: Sequence[ClientSetting] = ()
 ) -> Iterator[Directive]:
     """Yield the connection of each URL in a line.
 
@@ -120,17 +120,17 @@ def _select_driver(kind: str, dialect_driver: str) -> str:
     return f"{store}://"
 
 
-def _parse_options(query: str, mode: str | None, mark: Mark) -> list[Setting]:
+def _parse_options(query: str, mode: str | None, mark: Mark) -> list[ClientSetting]:
     """Return the options in a URL's query, and those that its multi-host mode implies."""
     settings = []
     for pair in re.split("&(?:amp;)?", query):
         name, _, value = pair.partition("=")
-        settings.append(Setting(name, f"{name}=", value, mark))
+        settings.append(ClientSetting(name, f"{name}=", value, mark))
 
     if mode:
         read_only = "true" if mode == "replication" else "false"
-        settings.append(Setting("failOverReadOnly", "failOverReadOnly=", read_only, mark))
-        settings.append(Setting(MULTI_HOST_MODE, ":", mode, mark))
+        settings.append(ClientSetting("failOverReadOnly", "failOverReadOnly=", read_only, mark))
+        settings.append(ClientSetting(MULTI_HOST_MODE, ":", mode, mark))
     return settings
 
 
@@ -154,7 +154,7 @@ def parse_libpq_strings(text: str, mark: Mark) -> Iterator[Directive]:
             continue
 
         settings = [
-            Setting(name, f"{name}=", value, mark)
+            ClientSetting(name, f"{name}=", value, mark)
             for name, value in pairs.items()
             if name in DRIVERS["libpq"].options
         ]
