@@ -74,9 +74,3 @@ def _is_part_of_study(path: Path) -> bool:
     if path.parent.name == CHUNKS:
         return path.parent.with_name(SPEC).is_file()
     return path.name in FILES and path.with_name(SPEC).is_file()
-
-
-def require_replaceable(argument: str, path: Path, header: str) -> None:
-    """Raise ArgumentError if the file exists and does not start with sengu's header."""
-    if path.is_file() and not path.read_bytes().startswith(header.encode()):
-        raise ArgumentError(argument, f"{path} was not written by sengu; choose another directory")

@@ -33,9 +33,6 @@ SHOWN_CHAINS: Final = 3
 _RAREST_PER_YEAR: Final = 1e-6
 """Lower rates are not distinguished in text."""
 
-DETAIL_INDENT: Final = 11
-"""The number of columns before the text of a chain's details, including a label such as "Rate:"."""
-
 
 class ChainFinding(NamedTuple):
     """A harmful chain and its analysis.
