@@ -8,6 +8,7 @@ so that a rule that no longer detects anything is noticed.
 import ast
 import json
 import re
+from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cache
@@ -638,3 +639,10 @@ def test_every_rule_is_tested() -> None:
         and not rule.__name__.startswith("_")
     }
     assert in_file == {rule for rule, _, _ in BAD} == {rule for rule, _, _ in GOOD}
+
+
+def test_no_two_public_classes_of_experiments_share_a_name() -> None:
+    """If this fails, a reader must look up the import to know what `Plan` or `Step` means."""
+    sources = (path.read_text("utf-8") for path in (ROOT / "experiments").rglob("*.py"))
+    names = Counter(name for text in sources for name in re.findall(r"(?m)^class ([A-Z]\w*)", text))
+    assert [name for name, count in names.items() if count > 1] == []

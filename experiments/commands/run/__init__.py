@@ -1,7 +1,11 @@
 """`sengu run`: simulate many years of designs, and report the results.
 
 question.py         `sengu.run`, `sengu.compare` and their commands
-answer.py           `Results`: estimates, tables and figures; `Comparison` adds a recommendation
+running.py          run the study of `sengu.run`
+answer.py           `Results` and `Comparison`: the decision, the text and the JSON
+annual_frames.py    their annual estimates, as data frames
+year_tables.py      their whole years and incidents
+drawing.py          their figures
 differences.py      the paired differences from a reference
 study_json.py       the JSON of results
 summary.py          `Summary`: the table of all metrics

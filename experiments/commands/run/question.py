@@ -14,8 +14,9 @@ lazy from sengu.experiments.commands.base.profile_choice import choose_profile_n
 lazy from sengu.experiments.commands.base.studies import build_execution, simulate_designs
 lazy from sengu.experiments.commands.compare.contrast import FaultContrast
 lazy from sengu.experiments.commands.compare.single_faults import contrast_faults
-lazy from sengu.experiments.commands.run.answer import Comparison, Results, run_designs
+lazy from sengu.experiments.commands.run.answer import Comparison, Results
 lazy from sengu.experiments.commands.run.promises import read_slo
+lazy from sengu.experiments.commands.run.running import run_designs
 
 
 @question(

@@ -26,7 +26,8 @@ from sengu.experiments.commands.base.planning import (
 )
 from sengu.experiments.commands.base.studies import simulate_study
 from sengu.experiments.commands.base.variations import read_variations
-from sengu.experiments.commands.run.answer import Results, guess_profile
+from sengu.experiments.commands.run.answer import Results
+from sengu.experiments.commands.run.running import guess_profile
 from sengu.experiments.display.number_table import (
     ROUGH_NOTE,
     difference_cell,

@@ -16,12 +16,13 @@ from sengu.experiments.commands.base.planning import (
 )
 from sengu.experiments.commands.base.studies import simulate_study
 from sengu.experiments.commands.base.variations import read_variations, refuse_conflicts
-from sengu.experiments.commands.run.answer import Results, guess_profile
+from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.commands.run.metric_names import (
     find_swept_metric,
     require_stores,
     split_metrics,
 )
+from sengu.experiments.commands.run.running import guess_profile
 from sengu.experiments.commands.sweep.tables import (
     choose_columns,
     render_differences,

@@ -282,7 +282,7 @@ def test_a_comparison_has_the_risk_and_the_tables_of_a_run(sweep: Any) -> None:
     assert row["difference"] == pytest.approx(risks[SLOW] - risks[FAST])
     assert row["difference_low"] < row["difference"] < row["difference_high"]
 
-    with pytest.raises(ValueError, match=r"use figure\('differences', metric='split-brain'\)"):
+    with pytest.raises(ValueError, match=r"kind: .*differences"):
         comparison.figure("split-brain")
     assert comparison.breakdown("stage").equals(sweep.breakdown("stage"))
     assert comparison.years.equals(sweep.years)
