@@ -123,7 +123,7 @@ class AnnualResults(Answer):
         Columns: design, profile, swept settings and store; then, as in `sengu.Results.frame`,
         split_brain_risk, writes_lost_per_year and split_brain_s_per_year, with their intervals.
         Lost writes add up to the design's total; split brains can overlap, so they need not. Whole
-        years have no columns for the risk, and studies from before sengu 0.4.0 have no rows.
+        years have no columns for the risk, and no rows without the table ``stores``.
         """
         names: dict[str, list[str]] = {"design": [], "profile": []}
         values = []

@@ -7,7 +7,7 @@ pairs of faults. Each table is one file, and depends neither on the executor nor
 import gzip
 import json
 import zlib
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import asdict, replace
 from functools import partial
@@ -40,7 +40,13 @@ from sengu.experiments.estimate.annual_goal import reach_goal
 from sengu.experiments.estimate.context import StudyContext
 from sengu.experiments.estimate.result import PlannedYears, StudyResult
 from sengu.experiments.estimate.size_limit import refuse_large_design
-from sengu.experiments.phrases import join_words
+from sengu.experiments.migration.annual_tables import (
+    Groups,
+    lacks_episodes,
+    migrate_annual_table,
+    restore_groups,
+)
+from sengu.experiments.migration.known_errors import describe_wrongly_shared
 from sengu.experiments.results.atomic_write import atomic_replace
 from sengu.experiments.results.checksums import digest
 from sengu.experiments.results.summary import Point
@@ -58,6 +64,7 @@ from sengu.experiments.study.storage import (
 from sengu.experiments.study.stored_years import StoredYears
 from sengu.experiments.version import program_version
 from sengu.experiments.workers.pace import TaskProgress
+from sengu.models.assembly.design.design import DesignSpec
 
 _SOURCE_FIELDS: Final = (
     "cause",
@@ -68,9 +75,6 @@ _SOURCE_FIELDS: Final = (
     "p_affected",
 )
 """The fields of a source that are stored; its uptimes or its schedule are in the profile."""
-
-_RENAMED_HARMS: Final = {"down_s": "total_downtime_s", "split_unserved_s": "split_brain_downtime_s"}
-"""The current name of each harm that older tables store under another."""
 
 
 class TableMaps(NamedTuple):
@@ -118,11 +122,10 @@ Tasks = Mapping[tuple[int, ...], Tabulation | TableTask]
 """The stored table of each group of points, or the task that simulates it."""
 
 
-def group_points(points: Sequence[StudyPoint], *, ignore_order: bool = False) -> list[list[int]]:
-    """Return the indices of the points that share each table.
-
-    ``ignore_order`` gives the groups of sengu 0.13.0 and earlier, which ignored the order of hosts.
-    """
+def group_points(
+    points: Sequence[StudyPoint], *, design_key: Callable[[DesignSpec], object] = lambda same: same
+) -> Groups:
+    """Return the indices of the points that share each table; designs are compared by their key."""
     groups: list[tuple[object, list[int]]] = []
     for number, point in enumerate(points):
         faults = {
@@ -130,8 +133,7 @@ def group_points(points: Sequence[StudyPoint], *, ignore_order: bool = False) ->
             for cause, fault in point.profile.faults.items()
         }
         rest = point.profile.model_copy(update={"faults": {}, "scale": 1.0})
-        design = dict(point.design) if ignore_order else point.design
-        key = point.profile_name, faults, rest, design
+        key = point.profile_name, faults, rest, design_key(point.design)
         group = next((members for other, members in groups if other == key), None)
         if group is None:
             groups.append((key, [number]))
@@ -178,7 +180,7 @@ def estimate_study(
         versions = [task.version for task in tasks.values() if isinstance(task, Tabulation)]
         values = {point.design_name: point.values for point in study.points}
         estimates = ModelEstimates(totals, context.long_split_brain_s, versions, values)
-        known_errors = tuple(_describe_wrongly_shared(study, tasks))
+        known_errors = tuple(describe_wrongly_shared(_get_designs(study, group) for group in tasks))
         return StudyResult(years, estimates, context, stopping=stopping, known_errors=known_errors)
     return StudyResult.from_years(years, context, fallback=reason)
 
@@ -214,28 +216,19 @@ def _pursue_goal(
     return outcome
 
 
-def _describe_wrongly_shared(study: Study, groups: Iterable[Sequence[int]]) -> Iterator[str]:
-    """Yield a warning for each stored table that serves designs with different orders of hosts."""
-    for group in groups:
-        first, *others = (study.points[index] for index in group)
-        names = [point.design_name for point in others if point.design != first.design]
-        if names:
-            yield (
-                f"Warning: the stored figures of {join_words(names)} were computed with the order "
-                f"of hosts of {first.design_name}, so they cannot show whether the order has an "
-                "effect. Repeat the study in a new directory."
-            )
+def _get_designs(study: Study, group: Sequence[int]) -> dict[str, DesignSpec]:
+    points = (study.points[index] for index in group)
+    return {point.design_name: point.design for point in points}
 
 
-def _list_groups(study: Study, directory: Path | None) -> list[list[int]]:
+def _list_groups(study: Study, directory: Path | None) -> Groups:
     """Return the groups of points. Those that share a stored table stay together."""
-    groups = group_points(study.points)
-    for merged in group_points(study.points, ignore_order=True):
-        points = [study.points[index] for index in merged]
-        if merged not in groups and _load(directory, merged[0], points):
-            others = [group for group in groups if group[0] not in merged]
-            groups = sorted([*others, merged])
-    return groups
+
+    def is_stored(group: list[int]) -> bool:
+        points = [study.points[index] for index in group]
+        return _load(directory, group[0], points) is not None
+
+    return restore_groups(partial(group_points, study.points), is_stored)
 
 
 def _plan_tables(
@@ -406,16 +399,6 @@ def _identify(directory: Path, first: int) -> str:
     return f"{digest((directory / SPEC).read_bytes())}/{first}"
 
 
-def _belongs(document: dict[str, Any], directory: Path, first: int, point: StudyPoint) -> bool:
-    """Return whether a stored table was simulated for this point.
-
-    The tables of format 6 may have no label; their data stores are all that can be checked.
-    """
-    if "study" in document or read_json_object(directory / SPEC)["format"] > 6:
-        return bool(document["study"] == _identify(directory, first))
-    return bool(document["fallback"]) or set(document["stores"]) == set(point.design.stores)
-
-
 def _path_of(directory: Path, first: int) -> Path:
     return directory / ANNUAL / f"{first}.json.gz"
 
@@ -425,16 +408,18 @@ def _load(directory: Path | None, first: int, points: Sequence[StudyPoint]) -> T
     if directory is None:
         return None
     try:
-        document = json.loads(gzip.decompress(_path_of(directory, first).read_bytes()))
-        if not _belongs(document, directory, first, points[0]):
+        stored = json.loads(gzip.decompress(_path_of(directory, first).read_bytes()))
+        spec = read_json_object(directory / SPEC)
+        label = _identify(directory, first)
+        document = migrate_annual_table(stored, spec, label, points[0].design.stores)
+        if document["study"] != label:
             return None
         if document["fallback"]:
             return Tabulation(fallback=document["fallback"])
         sources = [
             list(_read_sources(*pair)) for pair in zip(document["sources"], points, strict=True)
         ]
-        version = document.get("version") or read_json_object(directory / SPEC)["version"]
-        return Tabulation(_read_tables(document), sources, version=version)
+        return Tabulation(_read_tables(document), sources, version=document["version"])
     except OSError, EOFError, zlib.error, ValueError, LookupError, TypeError:
         return None
 
@@ -454,23 +439,20 @@ def _read_sources(stored: list[dict[str, Any]], point: StudyPoint) -> Iterator[I
 
 
 def _read_tables(document: dict[str, Any]) -> list[IncidentTable]:
-    """Build the table of each point. Without ``further_pairs``, all share the pairs too."""
+    """Build the table of each point. All have the same cells, and their own pairs."""
     first = _read_table(document)
-    if "further_pairs" not in document:
-        return [first] * len(document["sources"])
     others = (_read_table(document | {"cells": []} | pairs) for pairs in document["further_pairs"])
     return [first, *(replace(other, cells=first.cells) for other in others)]
 
 
 def _read_table(document: dict[str, Any]) -> IncidentTable:
-    """Build a stored table. A harm that its version did not measure is 0."""
+    """Build a stored table. A harm that it lacks is 0."""
     stores = tuple(document["stores"])
-    names = [_RENAMED_HARMS.get(name, name) for name in document["harms"]]
-    to_current = np.equal.outer(names, harm_names(stores))
+    to_current = np.equal.outer(document["harms"], harm_names(stores))
 
     def read_harms(rows: list[list[float]]) -> Floats:
         harms: Floats = np.array(rows).reshape(-1, len(to_current)) @ to_current
-        if "episode_s" not in document["harms"]:
+        if lacks_episodes(document):
             assume_single_episodes(harms)
         return harms
 
@@ -489,12 +471,12 @@ def _read_table(document: dict[str, Any]) -> IncidentTable:
             targets=np.array(cell["targets"], np.int64),
             hidden_harms=read_harms(cell["hidden_harms"]),
             hidden_counts=np.array(cell["hidden_counts"]),
-            probe_harm=read_harms([cell["probe_harm"]])[0] if cell.get("probe_harm") else None,
+            probe_harm=read_harms([cell["probe_harm"]])[0] if cell["probe_harm"] else None,
         )
         for cell in document["cells"]
     )
     details = None
-    if stored := document.get("pair_details"):
+    if stored := document["pair_details"]:
         details = PairDetails(
             sizes=stored["sizes"],
             states=np.array(stored["states"], np.int64),
@@ -503,7 +485,7 @@ def _read_table(document: dict[str, Any]) -> IncidentTable:
             hidden=read_pairs(stored["hidden"]),
         )
     triples = None
-    if stored := document.get("triples"):
+    if stored := document["triples"]:
         triples = TripleSample(
             sources=np.array(stored["sources"], np.int64),
             frequencies=np.array(stored["frequencies"]),
@@ -519,6 +501,6 @@ def _read_table(document: dict[str, Any]) -> IncidentTable:
         pair_details=details,
         triples=triples,
         size=document["size"],
-        starts=tuple(document.get("starts", [0])),  # Tables of format 6 have one part.
-        joint=tuple(map(tuple, document.get("joint", []))),
+        starts=tuple(document["starts"]),
+        joint=tuple(map(tuple, document["joint"])),
     )

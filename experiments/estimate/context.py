@@ -21,6 +21,7 @@ from sengu.experiments.estimate.fault_trials import (
     FaultTrials,
     LossVerdicts,
 )
+from sengu.experiments.migration.context import migrate_context
 from sengu.experiments.results.atomic_write import atomic_replace
 from sengu.experiments.results.checksums import digest
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
@@ -103,27 +104,23 @@ def read_context(directory: Path) -> StudyContext:
     except StudyRefused as error:
         warn_once(f"{error}; ignoring it. To restore it, repeat the command that ran the study")
         return StudyContext()
+
+    values = migrate_context(values)
     return StudyContext(
         long_split_brain_s=values["long_split_brain_s"],
         current=values["current"],
-        metrics=tuple(map(_migrate_metric, values["metrics"])),
+        metrics=tuple(values["metrics"]),
         needs_outages=values["needs_outages"],
         outages=_read_outages(values["outages"]),
         losses={name: LossVerdicts(*lists) for name, lists in values.get("losses", {}).items()},
         incidents=tuple(_read_incident_row(*row) for row in values.get("incidents", ())),
-        needs_loads=values.get("needs_loads", False),
-        loads=tuple(map(_read_balance, values.get("loads", ()))),
+        needs_loads=values["needs_loads"],
+        loads=tuple(map(_read_balance, values["loads"])),
         titles=values.get("titles", {}),
-        base=values.get("base", ""),
-        paths=tuple(values.get("paths", ())),
-        caption=values.get("caption", ""),
+        base=values["base"],
+        paths=tuple(values["paths"]),
+        caption=values["caption"],
     )
-
-
-def _migrate_metric(word: str) -> str:
-    """Return today's name of a stored metric: 0.17.0 wrote ``failovers-false``, for example."""
-    kind = word.removeprefix("failovers-")
-    return word if kind == word else f"{kind}-failovers"
 
 
 def _write_outages(outages: FailoverOutages) -> dict[str, Any]:
@@ -138,13 +135,13 @@ def _read_outages(stored: Mapping[str, Any] | None) -> FailoverOutages | None:
         return None
 
     def read_trials(key: str) -> dict[str, Floats]:
-        return {name: np.array(trials) for name, trials in stored.get(key, {}).items()}
+        return {name: np.array(trials) for name, trials in stored[key].items()}
 
     return FailoverOutages(
         host=stored["host"],
         seconds=read_trials("seconds"),
-        other_fatal_hosts=stored.get("other_fatal_hosts", {}),
-        store=stored.get("store", ""),
+        other_fatal_hosts=stored["other_fatal_hosts"],
+        store=stored["store"],
         write_seconds=read_trials("write_seconds"),
     )
 

@@ -6,13 +6,14 @@ it has none until `StudyResult.simulate_years` is called. They never change its 
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
-from functools import cached_property
+from functools import cached_property, partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
-from sengu.experiments.estimate.analysis.loads import describe_narrow_intervals
+from sengu.experiments.estimate.analysis.loads import list_shuffled_designs
 from sengu.experiments.estimate.analysis.whole_years import WholeYears
+from sengu.experiments.migration.known_errors import describe_narrow_intervals
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import Point
 from sengu.experiments.study.plan import DEFAULT_YEARS, Study, StudyPoint
@@ -168,7 +169,10 @@ class StudyResult:
         """Say which other version of sengu computed the estimates, and any known error in them."""
         versions = self.estimates.versions if self.estimates.totals else [self.document["version"]]
         others = {str(version) for version in versions} - {program_version()}
-        errors = [*self.known_errors, *describe_narrow_intervals(self)]
+        errors = list(self.known_errors)
+        if (stored := self.stored_years) is not None:
+            list_shuffled = partial(list_shuffled_designs, stored)
+            errors += describe_narrow_intervals(stored.document, list_shuffled)
         if not others:
             return errors
 

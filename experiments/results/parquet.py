@@ -14,17 +14,15 @@ from typing import Any, Final, NamedTuple, Self, cast
 
 lazy import pandas as pd
 lazy import pyarrow as pa
-lazy from pyarrow import compute, parquet
+lazy from pyarrow import parquet
 lazy from pyarrow.lib import ArrowException
 
+from sengu.experiments.migration.tables import ADDED_TABLES, migrate_table, select_stored_columns
 from sengu.experiments.results.checksums import belongs_to_study, matches_checksum
-from sengu.experiments.results.schema import ADDED, ADDED_TABLES, RENAMED, TABLES, ResultsError
+from sengu.experiments.results.schema import TABLES, ResultsError
 lazy from sengu.experiments.results.tables import Tables, conform, table_from_rows
 
 _POINT: Final = ("design", "profile")
-
-_DOWNTIME_FROM: Final = ("class_down_s", "split_brain_s", "split_brain_downtime_s")
-"""The columns from which ``total_downtime_s`` is derived in a table that lacks it."""
 
 ROWS_PER_GROUP: Final = 1 << 15
 """The number of rows in a row group; that many incidents take about 6 MB of memory."""
@@ -91,30 +89,6 @@ class TableWriter:
         self._file.write_table(group, row_group_size=ROWS_PER_GROUP)
 
 
-def fill_added_columns(name: str, table: Any, columns: Sequence[str]) -> Any:
-    """Select columns of a stored table, under their current names.
-
-    Those that an older study lacks are filled in; see `ADDED`.
-    """
-    schema = arrow_schema(name)
-    table = table.rename_columns([RENAMED.get(column, column) for column in table.column_names])
-    for column in columns:
-        if column not in table.column_names and (name, column) in ADDED:
-            constant = pa.repeat(ADDED[name, column], table.num_rows)
-            values = _derive_downtime(table) if column == "total_downtime_s" else constant
-            table = table.append_column(column, values.cast(schema.field(column).type))
-    return table.select(list(columns))
-
-
-def _derive_downtime(table: Any) -> Any:
-    """Compute ``total_downtime_s``; it is null where the downtime in a split brain is unknown."""
-    if "split_brain_downtime_s" in table.column_names:
-        return compute.add(table["class_down_s"], table["split_brain_downtime_s"])
-
-    has_no_split_brain = compute.equal(table["split_brain_s"], 0)
-    return compute.if_else(has_no_split_brain, table["class_down_s"], None)
-
-
 def iter_batches(
     directory: Path, name: str, columns: Sequence[str], first: int = 0, rows: int | None = None
 ) -> Iterator[Any]:
@@ -132,7 +106,7 @@ def iter_batches(
     full_schema = arrow_schema(name)
     schema = pa.schema([full_schema.field(column) for column in columns], full_schema.metadata)
     with _open_table(directory, name) as file:
-        present = _select_stored_columns(name, columns, file.schema_arrow.names)
+        present = select_stored_columns(name, columns, file.schema_arrow.names)
         last = file.metadata.num_rows if rows is None else first + rows
 
         start = 0
@@ -142,21 +116,8 @@ def iter_batches(
                 table = file.read_row_group(group, columns=present or [_POINT[0]])
                 begin = max(first - start, 0)
                 wanted = table.slice(begin, min(last, end) - start - begin)
-                yield fill_added_columns(name, wanted, columns).cast(schema)
+                yield migrate_table(name, wanted, schema).cast(schema)
             start = end
-
-
-def _select_stored_columns(name: str, columns: Sequence[str], in_file: Sequence[str]) -> list[str]:
-    """Return the stored columns that provide ``columns``; raise ValueError if one is missing."""
-    stored = {RENAMED.get(column, column): column for column in in_file}
-    missing = [column for column in columns if column not in stored and (name, column) not in ADDED]
-    if missing:
-        raise ValueError(f"missing column {', '.join(missing)}")
-
-    needed = list(columns)
-    if "total_downtime_s" in columns and "total_downtime_s" not in stored:
-        needed += _DOWNTIME_FROM
-    return [stored[column] for column in dict.fromkeys(needed) if column in stored]
 
 
 def count_rows(directory: Path, name: str) -> int:

@@ -8,7 +8,6 @@ unprotected > good. The five `CLASS_COLUMNS` therefore add up to `horizon_s`. Th
 is `total_downtime_s`: class down, plus the part of class split-brain in which users are not served.
 """
 
-from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Final, Literal
 
@@ -262,49 +261,10 @@ ROWS: Final = {
     "causes": "one per cause of downtime or split brain in a run",
     "loads": "one per called backend in a run",
     "stages": "one per outage stage in an incident",
-    "controls": "one per control variate in a run, only in studies of 0.17.0 or earlier",
+    "controls": "one per control variate in a run; a new study has none",
     "stores": "one per data store and cause in a run; an unaffected store has one row",
 }
 """A description of the rows of each table."""
-
-RETIRED_TABLES: Final = ("controls",)
-"""The tables that only older studies have rows of."""
-
-ADDED_TABLES: Final = ("stores",)
-"""The tables that older studies lack. For such a study, these tables are read as empty."""
-
-RENAMED: Final = {
-    "availability": "request_success_share",
-    "downtime_ns": "class_down_ns",
-    "downtime_s": "class_down_s",
-    "split_brain_unserved_s": "split_brain_downtime_s",
-    "unserved_s": "total_downtime_s",
-}
-"""The current name of each column that had another before format 10."""
-
-ADDED: Final[Mapping[tuple[str, str], float | str | None]] = {
-    ("runs", "failovers_needless"): None,
-    ("runs", "false_removals"): None,
-    ("runs", "total_downtime_s"): None,
-    ("runs", "service_year"): 1,
-    ("incidents", "total_downtime_s"): None,
-    ("runs", "escalated_s"): None,
-    ("runs", "masters"): None,
-    ("incidents", "escalated_s"): None,
-    ("incidents", "longest_split_s"): None,
-    ("incidents", "longest_fault_s"): None,
-    ("incidents", "stale_s"): None,
-    ("incidents", "writes_missed"): None,
-    ("causes", "total_downtime_s"): None,
-    ("loads", "takeover_per_s"): None,
-}
-"""The value of each added column in studies that were stored without it, by table and column.
-
-Every column that is added to a table needs an entry, so that earlier studies can still be read.
-None means that those studies have no value, so their summaries omit the metric. `total_downtime_s`
-is derived from the other columns where possible: for every run, and for the incidents and causes
-without a split brain.
-"""
 
 
 def incident_id(design: str, profile: str, replication: int, incident: int) -> str:

@@ -5,8 +5,8 @@ from typing import Any, NamedTuple
 
 lazy import pandas as pd
 
+from sengu.experiments.migration.tables import may_be_missing
 from sengu.experiments.results.schema import (
-    ADDED,
     CLASS_COLUMNS,
     ROWS,
     TABLES,
@@ -133,8 +133,7 @@ def _check_present(name: str, table: pd.DataFrame) -> None:
         finished = table[table["status"] == "ok"]
 
     for column in table.columns:
-        is_optional = ADDED.get((name, column), 0) is None
-        if not is_optional and finished[column].isna().any():
+        if not may_be_missing(name, column) and finished[column].isna().any():
             row = finished[finished[column].isna()].iloc[0]
             raise ResultsError(f"table {name}: {column} is missing in {_run_id(row)}")
 

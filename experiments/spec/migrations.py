@@ -8,6 +8,7 @@ from functools import reduce
 from operator import getitem
 from typing import Any, Final
 
+from sengu.experiments.migration.design import migrate_keys
 from sengu.experiments.spec.absences import list_absences
 from sengu.experiments.spec.assumptions import required_defaults
 from sengu.experiments.spec.completion import TITLE_PATH, fill_defaults
@@ -19,9 +20,6 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.sourced import DRAFT_FORMAT
 
 Tree = dict[str, Any]
-
-_CONSUL_VERSIONS: Final = {"2015": "0.5.2", "new": "1.19.2"}
-"""The version that each value of ``consul.era`` stood for."""
 
 _ALWAYS_SUPERVISED: Final = (("consul", "servers"), ("etcd", "members"))
 """The blocks that got a supervisor even in a draft, if they had only this key."""
@@ -37,23 +35,6 @@ def migrate_document(document: MappingNode) -> MappingNode:
     provenance = written.get("provenance")
     is_old_draft = isinstance(provenance, dict) and "format" not in provenance
     return _migrate_draft(document) if is_old_draft else document
-
-
-def migrate_keys(design: Tree) -> Tree:
-    """Return the design of a file or a stored study with ``consul.era`` replaced by ``version``.
-
-    An era that is unknown or contradicts the version stays, so that validation rejects it.
-    """
-    consul = design.get("consul")
-    if not isinstance(consul, dict) or str(consul.get("era")) not in _CONSUL_VERSIONS:
-        return design
-
-    migrated = dict(consul)
-    era = str(migrated.pop("era"))
-    version = migrated.setdefault("version", _CONSUL_VERSIONS[era])
-
-    era_of_version = "2015" if str(version).removeprefix("v").startswith("0.") else "new"
-    return {**design, "consul": migrated} if era == era_of_version else design
 
 
 def _migrate_draft(document: MappingNode) -> MappingNode:

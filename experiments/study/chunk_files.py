@@ -15,9 +15,10 @@ from typing import Any, Final, NamedTuple
 
 lazy import pyarrow as pa
 
+from sengu.experiments.migration.tables import ADDED_TABLES, migrate_table
 from sengu.experiments.results.atomic_write import atomic_replace, remove_unfinished
-from sengu.experiments.results.parquet import arrow_schema, fill_added_columns, to_arrow
-from sengu.experiments.results.schema import ADDED_TABLES, TABLES
+from sengu.experiments.results.parquet import arrow_schema, to_arrow
+from sengu.experiments.results.schema import TABLES
 from sengu.experiments.study.plan import Chunk
 lazy from sengu.experiments.results.tables import Tables
 
@@ -175,7 +176,7 @@ def unpack_table(name: str, stream: bytes) -> Any:
     Raises ValueError for the wrong schema, and Arrow's own errors for an invalid stream.
     """
     schema = arrow_schema(name)
-    table = fill_added_columns(name, pa.ipc.open_stream(stream).read_all(), schema.names)
+    table = migrate_table(name, pa.ipc.open_stream(stream).read_all(), schema)
     if not table.schema.equals(schema):
         raise ValueError(f"the columns do not match the schema of table {name}")
     return table

@@ -54,7 +54,7 @@ class GoalDistance(NamedTuple):
 
 
 class IncidentMean(NamedTuple):
-    """A yearly mean from single incidents, which a study of 0.17.0 or earlier has stored.
+    """A yearly mean from single incidents, which the outcome of a stopping rule may contain.
 
     For a decision, ``excess`` is the paired difference from the mean of the design ``best``.
     """

@@ -1,22 +1,19 @@
 """Read and write ``spec.json``, which holds all inputs needed to reproduce a study.
 
-``docs/reference/study-files.md`` describes the format. Studies saved by any earlier version can be
-read.
+``docs/reference/study-files.md`` describes the format.
 """
 
 import json
 import math
-import re
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from dataclasses import replace
 from itertools import islice
 from pathlib import Path
 from typing import Any, Final
 
 from sengu.experiments.errors import StudyRefused
-from sengu.experiments.results.metrics import FAILED_REQUESTS
+from sengu.experiments.migration.document import FORMAT
 from sengu.experiments.simulation.world.faults import resolve_targets
-from sengu.experiments.spec.migrations import migrate_keys
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.decision import goal_from_json
 from sengu.experiments.study.plan import Study, StudyPoint
@@ -30,67 +27,6 @@ SPEC: Final = "spec.json"
 
 Document = dict[str, Any]
 """The contents of the file."""
-
-FORMAT: Final = 10
-"""The format that this version writes. Files from sengu 0.1.0 state none, and have format 1."""
-
-
-def parse_point_name(name: str) -> dict[str, str]:
-    """Return the values in a name such as ``pings=3, quorum=2``; empty if it has another form."""
-    values = {}
-    # A value may contain commas, so split only before the next ``key=``.
-    for part in re.split(r", (?=[^,=\s]+=)", name):
-        key, equals, value = part.partition("=")
-        if not equals:
-            return {}
-        values[key] = value
-    return values
-
-
-def migrate_goal(goal: Document) -> Document:
-    """Return a stored precision or decision with the current keys and names."""
-    goal = {key: goal[key] for key in goal if key != "incidents"}
-    if "metrics" not in goal:
-        return goal
-    metrics = [FAILED_REQUESTS if name == "availability" else name for name in goal["metrics"]]
-    return {**goal, "metrics": metrics}
-
-
-def _migrate_format_9(document: Document) -> Document:
-    """Give the points of a sweep their values, which only their names had."""
-    try:
-        if "precision" in document:
-            document = {**document, "precision": migrate_goal(document["precision"])}
-        points = [
-            {**point, "values": parse_point_name(point["design"])} for point in document["points"]
-        ]
-        variants = {(tuple(point["values"]), point["profile"]) for point in points}
-    except KeyError, TypeError:
-        return document  # `study_from_document` reports the damage.
-
-    is_sweep = len(points) > 1 and len(variants) == 1 and points[0]["values"]
-    return {**document, "points": points} if is_sweep else document
-
-
-MIGRATIONS: Final[Mapping[int, Callable[[Document], Document]]] = {
-    1: dict,
-    2: dict,
-    3: dict,
-    4: lambda document: {**document, "life_runs": 1},
-    5: lambda document: {**document, "estimator": "years"},
-    6: dict,
-    7: dict,
-    8: dict,
-    9: _migrate_format_9,
-}
-"""Functions that convert a document of format n to format n + 1, by n.
-
-A release that adds design or profile options needs the next `FORMAT` and an entry here, so that
-earlier versions report that they cannot read the new files. The entry can be the identity if the
-defaults match the earlier behaviour. An option that few designs set may instead be stored only if
-it is set; see ``serialization.py``. Additions to the tables need no new format; see
-`sengu.experiments.results.schema.ADDED` and `ADDED_TABLES`.
-"""
 
 _DIFFERENCES_SHOWN: Final = 3
 _TEXTS: Final = ("title", "description", "source")
@@ -129,7 +65,6 @@ def study_to_document(study: Study) -> Document:
         "life_runs": study.life_runs,
         "estimator": study.estimator,
         "engine": study.engine,
-        # Omit the key if there is no goal, so that the document matches those of older versions.
         **({"precision": study.precision.to_json()} if study.precision else {}),
         "points": points,
         "designs": designs,
@@ -171,28 +106,6 @@ def _round_trip_document(study: Study) -> Document:
     """Return a study's document as it would be read back from ``spec.json``."""
     document: Document = json.loads(encode_document(study_to_document(study)))
     return document
-
-
-def migrate(document: Document, directory: Path) -> Document:
-    """Convert a document from any earlier version to the current format.
-
-    Raises StudyRefused, naming the required version, if the format is newer.
-    """
-    number = document.get("format", 1)
-    if not isinstance(number, int) or number > FORMAT:
-        raise StudyRefused(
-            f"{directory} has storage format {str(number)[:20]}, but sengu {program_version()} "
-            f"only reads formats up to {FORMAT}; upgrade to sengu "
-            f"{str(document.get('version'))[:20]} or later"
-        )
-    for earlier in range(number, FORMAT):
-        document = MIGRATIONS[earlier](document)
-
-    designs = document.get("designs")
-    if isinstance(designs, dict) and all(isinstance(design, dict) for design in designs.values()):
-        migrated = {name: migrate_keys(design) for name, design in designs.items()}
-        document = {**document, "designs": migrated}
-    return {**document, "format": FORMAT}
 
 
 def read_swept_values(document: Mapping[str, Any]) -> dict[str, Mapping[str, str]]:

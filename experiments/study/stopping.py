@@ -13,6 +13,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Final
 
+from sengu.experiments.migration.tables import migrate_column_name
 from sengu.experiments.results.estimates import downtime_min
 from sengu.experiments.results.metrics import (
     CLASS_DOWN,
@@ -22,7 +23,6 @@ from sengu.experiments.results.metrics import (
     parse_metric,
 )
 from sengu.experiments.results.sample import Sample, read_sample
-from sengu.experiments.results.schema import RENAMED
 from sengu.experiments.results.summary import Point
 from sengu.experiments.results.unseen_overlaps import NO_LASTING_OUTAGES, LastingOutages
 from sengu.experiments.study.chunk_files import ChunkFiles
@@ -30,7 +30,6 @@ from sengu.experiments.study.decision import Decision, Goal, goal_from_json
 from sengu.experiments.study.plan import Chunk, Study
 from sengu.experiments.study.precision import MEASURED, GoalDistance, IncidentMean
 from sengu.experiments.study.rare_causes import rare_causes
-from sengu.experiments.study.spec_json import migrate_goal
 
 DOWNTIME_METRICS: Final = (DOWNTIME.word, FAILED_REQUESTS)
 """The goal metrics that a rare cause may affect."""
@@ -92,8 +91,8 @@ class Stopping:
     """The interim checks of a study with a goal, up to the check that ended the study.
 
     ``limit`` is "years" or "time" if that limit stopped the study before its goal. ``means`` are
-    estimates from single incidents, which only studies of 0.17.0 or earlier have. ``downtime`` is
-    the column that the checks used for downtime; early versions used ``class_down_s``.
+    estimates from single incidents, if the study stored any. ``downtime`` is the column that the
+    checks used for downtime.
     """
 
     precision: Goal
@@ -106,7 +105,7 @@ class Stopping:
         """Return the metric for a name in the goal or in ``means``."""
         if name == DOWNTIME.word and self.downtime == CLASS_DOWN.column:
             return CLASS_DOWN
-        return CLASS_DOWN if RENAMED.get(name, name) == CLASS_DOWN.column else parse_metric(name)
+        return CLASS_DOWN if migrate_column_name(name) == CLASS_DOWN.column else parse_metric(name)
 
     @property
     def decision_metric(self) -> Metric | None:
@@ -132,11 +131,10 @@ class Stopping:
     @classmethod
     def from_json(cls, document: Mapping[str, Any]) -> Stopping:
         """Read the output of `to_json`; raises ValueError, KeyError or TypeError."""
-        precision = goal_from_json(migrate_goal(document["precision"]))
+        precision = goal_from_json(document["precision"])
         looks = tuple(map(Look.from_json, document["looks"]))
         means = tuple(map(IncidentMean.from_json, document.get("means", ())))
-        downtime = document.get("downtime", CLASS_DOWN.column)
-        return cls(precision, looks, document["limit"], means, RENAMED.get(downtime, downtime))
+        return cls(precision, looks, document["limit"], means, document["downtime"])
 
 
 class InterimChecks:

@@ -47,9 +47,13 @@ def list_cells(column):
     return [cell if cell == cell else None for cell in column.to_pylist()]  # noqa: PLR0124
 
 
+def read_files(study):
+    return {file.relative_to(study): file.read_bytes() for file in study.rglob("*.*")}
+
+
 @pytest.mark.parametrize("name", STUDIES)
 def test_a_study_opens_with_every_cell(name, tmp_path):
-    """An upgrade would lose or change results that a user has stored."""
+    """An upgrade would lose or change results that a user has stored, or rewrite their files."""
     stored = read_stored_tables(STORED_STUDIES / name)
     study = shutil.copytree(STORED_STUDIES / name, tmp_path / "study")
 
@@ -64,6 +68,14 @@ def test_a_study_opens_with_every_cell(name, tmp_path):
         for column in table.column_names:
             cells = list_cells(opened[RENAMED.get(column, column)])
             assert cells == list_cells(table[column]), (table_name, column)
+
+    if (STORED_STUDIES / name / "complete.json").exists():
+        files = read_files(STORED_STUDIES / name)
+        assert read_files(study) == files
+
+        # The estimates may add an annual table that an interruption left out.
+        assert not results.frame.empty
+        assert read_files(study).items() >= files.items()
 
 
 @pytest.mark.parametrize("name", FILES)

@@ -34,6 +34,11 @@ METRIC_BY_NAME = re.compile(
     r"\.(mean_of|interval_of|estimate_of|rate_range_of|intervals_by_cause|reduction)"
     r"\((f?[\"']|[A-Z_]+\.harm)"
 )
+MIGRATION_PACKAGE = "experiments/migration/"
+OTHER_PROGRAMS = ("models/", "experiments/config_files/", "experiments/spec/assumptions.py")
+"""Code that names the versions of the simulated programs."""
+OWN_VERSION = re.compile(r"(?<![\w.])0\\?\.(\d+\.\d+(?!\.?\d)|\[)|\b[Ff]ormats? \d+(?![\d-])")
+"""A release of sengu, also in a regular expression, or the number of a study format."""
 RANDOM_MODULE = "sim/streams.py"
 SIMULATED_TIME_PACKAGES = ("sim/", "models/")
 
@@ -402,6 +407,29 @@ def find_metrics_by_name(sources: Sequence[Source]) -> Iterator[str]:
             yield f"{source.path}:{line} {match[0]}: pass the Metric"
 
 
+def _reads_format(node: ast.AST) -> bool:
+    match node:
+        case ast.Subscript(slice=ast.Constant("format")):
+            return isinstance(node.ctx, ast.Load)
+        case ast.Call(func=ast.Attribute(attr="get"), args=[ast.Constant("format"), *_]):
+            return True
+        case ast.Compare():
+            return any(_last_name(side) == "FORMAT" for side in (node.left, *node.comparators))
+    return False
+
+
+def find_old_versions(sources: Sequence[Source]) -> Iterator[str]:
+    """One package converts what earlier versions stored, so that the rest sees today's format."""
+    for source in sources:
+        is_installed = source.path.partition("/")[0] in PACKAGES
+        if not is_installed or source.path.startswith((MIGRATION_PACKAGE, *OTHER_PROGRAMS)):
+            continue
+        for line, match in source.matches(OWN_VERSION):
+            yield f"{source.path}:{line} '{match[0]}' belongs in {MIGRATION_PACKAGE}"
+        for node in filter(_reads_format, source.nodes):
+            yield source.at(node, f"only {MIGRATION_PACKAGE} asks for a study's format")
+
+
 def find_leftover_markers(sources: Sequence[Source]) -> Iterator[str]:
     for source in sources:
         for line, match in source.matches(LEFTOVER_MARKER):
@@ -433,6 +461,11 @@ def test_every_directory_is_read(directory: str) -> None:
 def test_metrics_are_passed_as_records() -> None:
     """If this fails, a misspelt name or a wrong unit is found only at run time."""
     assert_clean(find_metrics_by_name, read_repository())
+
+
+def test_only_the_migration_knows_old_versions() -> None:
+    """If this fails, a change to the stored format would have to be followed through the source."""
+    assert_clean(find_old_versions, read_repository())
 
 
 def test_functions_fit_on_a_screen() -> None:
@@ -553,6 +586,12 @@ BAD: list[tuple[Rule, str, str]] = [
         SPEC + "    @field_validator('q')\n    def f(a): a.quorum",
     ),
     (find_metrics_by_name, "experiments/a.py", 'year.mean_of("total_downtime_s")'),
+    (find_old_versions, "experiments/a.py", "# Before 0.11.0, a study had no name."),
+    (find_old_versions, "experiments/a.py", "# Tables of format 6 have one part."),
+    (find_old_versions, "experiments/a.py", r're.match(r"0\.[0-8]", version)'),
+    (find_old_versions, "experiments/a.py", 'is_new = document["format"] > 6'),
+    (find_old_versions, "experiments/a.py", 'number = document.get("format", 1)'),
+    (find_old_versions, "experiments/a.py", "is_old = number < FORMAT"),
     (find_leftover_markers, "docs/a.md", "a\nTODO: b"),
     (find_leftover_markers, "sim/a.py", "x = 1  # FIXME later"),
     (find_leftover_markers, "sim/a.py", "x = 'XXX'"),
@@ -568,6 +607,10 @@ OVERRIDE = (
 )
 
 GOOD: list[tuple[Rule, str, str]] = [
+    (find_old_versions, MIGRATION_PACKAGE + "a.py", 'document["format"] > 6  # since 0.8.0'),
+    (find_old_versions, "models/a.py", "# Consul 0.5.2"),
+    (find_old_versions, "experiments/a.py", '{"format": FORMAT}  # 0.5 s, 10.0.0.1, 0.0.0.0'),
+    (find_old_versions, "experiments/a.py", "# Use the format 2026-01-31."),
     (find_long_functions, "sim/a.py", "def f():\n" + "    x = 1\n" * (MAX_FUNCTION_LINES - 1)),
     (find_long_modules, "sim/a.py", "x = 1\n" * MAX_MODULE_LINES),
     (find_stray_randomness, RANDOM_MODULE, "import random\nx = np.random.Philox(1)"),

@@ -8,11 +8,11 @@ import numpy as np
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_OUTAGE
 from sengu.experiments.estimate.failover_outages import FailoverOutages
+from sengu.experiments.migration.document import parse_point_name
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.scorecard.building import ScorecardBuilder
 from sengu.experiments.scorecard.names import Names
-from sengu.experiments.study.spec_json import parse_point_name
 
 
 class GivenEstimates:

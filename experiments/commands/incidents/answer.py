@@ -2,13 +2,14 @@
 
 import json
 from collections.abc import Iterable, Mapping
-from typing import Any, Final
+from typing import Any
 
 lazy import pandas as pd
 lazy from rich.table import Table
 lazy from rich.text import Text
 
 from sengu.experiments.api.answer import Rows
+from sengu.experiments.migration.known_errors import INCIDENTS_LACK_DOWNTIME
 from sengu.experiments.results.formatting import format_elapsed
 
 
@@ -43,14 +44,8 @@ class Incidents(Rows):
                 f"{row['writes_lost']:,.0f}" if row["writes_lost"] else "-",
                 f"{row['failovers_true'] + row['failovers_false']}, {row['failovers_false']}",
             )
-        return [table, _NOT_STORED] if self._frame["total_downtime_s"].isna().any() else [table]
-
-
-_NOT_STORED: Final = (
-    '"at least" marks a lower bound: an earlier version did not store the downtime during a '
-    "split brain. "
-    "sengu replay ID reports it."
-)
+        has_lower_bounds = self._frame["total_downtime_s"].isna().any()
+        return [table, INCIDENTS_LACK_DOWNTIME] if has_lower_bounds else [table]
 
 
 def _format_downtime(row: Mapping[Any, Any]) -> str:

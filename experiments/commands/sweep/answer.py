@@ -146,7 +146,7 @@ class Sweep(Results):
 
     @property
     def _base(self) -> str:
-        """The name of the design; before 0.11.0, a study did not record it."""
+        """The name of the design, which only the study's optional context records."""
         return self._stored.context.base or "sweep"
 
     def parts(self) -> Iterable[Table | str]:

@@ -5,7 +5,6 @@ runs of one service life have the same shuffle, so they are not independent samp
 """
 
 import math
-import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, Final
@@ -13,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Final
 import numpy as np
 from numpy.typing import NDArray
 
-from sengu.experiments.phrases import join_words
+from sengu.experiments.migration.known_errors import ignores_shuffles
 from sengu.experiments.results.parquet import read_row_ranges, read_rows
 from sengu.experiments.results.statistics.clustering import (
     bound_unseen_choice,
@@ -71,7 +70,7 @@ def measure_balances(runs: WholeYears) -> list[Balance]:
     directory = runs.stored.directory
     row_ranges = read_row_ranges(directory, "loads")
     runs_per_shuffle: dict[str, int] = {}
-    if not _ignores_shuffles(runs.stored):
+    if not ignores_shuffles(runs.stored.document):
         runs_per_shuffle = _count_runs_per_shuffle(runs.stored)
 
     balances: list[Balance] = []
@@ -82,29 +81,14 @@ def measure_balances(runs: WholeYears) -> list[Balance]:
     return balances
 
 
-def describe_narrow_intervals(result: StudyResult) -> list[str]:
-    """Return a warning if an old study has load intervals that are known to be too narrow."""
-    stored = result.stored_years
-    if stored is None or not _ignores_shuffles(stored):
-        return []
-
+def list_shuffled_designs(stored: StoredYears) -> list[str]:
+    """Return the designs whose loads were measured with a shuffled order of hosts lines."""
     shuffled = _count_runs_per_shuffle(stored)
     if not shuffled:
         return []
 
     measured = read_row_ranges(stored.directory, "loads")
-    names = list(dict.fromkeys(design for design, _ in measured if design in shuffled))
-    if not names:
-        return []
-    return [
-        f"The load intervals of {join_words(names)} may be much too narrow: before 0.9.0, sengu "
-        "did not allow for how few shuffled orders of hosts lines a study tries."
-    ]
-
-
-def _ignores_shuffles(stored: StoredYears) -> bool:
-    """Return whether a study is from before 0.9.0; it keeps the intervals that it had."""
-    return bool(re.match(r"0\.[0-8]\.", str(stored.document["version"])))
+    return list(dict.fromkeys(design for design, _ in measured if design in shuffled))
 
 
 def _count_runs_per_shuffle(stored: StoredYears) -> dict[str, int]:

@@ -12,6 +12,7 @@ lazy import pandas as pd
 
 from sengu.experiments.errors import StudyRefused
 from sengu.experiments.estimate.analysis.ranges import Range
+from sengu.experiments.migration.effects import migrate_metric_name
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -50,13 +51,6 @@ MEASURES: Final = {
     )
 }
 """Metrics by command-line name."""
-
-_OLD_NUMBERS: Final = {
-    "downtime_minutes_per_year": DOWNTIME.word,
-    "unserved_minutes_per_year": DOWNTIME.word,
-    "p_long_split_brain": SPLIT_BRAIN_RISK.word,
-}
-"""The metrics that had another name in the tables before format 10."""
 
 
 def build_tornado_points(ranges: Sequence[Range]) -> list[tuple[str, list[str]]]:
@@ -196,14 +190,14 @@ def load_effects(result: StudyResult) -> list[Effect]:
         raise ResultsError(f"{directory} is not a sensitivity study: there is no {SENSITIVITY}")
 
     names_by_number = {measure.number: word for word, measure in MEASURES.items()}
-    names_by_number |= _OLD_NUMBERS
     try:
         table = pd.read_csv(path, dtype=str)
         ranges = [
             Range(path=str(row["parameter"]), low=str(row["low"]), high=str(row["high"]), kind="")
             for row in table.to_dict("records")
         ]
-        metric = names_by_number[str(table["metric"].iloc[0])] if ranges else "downtime"
+        number = migrate_metric_name(str(table["metric"].iloc[0])) if ranges else DOWNTIME.number
+        metric = names_by_number[number]
     except (OSError, ValueError, KeyError) as error:
         reason = " ".join(str(error).split())[:200]
         raise ResultsError(f"{path} cannot be read: {reason}") from None

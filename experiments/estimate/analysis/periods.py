@@ -34,17 +34,12 @@ HARMS: Final = (CLASS_DOWN.column, SPLIT_BRAIN.column, WRITES_LOST.column, DOWNT
 
 CHANCE_COLUMNS: Final = ("design", "profile", "chance", "low", "high", "seen", "periods")
 
-NOT_STORED: Final = (
-    "This study was saved by an earlier version, so its monthly figures exclude downtime "
-    "during a split brain."
-)
-
 _PERIOD_TOLERANCE: Final = 0.03
 """The tolerance that lets a 30-day run count as a month, and a 365-day run as a year."""
 
 
 def downtime_column(incidents: pd.DataFrame) -> str:
-    """Return the column of the total downtime; in old studies, its substitute (`NOT_STORED`)."""
+    """Return the column of the total downtime, or its substitute if values are missing."""
     if incidents[DOWNTIME.column].isna().any():
         return CLASS_DOWN.column
     return DOWNTIME.column

@@ -21,7 +21,6 @@ from sengu.experiments.estimate.analysis.paired_comparison import (
     subtract_years,
 )
 from sengu.experiments.estimate.analysis.periods import (
-    NOT_STORED,
     downtime_column,
     exceedance_probabilities,
     split_by_period,
@@ -31,6 +30,7 @@ from sengu.experiments.estimate.analysis.stages import sum_stages
 from sengu.experiments.estimate.analysis.whole_years_slo import check_slo
 from sengu.experiments.estimate.annual.estimator import may_need_whole_years
 from sengu.experiments.estimate.annual.harm import Floats
+from sengu.experiments.migration.known_errors import MONTHS_LACK_DOWNTIME
 from sengu.experiments.results.downtime_breakdown import (
     downtime_by_cause,
     downtime_by_stage,
@@ -189,7 +189,7 @@ class WholeYears(AnnualEstimates):
 
         column = metric.column
         if metric == DOWNTIME and downtime_column(periods) != column:
-            warnings.warn(NOT_STORED, stacklevel=user_stacklevel())
+            warnings.warn(MONTHS_LACK_DOWNTIME, stacklevel=user_stacklevel())
             column = downtime_column(periods)
 
         def widen(point: Point, share: Interval) -> Interval:

@@ -21,7 +21,6 @@ lazy import pandas as pd
 from sengu.experiments.estimate.analysis.paired_comparison import PAIRED_BY
 from sengu.experiments.estimate.analysis.periods import (
     HARMS,
-    NOT_STORED,
     BadPeriodCounts,
     count_bad_periods,
     downtime_column,
@@ -37,6 +36,7 @@ from sengu.experiments.estimate.analysis.promise import (
     error_budget_s,
     judge_slo,
 )
+from sengu.experiments.migration.known_errors import MONTHS_LACK_DOWNTIME
 from sengu.experiments.results.aftermath import read_attributed_incidents
 from sengu.experiments.results.metrics import AVAILABILITY, DOWNTIME
 from sengu.experiments.results.statistics.interval import Interval
@@ -112,7 +112,7 @@ def evaluate_slo(
     """
     stored_column = downtime_column(incidents)
     incidents = incidents.assign(**{DOWNTIME.column: incidents[stored_column]})
-    note = "" if stored_column == DOWNTIME.column else NOT_STORED
+    note = "" if stored_column == DOWNTIME.column else MONTHS_LACK_DOWNTIME
 
     tables = {period: split_by_period(runs, incidents, period) for period in PERIODS_A_YEAR}
     if tables[per].empty:

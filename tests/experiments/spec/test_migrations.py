@@ -5,10 +5,10 @@ from pathlib import Path
 import pytest
 
 import sengu
+from sengu.experiments.migration.document import FORMAT, migrate
 from sengu.experiments.spec.catalogue import find, load_design
 from sengu.experiments.spec.rewriting.editing import apply_settings
 from sengu.experiments.study.serialization import from_json, to_json
-from sengu.experiments.study.spec_json import FORMAT, migrate
 from sengu.models.assembly.design.design import DesignSpec
 
 

@@ -100,7 +100,7 @@ def test_each_order_has_its_own_estimate(tmp_path) -> None:
 def test_a_stored_shared_table_opens_whole_with_a_warning(tmp_path, monkeypatch) -> None:
     """A study of sengu 0.13.0 would be overwritten, or its wrong tie would be believed."""
     with monkeypatch.context() as patch:
-        as_released = partial(annual_tables.group_points, ignore_order=True)
+        as_released = partial(annual_tables.group_points, design_key=dict)
         for module in (studies, annual_tables):
             patch.setattr(module, "group_points", as_released)
         saved = sengu.sweep(FAR_FIRST, CUTS, ORDERS, workers=1, out=tmp_path)

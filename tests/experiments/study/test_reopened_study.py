@@ -16,9 +16,9 @@ from sengu.experiments.commands.run import figures
 from sengu.experiments.commands.sweep.tables import choose_columns
 from sengu.experiments.estimate import annual_tables
 from sengu.experiments.estimate.annual import estimator
+from sengu.experiments.migration.document import migrate
 from sengu.experiments.study import execution
 from sengu.experiments.study.chunk_files import CHUNKS
-from sengu.experiments.study.spec_json import migrate
 from sengu.experiments.study.storage import CONTEXT
 
 SHOP = {

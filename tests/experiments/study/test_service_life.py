@@ -9,8 +9,8 @@ import pytest
 
 import sengu
 from sengu.experiments.commands.base.planning import ADVANCED_OPTIONS, AdvancedOptions
+from sengu.experiments.migration.document import FORMAT, migrate
 from sengu.experiments.results.statistics.clustering import design_effect
-from sengu.experiments.study.spec_json import FORMAT, migrate
 
 # After its first failover the master is on b, with two of the three Sentinels, and stays there.
 ONE_WAY = {

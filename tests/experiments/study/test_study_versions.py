@@ -16,6 +16,7 @@ from sengu.experiments import version
 from sengu.experiments.cli import main
 from sengu.experiments.commands.base.studies import finish_study
 from sengu.experiments.errors import StudyRefused
+from sengu.experiments.migration.document import FORMAT, migrate
 from sengu.experiments.results import parquet
 from sengu.experiments.results.parquet import read_columns, read_tables
 from sengu.experiments.results.schema import TABLES, ResultsError
@@ -28,7 +29,6 @@ from sengu.experiments.study.execution import Execution, end_study, resume_study
 from sengu.experiments.study.plan import Chunk, Study, StudyPoint
 from sengu.experiments.study.spec_json import (
     encode_document,
-    migrate,
     study_from_document,
     study_to_document,
 )
@@ -151,7 +151,7 @@ def test_a_new_format_has_a_new_version() -> None:
     formats = {"0.4.0": 2, "0.5.0": 4, "0.6.0": 5, "0.7.0": 6, "0.8.0": 7, "0.9.0": 8, "0.10.0": 8}
     formats |= {"0.11.0": 9, "0.12.0": 9, "0.13.0": 9, "0.14.0": 9, "0.15.0": 9, "0.16.0": 9}
     formats |= {"0.17.0": 9, "0.18.0": 10}
-    assert formats[sengu.__version__.partition(".dev")[0]] == spec_json.FORMAT
+    assert formats[sengu.__version__.partition(".dev")[0]] == FORMAT
 
 
 def test_a_study_resumes_under_a_version_with_the_same_results(
@@ -320,7 +320,8 @@ def test_a_file_of_an_earlier_format_is_migrated(
         return {"years": old.pop("replications"), **old}
 
     monkeypatch.setattr(spec_json, "FORMAT", 2)
-    monkeypatch.setattr(spec_json, "MIGRATIONS", {1: renamed})
+    monkeypatch.setattr("sengu.experiments.migration.document.FORMAT", 2)
+    monkeypatch.setattr("sengu.experiments.migration.document.MIGRATIONS", {1: renamed})
     assert study_from_document(migrate(document, tmp_path), tmp_path) == study()
 
 
@@ -333,7 +334,7 @@ def test_format_3_has_no_provenance(tmp_path: Path) -> None:
 
 def test_a_newer_format_names_the_required_version(tmp_path: Path) -> None:
     """If this fails, users would be told that the study is damaged."""
-    document = stored(format=spec_json.FORMAT + 1, version="9.1.0")
+    document = stored(format=FORMAT + 1, version="9.1.0")
     (tmp_path / "spec.json").write_text(json.dumps(document))
     with pytest.raises(
         StudyRefused, match=r"has storage format 11.* upgrade to sengu 9\.1\.0 or later"
@@ -350,7 +351,7 @@ def test_a_column_added_later_is_filled_in(tmp_path: Path, monkeypatch: pytest.M
     (tmp_path / "complete.json").unlink()
     with pytest.raises(ResultsError, match="missing column swaps"):
         read_tables(tmp_path)
-    monkeypatch.setattr(parquet, "ADDED", {("runs", "swaps"): 0})
+    monkeypatch.setattr("sengu.experiments.migration.tables.ADDED", {("runs", "swaps"): 0})
     assert read_tables(tmp_path).runs.equals(now)
     assert read_columns(tmp_path, "runs", ["swaps"])["swaps"].sum() == 0
 
