@@ -184,7 +184,7 @@ class _FormatReference:
         if "$ref" in field:
             return self._render_link(self._resolve_reference(field)["title"], page)
         if "title" in field:
-            return "distribution" if field["title"] == "law" else str(field["title"])
+            return str(field["title"])
         if "anyOf" in field:
             arms = [
                 self._describe_type(arm, page)

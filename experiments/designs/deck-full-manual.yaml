@@ -102,4 +102,4 @@ applications:
 operator:
   alert-after: 2min
   promote-by-hand: [foo, bar, foo-db]
-  restore-redundancy: {after: {law: lognormal, median: 2h, log-sd: 1}}
+  restore-redundancy: {after: {distribution: lognormal, median: 2h, log-sd: 1}}

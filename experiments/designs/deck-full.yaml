@@ -138,5 +138,5 @@ applications:
     restart: 30s
 operator:
   alert-after: 2min
-  move-sentinels: {after: {law: lognormal, median: 30min, log-sd: 1}, reset: yes}
-  restore-redundancy: {after: {law: lognormal, median: 2h, log-sd: 1}}
+  move-sentinels: {after: {distribution: lognormal, median: 30min, log-sd: 1}, reset: yes}
+  restore-redundancy: {after: {distribution: lognormal, median: 2h, log-sd: 1}}

@@ -51,4 +51,4 @@ applications:
     restart: 30s
 operator:
   alert-after: 2min
-  restore-redundancy: {after: {law: lognormal, median: 2h, log-sd: 1}}
+  restore-redundancy: {after: {distribution: lognormal, median: 2h, log-sd: 1}}

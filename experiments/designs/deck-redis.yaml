@@ -55,4 +55,4 @@ applications:
     restart: 30s
 operator:
   alert-after: 2min
-  move-sentinels: {after: {law: lognormal, median: 30min, log-sd: 1}, reset: yes}
+  move-sentinels: {after: {distribution: lognormal, median: 30min, log-sd: 1}, reset: yes}

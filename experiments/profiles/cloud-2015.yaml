@@ -13,89 +13,89 @@ faults:
   host-crash:
     fault: down
     on: hosts
-    every: {law: exponential, mean: 652d}
+    every: {distribution: exponential, mean: 652d}
     repaired-by: crew
     source: "J. Dean, Google I/O (2008): 1,000 failures among 1,800 servers in their first year"
   redis-crash:
     fault: kill
     on: redis
-    every: {law: exponential, mean: 365.25d}
+    every: {distribution: exponential, mean: 365.25d}
     source: "assumed: one crash a year per process"
   sentinel-crash:
     fault: kill
     on: sentinels
-    every: {law: exponential, mean: 365.25d}
+    every: {distribution: exponential, mean: 365.25d}
     source: "assumed: one crash a year per process"
   consul-crash:
     fault: kill
     on: consul-agents
-    every: {law: exponential, mean: 365.25d}
+    every: {distribution: exponential, mean: 365.25d}
     source: "assumed: one crash a year per process"
   mysqld-crash:
     fault: kill
     on: mysql
-    every: {law: exponential, mean: 365.25d}
+    every: {distribution: exponential, mean: 365.25d}
     source: "assumed: one crash a year per process, as for Redis"
   mysqlfailover-crash:
     fault: kill
     on: mysqlfailover
-    every: {law: exponential, mean: 365.25d}
+    every: {distribution: exponential, mean: 365.25d}
     source: "assumed: one crash a year per process, as for Redis"
   consul-template-crash:
     fault: kill
     on: consul-templates
-    every: {law: exponential, mean: 365.25d}
+    every: {distribution: exponential, mean: 365.25d}
     source: "assumed: one crash a year per process, as for Redis"
   dnsmasq-crash:
     fault: kill
     on: dnsmasqs
-    every: {law: exponential, mean: 365.25d}
+    every: {distribution: exponential, mean: 365.25d}
     source: "assumed: one crash a year per process, as for Redis"
   pause:
     fault: hang
     on: hosts
-    every: {law: exponential, mean: 36.525d}
-    lasts: {law: lognormal, median: 1s, log-sd: 1.2}
+    every: {distribution: exponential, mean: 36.525d}
+    lasts: {distribution: lognormal, median: 1s, log-sd: 1.2}
     source: "assumed: 10 a year, 1 in 10 longer than 5 s, similar to garbage collection pauses"
   disk-stall:
     fault: disk-stall
     on: hosts
-    every: {law: exponential, mean: 91.3d}
-    lasts: {law: lognormal, median: 3s, log-sd: 1.5}
+    every: {distribution: exponential, mean: 91.3d}
+    lasts: {distribution: lognormal, median: 3s, log-sd: 1.5}
     source: "assumed: 4 a year, with every host's disk under load"
   io-starvation:
     fault: starve
     on: busy-hosts
-    every: {law: exponential, mean: 30.44d}
-    lasts: {law: lognormal, median: 30s, log-sd: 1}
+    every: {distribution: exponential, mean: 30.44d}
+    lasts: {distribution: lognormal, median: 30s, log-sd: 1}
     factor: 20
     fsync: 3s
     source: "assumed: 12 a year, about 30 s each; an fsync takes as long as a disk stall"
   latent-fault:
     fault: latent
     on: mysql
-    every: {law: exponential, mean: 365.25d}
+    every: {distribution: exponential, mean: 365.25d}
     repaired-by: crew
-    fix: {law: lognormal, median: 44min, log-sd: 1.482}
+    fix: {distribution: lognormal, median: 44min, log-sd: 1.482}
     source: "assumed: one a year. Repair time: human errors at Los Alamos (2005)"
   resolv-conf-at-boot:
     fault: resolv-conf
     on: names-hosts
     at-boot: 10%
-    lasts: {law: lognormal, median: 44min, log-sd: 1.482}
+    lasts: {distribution: lognormal, median: 44min, log-sd: 1.482}
     source: "Reported by the talk's speaker; the probability of 10 % is assumed. Duration: human errors at Los
       Alamos (2005)"
   vpn-flap:
     fault: cut
     on: site-paths
-    every: {law: exponential, mean: 30.44d}
-    lasts: {law: lognormal, median: 45s, log-sd: 0.8}
+    every: {distribution: exponential, mean: 30.44d}
+    lasts: {distribution: lognormal, median: 45s, log-sd: 0.8}
     source: "assumed: 12 a year, and 45 s to detect the dead peer and restore the tunnel"
   vpn-detour:
     fault: detour
     on: site-paths
-    every: {law: exponential, mean: 30.44d}
-    lasts: {law: lognormal, median: 31.6min, log-sd: 0.9}
+    every: {distribution: exponential, mean: 30.44d}
+    lasts: {distribution: lognormal, median: 31.6min, log-sd: 0.9}
     delay: 50ms
     p-loss: 5%
     source: "Reported by the talk's speaker, without figures. Assumed: 12 a year, 5 % packet loss, and 50 ms
@@ -103,24 +103,24 @@ faults:
   path-outage:
     fault: cut
     on: site-paths
-    every: {law: exponential, mean: 91.3d}
-    lasts: {law: lognormal, median: 2.7min, log-sd: 1.214}
+    every: {distribution: exponential, mean: 91.3d}
+    lasts: {distribution: lognormal, median: 2.7min, log-sd: 1.214}
     source: "assumed: 4 a year, in addition to vpn-flap. Duration: software failures in Turner et al., SIGCOMM
       (2010)"
   path-loss:
     fault: loss
     on: site-paths
-    every: {law: exponential, mean: 91.3d}
-    lasts: {law: lognormal, median: 10min, log-sd: 1}
+    every: {distribution: exponential, mean: 91.3d}
+    lasts: {distribution: lognormal, median: 10min, log-sd: 1}
     p-loss: 10%
     source: "assumed: 4 a year, about 10 min each, with 10 % packet loss. J. Dean, Google I/O (2008), reports
       50 % within a faulty rack"
 people:
   crew: 1
-  acknowledge: {law: lognormal, median: 4min, log-sd: 0.7}
-  fix: {law: lognormal, median: 75min, log-sd: 1.253}
-  restart: {law: lognormal, median: 3min, log-sd: 0.7}
-  manual-failover: {law: lognormal, median: 31.6min, log-sd: 0.9}
+  acknowledge: {distribution: lognormal, median: 4min, log-sd: 0.7}
+  fix: {distribution: lognormal, median: 75min, log-sd: 1.253}
+  restart: {distribution: lognormal, median: 3min, log-sd: 0.7}
+  manual-failover: {distribution: lognormal, median: 31.6min, log-sd: 0.9}
   source: "Repair time: hardware repairs at Los Alamos (2005). Assumed: the times to acknowledge and to
     restart, and that a manual failover takes as long as a network failure at Google, from Govindan et al.,
     SIGCOMM (2016)"

@@ -11,84 +11,84 @@ faults:
   host-crash:
     fault: down
     on: hosts
-    every: {law: exponential, mean: 652d}
-    lasts: {law: lognormal, median: 5min, log-sd: 0.7}
+    every: {distribution: exponential, mean: 652d}
+    lasts: {distribution: lognormal, median: 5min, log-sd: 0.7}
     source: "J. Dean, Google I/O (2008): 1,000 failures among 1,800 servers in their first year. Assumed: 5
       min to restart on other hardware"
   live-migration:
     fault: hang
     on: hosts
-    every: {law: exponential, mean: 30.44d}
-    lasts: {law: lognormal, median: 50ms, log-sd: 0.77}
+    every: {distribution: exponential, mean: 30.44d}
+    lasts: {distribution: lognormal, median: 50ms, log-sd: 0.77}
     source: "assumed: 12 a year. Duration: median 50 ms, 99 % within 300 ms, from Ruprecht et al., VEE (2018)"
   pause:
     fault: hang
     on: hosts
-    every: {law: exponential, mean: 182.6d}
-    lasts: {law: lognormal, median: 5s, log-sd: 1}
+    every: {distribution: exponential, mean: 182.6d}
+    lasts: {distribution: lognormal, median: 5s, log-sd: 1}
     source: "assumed: 2 a year, 1 in 4 longer than 10 s"
   disk-stall:
     fault: disk-stall
     on: hosts
-    every: {law: exponential, mean: 182.6d}
-    lasts: {law: lognormal, median: 5s, log-sd: 1.2}
+    every: {distribution: exponential, mean: 182.6d}
+    lasts: {distribution: lognormal, median: 5s, log-sd: 1.2}
     source: "assumed: 2 a year"
   data-store-crash:
     fault: kill
     on: stores
-    every: {law: exponential, mean: 365.25d}
+    every: {distribution: exponential, mean: 365.25d}
     source: "assumed: one crash a year per process"
   sentinel-crash:
     fault: kill
     on: sentinels
-    every: {law: exponential, mean: 365.25d}
+    every: {distribution: exponential, mean: 365.25d}
     source: "assumed: one crash a year per process"
   patroni-crash:
     fault: kill
     on: patroni
-    every: {law: exponential, mean: 365.25d}
+    every: {distribution: exponential, mean: 365.25d}
     source: "assumed: one crash a year per process"
   etcd-crash:
     fault: kill
     on: etcd
-    every: {law: exponential, mean: 365.25d}
+    every: {distribution: exponential, mean: 365.25d}
     source: "assumed: one crash a year per process"
   consul-crash:
     fault: kill
     on: consul-agents
-    every: {law: exponential, mean: 365.25d}
+    every: {distribution: exponential, mean: 365.25d}
     source: "assumed: one crash a year per process"
   haproxy-crash:
     fault: kill
     on: haproxy
-    every: {law: exponential, mean: 365.25d}
+    every: {distribution: exponential, mean: 365.25d}
     source: "assumed: one crash a year per process"
   keepalived-crash:
     fault: kill
     on: keepalived
-    every: {law: exponential, mean: 365.25d}
+    every: {distribution: exponential, mean: 365.25d}
     source: "assumed: one crash a year per process"
   vip-manager-crash:
     fault: kill
     on: vip-manager
-    every: {law: exponential, mean: 365.25d}
+    every: {distribution: exponential, mean: 365.25d}
     source: "assumed: one crash a year per process"
   zone-outage:
     fault: down
     on: sites
-    every: {law: exponential, mean: 7305d}
-    lasts: {law: lognormal, median: 113min, log-sd: 0.7}
+    every: {distribution: exponential, mean: 7305d}
+    lasts: {distribution: lognormal, median: 113min, log-sd: 0.7}
     source: "assumed: once in 20 years per zone. Duration: a power outage at Amazon (2012)"
   zone-cut:
     fault: cut
     on: site-paths
-    every: {law: exponential, mean: 365.25d}
-    lasts: {law: lognormal, median: 1min, log-sd: 1.2}
+    every: {distribution: exponential, mean: 365.25d}
+    lasts: {distribution: lognormal, median: 1min, log-sd: 1.2}
     source: "assumed: one a year per pair of zones, 1 in 10 longer than 5 min"
 people:
   crew: 1
-  acknowledge: {law: lognormal, median: 4min, log-sd: 0.7}
-  fix: {law: lognormal, median: 44min, log-sd: 1}
-  restart: {law: lognormal, median: 3min, log-sd: 0.7}
-  manual-failover: {law: lognormal, median: 31.6min, log-sd: 0.9}
+  acknowledge: {distribution: lognormal, median: 4min, log-sd: 0.7}
+  fix: {distribution: lognormal, median: 44min, log-sd: 1}
+  restart: {distribution: lognormal, median: 3min, log-sd: 0.7}
+  manual-failover: {distribution: lognormal, median: 31.6min, log-sd: 0.9}
   source: "assumed; the manual failover time is that of cloud-2015"

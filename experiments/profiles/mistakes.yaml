@@ -7,21 +7,21 @@ faults:
   stopped-by-hand:
     fault: down
     on: stores
-    every: {law: exponential, events: 1, years: 2.6}
+    every: {distribution: exponential, events: 1, years: 2.6}
     lasts: 10min
     source: "GitLab's incidents, 2018 to 2021: an operator stopped a primary once in 2.6 years, for 10 min"
   closed-by-hand:
     fault: hang
     on: applications
     together: yes
-    every: {law: exponential, events: 1, years: 2.6}
+    every: {distribution: exponential, events: 1, years: 2.6}
     lasts: 80min
     source: "The same records as for stopped-by-hand: a firewall change blocked the database port once, for 80
       min. A failover cannot help, so this is modelled as a hang of all applications"
 people:
   crew: 1
-  acknowledge: {law: lognormal, median: 5min, log-sd: 0.7}
-  fix: {law: lognormal, median: 44min, log-sd: 1.45}
-  restart: {law: lognormal, median: 3min, log-sd: 0.7}
-  manual-failover: {law: lognormal, median: 31.6min, log-sd: 0.9}
+  acknowledge: {distribution: lognormal, median: 5min, log-sd: 0.7}
+  fix: {distribution: lognormal, median: 44min, log-sd: 1.45}
+  restart: {distribution: lognormal, median: 3min, log-sd: 0.7}
+  manual-failover: {distribution: lognormal, median: 31.6min, log-sd: 0.9}
   source: "The same times as in evidence-2026"

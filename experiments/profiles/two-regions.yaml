@@ -8,15 +8,15 @@ faults:
   region-outage:
     fault: down
     on: sites
-    every: {law: exponential, events: 1, years: 342}
+    every: {distribution: exponential, events: 1, years: 342}
     lasts: 1d
     source: "AWS and Google status pages, 2016 to 2025: 1 outage in 342 region-years, at Google in Paris
       (2023), lasting about a day"
   zone-cut:
     fault: cut
     on: site-paths
-    every: {law: exponential, mean: 4y, low: 120d, high: 48y}
-    lasts: {law: lognormal, median: 20min, log-sd: 1.6}
+    every: {distribution: exponential, mean: 4y, low: 120d, high: 48y}
+    lasts: {distribution: lognormal, median: 20min, log-sd: 1.6}
     source: "Two data sets; the range is wide because your WAN may differ from both. AWS status page, 2016 to
       2022: a region was partly cut off 4 times in 125 region-years, for 8 to 39 min, which is once in 16
       years per pair. Turner et al., SIGCOMM (2010), as quoted by P. Bailis and K. Kingsbury: 508 partitions

@@ -457,7 +457,7 @@ def _default_template(context: BlockContext) -> Any:
 
 def _response_time(median: str, log_sd: float) -> DefaultRule:
     """Return the default rule for one of the operators' times in a profile."""
-    value = {"law": "lognormal", "median": median, "log-sd": log_sd}
+    value = {"distribution": "lognormal", "median": median, "log-sd": log_sd}
     return DefaultRule(value, f"a median of {median}, as in evidence-2026")
 
 

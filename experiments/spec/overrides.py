@@ -51,7 +51,7 @@ from sengu.sim.suggestions import did_you_mean
 _SET: Final = "--set "
 """The prefix that marks the source position of a value as an override."""
 
-_LAWS_WITH_MEAN: Final = ("weibull", "gamma", "lognormal")
+_FAMILIES_WITH_MEAN: Final = ("weibull", "gamma", "lognormal")
 """The distributions that take a mean and one further parameter."""
 
 
@@ -208,16 +208,16 @@ def _replace_in_mapping(
 
 
 def _leave_exponential(node: MappingNode, key: str, value: Node) -> MappingNode:
-    """Reduce an exponential distribution to its mean, if ``key`` gives it a shape or another law.
+    """Reduce an exponential distribution to its mean, if ``key`` sets a shape or another family.
 
     A shape alone makes it a Weibull distribution. Any other node is returned unchanged.
     """
-    is_other_law = key == "law" and to_plain(value) in _LAWS_WITH_MEAN
-    if key != "shape" and not is_other_law:
+    is_other_family = key == "distribution" and to_plain(value) in _FAMILIES_WITH_MEAN
+    if key != "shape" and not is_other_family:
         return node
 
     parameters = {name: to_plain(entry.node) for name, entry in node.entries.items()}
-    if parameters.setdefault("law", "exponential") != "exponential":
+    if parameters.setdefault("distribution", "exponential") != "exponential":
         return node
     try:
         mean_s = distribution_from_mapping(parameters).mean_s
@@ -226,8 +226,9 @@ def _leave_exponential(node: MappingNode, key: str, value: Node) -> MappingNode:
 
     mark = value.mark
     derived_mean = Entry(mark, ScalarNode(format_duration(from_seconds(mean_s)), mark))
-    law = Entry(mark, ScalarNode("weibull", mark))
-    return MappingNode({"law": law, "mean": node.entries.get("mean", derived_mean)}, node.mark)
+    family = Entry(mark, ScalarNode("weibull", mark))
+    mean = node.entries.get("mean", derived_mean)
+    return MappingNode({"distribution": family, "mean": mean}, node.mark)
 
 
 def _is_name(place: Place, key: str) -> bool:
@@ -256,9 +257,9 @@ def _is_assumed(key: str, entry: Entry) -> bool:
 
 def _drop_superseded(shape: Shape, entries: Mapping[str, Entry], key: str) -> Mapping[str, Entry]:
     """Remove the entries of a block that conflict with the new value of ``key``."""
-    if Distribution in shape and key != "law":
-        law_entry = entries.get("law")
-        name = "exponential" if law_entry is None else to_plain(law_entry.node)
+    if Distribution in shape and key != "distribution":
+        family = entries.get("distribution")
+        name = "exponential" if family is None else to_plain(family.node)
         overridden_keys = {
             parameter for parameter, entry in entries.items() if entry.mark.source.startswith(_SET)
         }
@@ -266,7 +267,7 @@ def _drop_superseded(shape: Shape, entries: Mapping[str, Entry], key: str) -> Ma
 
         mark = entries[key].mark
         kept = {parameter: entry for parameter, entry in entries.items() if parameter in remaining}
-        return {"law": Entry(mark, ScalarNode(name, mark)), **kept}
+        return {"distribution": Entry(mark, ScalarNode(name, mark)), **kept}
 
     superseded: set[str] = set()
     for model in spec_classes(shape):

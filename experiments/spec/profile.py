@@ -143,7 +143,7 @@ class FaultSpec(StrictModel):
     """The time from the end of one fault to the start of the next, for each target; the mean must
     be at least 1 s. `every: 90d` is exactly 90 days. With the alias `mtbf`, a plain duration is a
     mean: `mtbf: 90d` is exponential, and `--set` changes the mean of the existing distribution. In
-    any distribution, `distribution` is an alias of `law`. Setting the `shape` of an exponential
+    any distribution, `law` is an alias of `distribution`. Setting the `shape` of an exponential
     distribution makes it a Weibull distribution with the same mean, and without a range.
     """
     at_boot: Probability | None = None

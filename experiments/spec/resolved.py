@@ -123,52 +123,57 @@ def distribution_to_mapping(distribution: Distribution) -> Any:
                 distribution.events, distribution.years
             )
             mean = {} if has_derived_mean else {"mean": _format_seconds(distribution.mean_s)}
-            return {"law": "exponential", **mean, **counted}
+            return {"distribution": "exponential", **mean, **counted}
         case Ranged():
             bounds = {
                 "low": _format_seconds(distribution.low_s),
                 "high": _format_seconds(distribution.high_s),
             }
-            return {"law": "exponential", "mean": _format_seconds(distribution.mean_s), **bounds}
+            return {
+                "distribution": "exponential",
+                "mean": _format_seconds(distribution.mean_s),
+                **bounds,
+            }
         case Exponential():
-            return {"law": "exponential", "mean": _format_seconds(distribution.mean_s)}
+            return {"distribution": "exponential", "mean": _format_seconds(distribution.mean_s)}
         case Weibull():
             return {
-                "law": "weibull",
+                "distribution": "weibull",
                 "shape": distribution.shape,
                 "scale": _format_seconds(distribution.scale_s),
             }
         case Lognormal():
             return {
-                "law": "lognormal",
+                "distribution": "lognormal",
                 "median": _format_seconds(distribution.median_s),
                 "log-sd": distribution.log_sd,
             }
         case Gamma():
             return {
-                "law": "gamma",
+                "distribution": "gamma",
                 "shape": distribution.shape,
                 "mean": _format_seconds(distribution.mean_s),
             }
         case Uniform():
             return {
-                "law": "uniform",
+                "distribution": "uniform",
                 "low": _format_seconds(distribution.low_s),
                 "high": _format_seconds(distribution.high_s),
             }
         case Mixture():
             parts = zip(distribution.weights, distribution.laws, strict=True)
             components = [
-                {"weight": weight, "law": distribution_to_mapping(part)} for weight, part in parts
+                {"weight": weight, "distribution": distribution_to_mapping(part)}
+                for weight, part in parts
             ]
-            return {"law": "mixture", "of": components}
+            return {"distribution": "mixture", "of": components}
         case Empirical():
             return {
-                "law": "empirical",
+                "distribution": "empirical",
                 "values": [_format_seconds(value) for value in distribution.values_s],
             }
         case Replay():
-            return {"law": "trace", "file": distribution_to_text(distribution)}
+            return {"distribution": "trace", "file": distribution_to_text(distribution)}
         case _:
             raise TypeError(f"unknown distribution {distribution!r}")
 

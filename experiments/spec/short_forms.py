@@ -68,7 +68,9 @@ def is_mean(spelling: str, key: str, value: Node) -> bool:
 
 def exponential(mean: Node) -> MappingNode:
     """Return the node of an exponential distribution with this mean."""
-    return _make_mapping(["law", "mean"], [ScalarNode("exponential", mean.mark), mean], mean)
+    return _make_mapping(
+        ["distribution", "mean"], [ScalarNode("exponential", mean.mark), mean], mean
+    )
 
 
 def _expand_entries(

@@ -21,7 +21,7 @@ PROVIDER_DEFAULTS: Final[dict[str, dict[str, Any]]] = {
     # Amazon RDS User Guide, "Failing over a Multi-AZ DB instance": typically 60 to 120 s.
     # Its replica serves no reads ("Multi-AZ DB instance deployments").
     "rds-multi-az": {
-        "failover": {"law": "uniform", "low": "60s", "high": "120s"},
+        "failover": {"distribution": "uniform", "low": "60s", "high": "120s"},
         "readable-stand-bys": False,
     },
     # "Failing over a Multi-AZ DB cluster": typically under 35 s; this is the upper bound.
@@ -30,7 +30,7 @@ PROVIDER_DEFAULTS: Final[dict[str, dict[str, Any]]] = {
     # less than 60 s and often less than 30 s; the default is the range between the two. Aurora's
     # DNS names have a TTL of 5 s (AWS re:Post, "aurora-mysql-redirected-endpoint-writer"), which is
     # assumed for RDS too.
-    "aurora": {"failover": {"law": "uniform", "low": "30s", "high": "60s"}},
+    "aurora": {"failover": {"distribution": "uniform", "low": "30s", "high": "60s"}},
     # Cloud SQL, "About high availability": a failover starts after about 60 s without a heartbeat,
     # and takes an unspecified few seconds more, so this is a lower bound. The address is kept.
     "cloud-sql": {"failover": "60s", "leads-by": "address", "readable-stand-bys": False},

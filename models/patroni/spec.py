@@ -113,7 +113,7 @@ class RewindSpec(StrictModel):
     """
 
 
-_START_4_1: Final = {"law": "lognormal", "median": "1.5s", "log-sd": 0.3}
+_START_4_1: Final = {"distribution": "lognormal", "median": "1.5s", "log-sd": 0.3}
 
 
 class PatroniSpec(StrictModel):

@@ -1,6 +1,6 @@
 """Parse distributions from mappings such as `{distribution: weibull, shape: 0.7, mean: 1000h}`.
 
-The keys `law` and `distribution` are synonyms. A plain duration such as `30s` is a fixed value.
+The key `law` is an alias of `distribution`. A plain duration such as `30s` is a fixed value.
 """
 
 import math
@@ -50,6 +50,8 @@ _SINGLE_KEY: Final = {"mixture": "of", "empirical": "values", "trace": "file"}
 _MAX_TRACE_BYTES: Final = 16_000_000
 """An arbitrary limit, enough for a million durations."""
 
+_ALIAS: Final = "law"
+
 _FAMILIES: Final = (*_FORMS, *_SINGLE_KEY)
 
 _REDUNDANT_FORM: Final = ("mean", "events", "years")
@@ -68,10 +70,10 @@ class ConflictingKeysError(ValueError):
 
 
 def rename_distribution_key[T](data: Mapping[str, T]) -> Mapping[str, T]:
-    """Return the mapping with `distribution` renamed to `law`; unchanged if it has both."""
-    if "law" in data:
+    """Return the mapping with `law` renamed to `distribution`; unchanged if it has both."""
+    if "distribution" in data:
         return data
-    return {"law" if key == "distribution" else key: value for key, value in data.items()}
+    return {"distribution" if key == _ALIAS else key: value for key, value in data.items()}
 
 
 def compatible_keys(
@@ -89,7 +91,7 @@ def compatible_keys(
     best = max(
         candidates, key=lambda keys: (len(keys & {*preferred}), -len(keys)), default={*present}
     )
-    return {*best, *({"law"} & {*present})}
+    return {*best, *({"distribution"} & {*present})}
 
 
 def distribution_from_mapping(
@@ -101,11 +103,11 @@ def distribution_from_mapping(
     ValueError with the invalid key, a suggestion and the accepted keys.
     """
     if not isinstance(data, Mapping):
-        return Fixed(_parse_duration_s(data, "law"))
-    written_key = "law" if "law" in data else "distribution"
-    data = _normalize_law_key(data)
+        return Fixed(_parse_duration_s(data, "distribution"))
+    written_key = _ALIAS if _ALIAS in data else "distribution"
+    data = _resolve_alias(data)
     name = _family_name(data, written_key)
-    keys = [str(key) for key in data if key != "law"]
+    keys = [str(key) for key in data if key != "distribution"]
     if name in _FORMS:
         return _parse_parametric(name, data, keys)
     key = _SINGLE_KEY[name]
@@ -125,22 +127,23 @@ def distribution_from_mapping(
     return _parse_mixture(items, base)
 
 
-def _normalize_law_key(data: Mapping[str, object]) -> Mapping[str, object]:
-    if {"law", "distribution"} <= {*data}:
+def _resolve_alias(data: Mapping[str, object]) -> Mapping[str, object]:
+    if {"distribution", _ALIAS} <= {*data}:
         raise ConflictingKeysError(
-            ("law", "distribution"), "law and distribution are synonyms; use only one"
+            (_ALIAS, "distribution"), "law and distribution are synonyms; use only one"
         )
     return rename_distribution_key(data)
 
 
 def _family_name(data: Mapping[str, object], written_key: str) -> str:
-    if "law" not in data and {"events", "years"} <= set(data):
+    if "distribution" not in data and {"events", "years"} <= set(data):
         return "exponential"
-    if "law" not in data:
-        close = [str(key) for key in data if nearest(str(key), ("law", "distribution"))]
+    if "distribution" not in data:
+        close = [str(key) for key in data if nearest(str(key), ("distribution", _ALIAS))]
         hint = f' (did you misspell it as "{close[0]}"?)' if close else ""
-        raise ValueError(f'missing key "law"{hint}; for example {{law: exponential, mean: 4h}}')
-    name = data["law"]
+        example = "{distribution: exponential, mean: 4h}"
+        raise ValueError(f'missing key "distribution"{hint}; for example {example}')
+    name = data["distribution"]
     if isinstance(name, str) and name in _FAMILIES:
         return name
     hint = did_you_mean(str(name), _FAMILIES)
@@ -192,19 +195,18 @@ def _parse_mixture(items: Sequence[object], base: Path | None) -> Distribution:
     for number, item in enumerate(items, start=1):
         context = f"mixture entry {number}"
         if not isinstance(item, Mapping):
-            raise ValueError(f"{context} must be {{weight: ..., law: ...}}, not {item!r}")
-        entry = _normalize_law_key(item)
-        _reject_unknown_keys(context, [str(key) for key in entry], ("weight", "law"))
-        for key in ("weight", "law"):
+            raise ValueError(f"{context} must be {{weight: ..., distribution: ...}}, not {item!r}")
+        entry = _resolve_alias(item)
+        _reject_unknown_keys(context, [str(key) for key in entry], ("weight", "distribution"))
+        for key in ("weight", "distribution"):
             if key not in entry:
                 raise ValueError(
-                    f'{context}: missing key "{key}"; each entry needs "weight" and "law"'
+                    f'{context}: missing key "{key}"; each entry needs "weight" and "distribution"'
                 )
         weights.append(_parse_number(entry["weight"], f"{context} weight"))
+        component = cast("Mapping[str, object]", entry["distribution"])
         try:
-            components.append(
-                distribution_from_mapping(cast("Mapping[str, object]", entry["law"]), base)
-            )
+            components.append(distribution_from_mapping(component, base))
         except ValueError as error:
             raise ValueError(f"{context}: {error}") from error
     return Mixture(tuple(weights), tuple(components))

@@ -233,7 +233,10 @@ def test_documented_forms_are_parsed(
     [
         ({"law": "lognorml"}, "did you mean 'lognormal'?"),
         ({"law": 3}, "unknown distribution 3"),
-        ({"Law": "fixed", "value": "1s"}, 'missing key "law" (did you misspell it as "Law"?)'),
+        (
+            {"Law": "fixed", "value": "1s"},
+            'missing key "distribution" (did you misspell it as "Law"?)',
+        ),
         (
             {"law": "lognormal", "median": "1h", "log_sd": 1.4},
             'lognormal: unknown key "log_sd"; it takes median + log-sd',
@@ -256,9 +259,9 @@ def test_documented_forms_are_parsed(
         ({"law": "mixture", "of": []}, "at least one distribution"),
         ({"law": "mixture", "of": [{"weight": 0, "law": "1s"}]}, "weight 1 must be above 0"),
         ({"law": "mixture", "of": [{"wieght": 1}]}, 'mixture entry 1: unknown key "wieght"'),
-        ({"law": "mixture", "of": [{"weight": 1}]}, 'mixture entry 1: missing key "law"'),
+        ({"law": "mixture", "of": [{"weight": 1}]}, 'mixture entry 1: missing key "distribution"'),
         ({"law": "mixture", "of": ["1s"]}, "mixture entry 1 must be {weight"),
-        ({"law": "mixture", "of": [{"weight": 1, "law": "1"}]}, "mixture entry 1: law: "),
+        ({"law": "mixture", "of": [{"weight": 1, "law": "1"}]}, "mixture entry 1: distribution: "),
         ({"law": "empirical", "values": []}, "empirical needs at least one value"),
         ({"law": "empirical", "values": "1s"}, "must be a list"),
         ({"law": "empirical", "values": ["1s", "2"]}, 'empirical value 2: "2" has no unit'),

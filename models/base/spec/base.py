@@ -178,7 +178,7 @@ DistributionField = Annotated[
     WithJsonSchema(
         {
             "title": "distribution",
-            "examples": ["30s", {"law": "exponential", "mean": "4h"}],
+            "examples": ["30s", {"distribution": "exponential", "mean": "4h"}],
             "anyOf": [{"type": "object"}, {"type": "string", "pattern": _DURATION}],
         }
     ),

@@ -1,4 +1,4 @@
-"""`mtbf`, `mttr` and `distribution` as aliases of `every`, `lasts` and `law`."""
+"""`mtbf`, `mttr` and `law` as aliases of `every`, `lasts` and `distribution`."""
 
 import pytest
 
@@ -7,6 +7,7 @@ from sengu.experiments.spec.catalogue import load_profile
 from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
+from sengu.experiments.study.serialization import to_json
 from sengu.sim.distributions import Exponential, Fixed, Lognormal, Mixture, Weibull
 
 DAY_S = 86_400.0
@@ -104,3 +105,18 @@ def test_an_error_uses_the_key_of_the_override(path: str) -> None:
     """If this fails, an error names the shipped file's key instead of the user's."""
     with pytest.raises(sengu.SpecError, match=f"'{path.partition('.')[0]}' in fault"):
         sengu.profile("cloud-2026").set(f"faults.host-crash.{path}", "soon")
+
+
+def test_a_profile_with_the_alias_extends_one_without(tmp_path) -> None:
+    """If this fails, the spelling would conflict with the base's, or change a study's inputs."""
+    documents = []
+    for key in ("law", "distribution"):
+        file = tmp_path / f"{key}.yaml"
+        mtbf = f"{{{key}: weibull, shape: 3, mean: 30d}}"
+        file.write_text(f"title: t\nextends: cloud-2015\nfaults:\n  host-crash: {{mtbf: {mtbf}}}\n")
+        spec = sengu.profile(file).spec
+        assert spec.faults["host-crash"].every == Weibull.from_mean_shape(30 * DAY_S, 3)
+        documents.append(to_json(spec))
+
+    assert documents[0] == documents[1]
+    assert documents[0]["faults"]["host-crash"]["every"]["=law"] == "Weibull"

@@ -86,7 +86,7 @@ def load(tree: dict[str, Any]) -> DesignSpec:
 def list_omitted(written: Any, resolved: Any, path: Path = ()) -> Iterator[tuple[Path, Any]]:
     """Yield the path and value of each key that a design gets without writing it."""
     for key, value in resolved.items():
-        is_block = isinstance(value, dict) and value and "law" not in value
+        is_block = isinstance(value, dict) and value and "distribution" not in value
         if is_block:
             yield from list_omitted(written.get(key, {}), value, (*path, key))
         elif key not in written:
