@@ -5,10 +5,11 @@ written in the design, and so must be rewritten when a placement changes the ini
 """
 
 from collections.abc import Iterable, Iterator
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, get_args
 
 from sengu.experiments.spec.loose_ends import find_master_nodes
 from sengu.models.application.routes import Route, list_routes
+from sengu.models.application.spec import VipProvider
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.override import format_names, quote_name
 from sengu.models.keepalived.spec import VrrpInstanceSpec
@@ -43,13 +44,12 @@ class MasterMove(NamedTuple):
 
 def can_clients_follow(move: MasterMove) -> bool:
     """Return whether the new master's host can hold each virtual IP of the master."""
-    design = move.design
-    holders = [
-        *(design.address[name].hosts for name in move.list_virtual_ips("address")),
-        *(design.keepalived[name].hosts for name in move.list_virtual_ips("keepalived")),
-        *(design.vip_manager[name].hosts for name in move.list_virtual_ips("vip-manager")),
-    ]
-    return all(move.new in hosts for hosts in holders)
+    for provider in get_args(VipProvider):
+        addresses = getattr(move.design, provider.replace("-", "_"))
+        for name in move.list_virtual_ips(provider):
+            if move.new not in addresses[name].hosts:
+                return False
+    return True
 
 
 def move_addresses(move: MasterMove) -> Iterator[str]:

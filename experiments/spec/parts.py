@@ -16,12 +16,13 @@ from typing import Any, Final, NamedTuple
 from sengu.experiments.spec.symmetry import DESCRIPTIVE, count_references
 from sengu.models.assembly.design.checks import check_design
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.spec.base import FieldError
 from sengu.models.base.system import PlacedProgram
 
 SHARED: Final = ""
 
-_FLOATING: Final = ("keepalived", "vip_manager")
+_FLOATING: Final = tuple(system.name for system in SYSTEMS if system.moves_address)
 _NOT_NAMED_BY_STORE: Final = ("applications", "haproxy", "scripts", *_FLOATING)
 _CONSUL_SERVERS: Final = ("consul", "servers")
 _COORDINATION: Final = (("etcd", "members"), ("kubernetes", "control-plane"), _CONSUL_SERVERS)

@@ -19,7 +19,6 @@ _MEANS: Final = {
     "endpoint": "through the managed endpoint",
     "fixed": "at the fixed address of the first master",
 }
-_MOVERS: Final = {"keepalived": "keepalived", "vip-manager": "vip-manager", "address": "a script"}
 
 
 class Route(NamedTuple):
@@ -71,9 +70,10 @@ class Route(NamedTuple):
         question = self.question
         consul = self.design.consul
 
-        if resolver in _MOVERS:
+        if resolver in get_args(VipProvider):
+            mover = "a script" if resolver == "address" else resolver
             proxy = "HAProxy at " if self.use.haproxy else ""
-            return f"through {proxy}the virtual IP{{}}, which {_MOVERS[resolver]} moves"
+            return f"through {proxy}the virtual IP{{}}, which {mover} moves"
         if self.use.haproxy:
             return "through HAProxy, on its own host or else on the first"
         if self.is_hand_written:

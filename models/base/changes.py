@@ -659,6 +659,7 @@ def propose_supervisor(design: DesignSpec, system: System) -> Iterator[ProposedC
 
 def propose_local_proxies(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose a proxy on each application host, so that a proxy failure affects only its host."""
+    has_virtual_ip = any(program.system.moves_address for program in design.programs())
     for path, name, block in groups_of(design, system):
         sections = getattr(block, "listen", None)
         stores = {section.of for section in sections.values()} if sections else {name}
@@ -668,7 +669,7 @@ def propose_local_proxies(design: DesignSpec, system: System) -> Iterator[Propos
             if stores & application.stores.keys()
         )
         hosts = {*application.instances.values() for application in users}
-        is_redundant = len(block.hosts) > 1 and bool(design.keepalived or design.vip_manager)
+        is_redundant = len(block.hosts) > 1 and has_virtual_ip
         if not hosts <= {*block.hosts} and not is_redundant:
             text = f"Run {system.singular} on each host of the application"
             yield ProposedChange(

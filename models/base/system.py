@@ -195,6 +195,8 @@ class System:
         host_selector: the word that selects their hosts.
         stores_data: whether it is a data store.
         routes_clients: whether it is a client, or leads clients to their servers.
+        moves_address: whether it moves a virtual IP between the ``hosts`` of each of its blocks.
+        dedicated_to: for a proxy or a virtual IP, the only kind of store that it can serve.
         shares_hosts: whether several of its blocks may use one host; see `qualified_name`.
         has_role_check: whether a Consul script check can ask its servers for their role.
         leader: its documentation's term for a master.
@@ -236,6 +238,8 @@ class System:
     host_selector: str = ""
     stores_data: bool = False
     routes_clients: bool = False
+    moves_address: bool = False
+    dedicated_to: str = ""
     shares_hosts: bool = False
     has_role_check: bool = False
     leader: str = "master"

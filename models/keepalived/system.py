@@ -86,6 +86,7 @@ KEEPALIVED: Final = System(
     role="keepalived, which moves a virtual IP between hosts",
     name="keepalived",
     routes_clients=True,
+    moves_address=True,
     evidence=Evidence(
         "keepalived",
         Level.FITTED,

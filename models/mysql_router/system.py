@@ -15,6 +15,7 @@ MYSQL_ROUTER: Final = System(
     role="MySQL Router, through which applications connect",
     name="mysql_router",
     routes_clients=True,
+    dedicated_to="mysql",
     evidence=Evidence(
         "MySQL Router",
         Level.SOURCE_ONLY,

@@ -22,6 +22,7 @@ PROXYSQL: Final = System(
     role="ProxySQL, through which applications connect",
     name="proxysql",
     routes_clients=True,
+    dedicated_to="mysql",
     evidence=Evidence("ProxySQL", Level.SOURCE_ONLY, "ProxySQL was never run."),
     faults=FaultCoverage(unmodelled="loss delay slow fsync stall latent"),
     omits="Query rules, reader hostgroups and multiplexing are left out.",

@@ -41,6 +41,8 @@ VIP_MANAGER: Final = System(
     role="vip-manager, which assigns a virtual IP to Patroni's leader",
     name="vip_manager",
     routes_clients=True,
+    moves_address=True,
+    dedicated_to="postgresql",
     evidence=Evidence(
         "vip-manager",
         Level.FITTED,

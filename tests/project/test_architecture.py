@@ -2,13 +2,16 @@
 
 import re
 from importlib import import_module
+from typing import get_args
 
 import sengu
 from sengu.experiments.cli.questions import QUESTIONS
 from sengu.experiments.commands.base.question import Question
 from sengu.experiments.simulation.world.kinds import CLUSTERS, FRONTS, MANAGERS, STORES
+from sengu.models.application.spec import VipProvider
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
+from sengu.models.base.spec.quantities import file_key
 from sengu.models.base.system import System
 from tests.support.paths import ROOT
 
@@ -36,6 +39,12 @@ def test_every_system_is_built_into_the_simulation() -> None:
     built = {*(kind.block for kind in (*STORES, *MANAGERS)), *CLUSTERS, *FRONTS}
     built_with_others = {"application", "consul_template", "dnsmasq", "script"}
     assert {system.name for system in SYSTEMS} == built - {"address"} | built_with_others
+
+
+def test_every_system_that_moves_an_address_is_a_resolver() -> None:
+    """Clients could not use a new virtual IP, or checks and estimates would overlook it."""
+    movers = {file_key(system.name) for system in SYSTEMS if system.moves_address}
+    assert movers == {*get_args(VipProvider)} - {"address"}
 
 
 def test_every_question_is_a_command() -> None:

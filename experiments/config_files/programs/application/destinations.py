@@ -12,6 +12,8 @@ from sengu.experiments.config_files.programs.consul.services import (
     Registration,
     find_service_with_replicas,
 )
+from sengu.models.assembly.systems import SYSTEMS
+from sengu.models.base.spec.quantities import file_key
 from sengu.models.base.spec.sourced import ASSUMED, as_name
 lazy from sengu.models.application.spec import CallSpec, StoreUseSpec
 lazy from sengu.models.assembly.design.design import DesignSpec
@@ -26,6 +28,9 @@ STORE_BLOCKS: Final = {
     "mysql": ("mysql", "group-replication", "galera"),
 }
 PROXY_BLOCKS: Final = ("haproxy", "mysql-router", "proxysql")
+VIRTUAL_IP_BLOCKS: Final = tuple(
+    file_key(system.name) for system in SYSTEMS if system.moves_address
+)
 
 _MANAGERS: Final = {
     "postgresql": ("patroni", "cloudnative-pg"),

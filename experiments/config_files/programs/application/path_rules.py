@@ -26,14 +26,13 @@ from sengu.experiments.config_files.programs.consul.services import (
 )
 from sengu.experiments.config_files.programs.names.forwarding import find_mismatches
 from sengu.experiments.spec.errors import Mark
+from sengu.models.assembly.systems import SYSTEMS
+from sengu.models.base.spec.quantities import file_key
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.deployment import Deployment
 
 _CONSUL_DNS: Final = "https://github.com/hashicorp/consul/blob/v1.19.2/agent/dns.go"
-
-_DEDICATED_FRONTS: Final = {"mysql": ("mysql-router", "proxysql"), "postgresql": ("vip-manager",)}
-"""The proxies and virtual IPs that serve only one kind of store."""
 
 
 def _find_in_design(deployment: Deployment, word: str, if_drafted: Level) -> Iterator[Breach]:
@@ -191,7 +190,7 @@ def no_client_uses_it(deployment: Deployment) -> Iterator[Breach]:
 def _list_fronts(deployment: Deployment, kind: str, store: Group) -> Iterator[tuple[str, Mark]]:
     """Yield the title and position of each proxy, virtual IP and Consul service of a store."""
     inventory = deployment.inventory
-    blocks = set(_DEDICATED_FRONTS.get(kind, ()))
+    blocks = {file_key(system.name) for system in SYSTEMS if system.dedicated_to == kind}
     if not inventory.groups_of(*PROXY_BLOCKS):
         for address in inventory.groups_of("keepalived"):
             holders = set(address.known_hosts)

@@ -7,6 +7,7 @@ from sengu.experiments.config_files.base.hosts import dns_name
 from sengu.experiments.config_files.programs.application.destinations import (
     PROXY_BLOCKS,
     STORE_BLOCKS,
+    VIRTUAL_IP_BLOCKS,
     find_destination,
 )
 from sengu.experiments.config_files.programs.consul.reader import CONSUL_FILES
@@ -100,4 +101,4 @@ def _may_be_front(inventory: Inventory, address: str) -> bool:
             if is_server:
                 return False
 
-    return bool(inventory.groups_of(*PROXY_BLOCKS, "keepalived", "vip-manager"))
+    return bool(inventory.groups_of(*PROXY_BLOCKS, *VIRTUAL_IP_BLOCKS))

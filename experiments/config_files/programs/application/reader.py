@@ -23,6 +23,7 @@ from sengu.experiments.config_files.programs.application.connections.reading imp
 from sengu.experiments.config_files.programs.application.destinations import (
     PROXY_BLOCKS,
     STORE_BLOCKS,
+    VIRTUAL_IP_BLOCKS,
     Destination,
     find_design_pins,
     find_destination,
@@ -448,10 +449,10 @@ def _report_unknown_host(
             f"{origin}: {name} is not a server in your files; it is assumed to be a "
             "proxy or an address that routes to the primary immediately"
         )
-        has_address = draft.pods or draft.groups_of("keepalived", "vip-manager")
+        has_address = draft.pods or draft.groups_of(*VIRTUAL_IP_BLOCKS)
         if connection.is_remote and not has_address:
             draft.decisive.append(f"that {name} ({origin}) follows the primary")
-    elif connection.is_remote and not draft.groups_of("keepalived", "vip-manager"):
+    elif connection.is_remote and not draft.groups_of(*VIRTUAL_IP_BLOCKS):
         draft.guesses.append(f"that {host_of(connection.hosts[0])} ({origin}) is the proxy")
 
 
