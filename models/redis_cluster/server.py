@@ -91,7 +91,7 @@ class Shard(RedisStore):
 
     server_class: ClassVar[type[RedisServer]] = ClusterServer
     paused_ns: int = hidden(-_PAUSE_NS)
-    # These are constant in other stores.
+    # Final in other stores, which saves tracking each read. mypy rejects any override of a Final.
     servers: Mapping[str, RedisServer] = state(_NO_SERVERS)  # type: ignore[misc]
     links: Mapping[str, Replication] = state(_NO_LINKS)  # type: ignore[misc]
 
