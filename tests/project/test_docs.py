@@ -228,6 +228,32 @@ def test_files_mentioned_in_the_docs_exist() -> None:
     assert missing == []
 
 
+def find_files_that_name(system: str) -> set[str]:
+    """Return the source and data files that name a system, other than those of its packages."""
+    name = re.compile(system.replace("_", "[-_ ]?").encode(), re.IGNORECASE)
+    files = [ROOT / "pyproject.toml"]
+    for top in ("sim", "models", "experiments"):
+        files += (file for file in (ROOT / top).rglob("*") if file.is_file())
+
+    return {
+        file.relative_to(ROOT).as_posix()
+        for file in files
+        if file.parent.name not in (system, "__pycache__") and name.search(file.read_bytes())
+    }
+
+
+def test_the_guide_names_every_file_that_names_its_example() -> None:
+    """A contributor who copies the example would miss a file that needs the new system."""
+    guide = (DOCS / "extending.md").read_text(encoding="utf-8")
+    section = guide.partition("\n## Add a system\n")[2].partition("\n## ")[0]
+    example = re.search(r"`models/(\w+)/`", section)
+    assert example
+
+    naming = find_files_that_name(example[1])
+    assert "models/assembly/systems.py" in naming
+    assert naming - {*CODE.findall(section)} == set()
+
+
 def extract_yaml(page: Path, kind: str) -> str:
     """Return the file that a page shows, by joining the YAML blocks with this tag."""
     blocks = BLOCK.finditer(page.read_text(encoding="utf-8"))
