@@ -10,7 +10,7 @@ from sengu.experiments.migration.design import migrate_keys
 from sengu.experiments.migration.stopping import migrate_goal
 from sengu.experiments.version import program_version
 
-FORMAT: Final = 10
+FORMAT: Final = 11
 """The format that this version writes. Files from sengu 0.1.0 state none, and have format 1."""
 
 
@@ -52,14 +52,15 @@ MIGRATIONS: Final[Mapping[int, Callable[[dict[str, Any]], dict[str, Any]]]] = {
     7: dict,
     8: dict,
     9: _migrate_format_9,
+    10: dict,
 }
 """Functions that convert a document of format n to format n + 1, by n.
 
 A release that adds design or profile options needs the next `FORMAT` and an entry here, so that
 earlier versions report that they cannot read the new files. The entry can be the identity if the
 defaults match the earlier behaviour. An option that few designs set may instead be stored only if
-it is set; see ``study/serialization.py``. Additions to the tables need no new format; see
-``tables.py``.
+it is set; see ``study/serialization.py``. Additions to the tables need no new format,
+but a retired table does; see ``tables.py``.
 """
 
 

@@ -7,7 +7,10 @@ lazy import pyarrow as pa
 lazy from pyarrow import compute
 
 RETIRED_TABLES: Final = ("controls",)
-"""The tables that only studies of 0.17.0 or earlier have rows of."""
+"""The tables that are no longer stored since format 11; 0.18.0 stored them without rows.
+
+A study that has one keeps it, also when it is resumed or extended. For others, it is read as empty.
+"""
 
 ADDED_TABLES: Final = ("stores",)
 """The tables that older studies lack. For such a study, these tables are read as empty."""

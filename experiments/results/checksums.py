@@ -32,7 +32,7 @@ def checksum(path: Path) -> str:
 def matches_checksum(path: Path) -> bool | None:
     """Return whether a table matches its checksum, or None if none is recorded; raises OSError."""
     state = path.stat()
-    expected = _expected_checksum(path)
+    expected = read_checksums(path.parent).get(path.name)
     actual = _cached_checksum(path, state.st_ino, state.st_size, state.st_mtime_ns)
     return None if expected is None else expected == actual
 
@@ -46,7 +46,7 @@ def belongs_to_study(path: Path) -> bool:
     if not path.is_file():
         return False
 
-    has_checksum = _expected_checksum(path) is not None
+    has_checksum = read_checksums(path.parent).get(path.name) is not None
     return has_checksum or not path.with_name(COMPLETE).exists()
 
 
@@ -56,10 +56,10 @@ def _cached_checksum(path: Path, inode: int, size_bytes: int, changed_ns: int) -
     return checksum(path)
 
 
-def _expected_checksum(path: Path) -> object:
+def read_checksums(directory: Path) -> dict[str, object]:
+    """Return the checksums of a study's tables by file name; empty if it has recorded none."""
     # The caller that opens the study reports a damaged complete.json.
     with suppress(OSError, ValueError, AttributeError):
-        record = json.loads((path.parent / COMPLETE).read_bytes())
-        checksums = record.get(TABLES_KEY, {})
-        return checksums.get(path.name)
-    return None
+        record = json.loads((directory / COMPLETE).read_bytes())
+        return dict(record.get(TABLES_KEY, {}).items())
+    return {}

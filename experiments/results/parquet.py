@@ -17,9 +17,14 @@ lazy import pyarrow as pa
 lazy from pyarrow import parquet
 lazy from pyarrow.lib import ArrowException
 
-from sengu.experiments.migration.tables import ADDED_TABLES, migrate_table, select_stored_columns
-from sengu.experiments.results.checksums import belongs_to_study, matches_checksum
-from sengu.experiments.results.schema import TABLES, ResultsError
+from sengu.experiments.migration.tables import (
+    ADDED_TABLES,
+    RETIRED_TABLES,
+    migrate_table,
+    select_stored_columns,
+)
+from sengu.experiments.results.checksums import belongs_to_study, matches_checksum, read_checksums
+from sengu.experiments.results.schema import RECORDED_TABLES, TABLES, ResultsError
 lazy from sengu.experiments.results.tables import Tables, conform, table_from_rows
 
 _POINT: Final = ("design", "profile")
@@ -89,18 +94,25 @@ class TableWriter:
         self._file.write_table(group, row_group_size=ROWS_PER_GROUP)
 
 
+def has_table(directory: Path, name: str) -> bool:
+    """Return whether a study stored a table; its file may have been lost since."""
+    path = directory / f"{name}.parquet"
+    if name in RETIRED_TABLES:
+        checksums = read_checksums(directory)
+        return path.name in checksums if checksums else path.is_file()
+    return name not in ADDED_TABLES or belongs_to_study(path)
+
+
 def iter_batches(
     directory: Path, name: str, columns: Sequence[str], first: int = 0, rows: int | None = None
 ) -> Iterator[Any]:
     """Yield columns of a stored table as Arrow tables of at most one row group each.
 
     Reads ``rows`` rows from index ``first``, or all remaining rows if ``rows`` is None. A table
-    that was added after the study was stored has no rows. Raises ResultsError if the file is
+    that the study does not have yields no rows. Raises ResultsError if the file is
     missing, damaged or has the wrong schema.
     """
-    if rows == 0:
-        return
-    if name in ADDED_TABLES and not belongs_to_study(directory / f"{name}.parquet"):
+    if rows == 0 or not has_table(directory, name):
         return
 
     full_schema = arrow_schema(name)
@@ -225,7 +237,7 @@ def read_tables(directory: Path | str) -> Tables:
         ResultsError: if a table is missing or does not match the schema.
     """
     path = Path(directory)
-    needed = (f"{name}.parquet" for name in TABLES if name not in ADDED_TABLES)
+    needed = (f"{name}.parquet" for name in RECORDED_TABLES if name not in ADDED_TABLES)
     absent = [name for name in needed if not (path / name).is_file()]
     if absent:
         raise ResultsError(f"{path} lacks {', '.join(absent)}; is this a study directory?")

@@ -11,6 +11,7 @@ is `total_downtime_s`: class down, plus the part of class split-brain in which u
 from dataclasses import dataclass
 from typing import Final, Literal
 
+from sengu.experiments.migration.tables import RETIRED_TABLES
 from sengu.models.base.errors import SenguError
 
 Kind = Literal["text", "integer", "number"]
@@ -253,7 +254,10 @@ TABLES: dict[str, tuple[Column, ...]] = {
     "controls": CONTROLS,
     "stores": STORES,
 }
-"""The tables of a study, keyed by file name."""
+"""The tables that a study may have, keyed by file name."""
+
+RECORDED_TABLES: Final = tuple(name for name in TABLES if name not in RETIRED_TABLES)
+"""The tables that a run records, and that a new study stores."""
 
 ROWS: Final = {
     "runs": "one per run",

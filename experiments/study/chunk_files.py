@@ -7,7 +7,7 @@ The zip checksums reveal a damaged file, whose runs are then simulated again.
 import json
 import re
 import zipfile
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from io import BytesIO
 from pathlib import Path
@@ -15,10 +15,10 @@ from typing import Any, Final, NamedTuple
 
 lazy import pyarrow as pa
 
-from sengu.experiments.migration.tables import ADDED_TABLES, migrate_table
+from sengu.experiments.migration.tables import ADDED_TABLES, RETIRED_TABLES, migrate_table
 from sengu.experiments.results.atomic_write import atomic_replace, remove_unfinished
 from sengu.experiments.results.parquet import arrow_schema, to_arrow
-from sengu.experiments.results.schema import TABLES
+from sengu.experiments.results.schema import RECORDED_TABLES, TABLES
 from sengu.experiments.study.plan import Chunk
 lazy from sengu.experiments.results.tables import Tables
 
@@ -35,7 +35,7 @@ class PackedChunk(NamedTuple):
     an ``interruption``, the streams lack the chunk's last ``missing_runs`` runs.
     """
 
-    streams: tuple[bytes, ...]
+    streams: Mapping[str, bytes]
     cpu_s: float
     failure: str = ""
     lasted_s: float = 0.0
@@ -61,19 +61,19 @@ class ChunkFiles:
     def add(self, chunk: Chunk, packed: PackedChunk) -> None:
         """Save a chunk; may raise OSError."""
         metadata = {"study": self.digest, "cpu_s": packed.cpu_s}
-        members = {
-            f"{name}.arrow": stream for name, stream in zip(TABLES, packed.streams, strict=True)
-        }
         with (
             atomic_replace(self._path(chunk)) as path,
             zipfile.ZipFile(path, "w", zipfile.ZIP_STORED) as file,
         ):
             file.writestr(zipfile.ZipInfo(_METADATA), json.dumps(metadata))
-            for name, data in members.items():
-                file.writestr(zipfile.ZipInfo(name), data)
+            for name, data in packed.streams.items():
+                file.writestr(zipfile.ZipInfo(f"{name}.arrow"), data)
 
     def tables(self, chunk: Chunk, names: Iterable[str] = TABLES) -> dict[str, Any]:
-        """Read a chunk's Arrow tables; ``names`` must include "runs". Raises DamagedChunk."""
+        """Read a chunk's Arrow tables; ``names`` must include "runs". Raises DamagedChunk.
+
+        A retired table is returned only if the chunk has it.
+        """
         return self._read(chunk, names)[0]
 
     def scan(self) -> tuple[dict[Chunk, float], int]:
@@ -123,13 +123,7 @@ class ChunkFiles:
                 metadata = json.loads(file.read(_METADATA))
                 if metadata["study"] != self.digest:
                     raise ForeignChunk(f"{self._path(chunk).name}: belongs to another study")
-                members = file.namelist()
-                tables = {
-                    name: unpack_table(name, file.read(f"{name}.arrow"))
-                    if f"{name}.arrow" in members or name not in ADDED_TABLES
-                    else arrow_schema(name).empty_table()
-                    for name in names
-                }
+                tables = dict(_read_tables(file, names))
             if tables["runs"]["replication"].to_pylist() != list(chunk.replications):
                 raise DamagedChunk("contains other runs")
             return tables, float(metadata["cpu_s"])
@@ -138,6 +132,17 @@ class ChunkFiles:
         # Zip and Arrow can raise almost anything on corrupt data.
         except Exception as error:
             raise DamagedChunk(f"{self._path(chunk).name}: {error}") from None
+
+
+def _read_tables(file: zipfile.ZipFile, names: Iterable[str]) -> Iterator[tuple[str, Any]]:
+    """Yield the tables of a chunk with their names; raises KeyError if it lacks a required one."""
+    members = file.namelist()
+    for name in names:
+        member = f"{name}.arrow"
+        if member in members or name not in (*ADDED_TABLES, *RETIRED_TABLES):
+            yield name, unpack_table(name, file.read(member))
+        elif name in ADDED_TABLES:
+            yield name, arrow_schema(name).empty_table()
 
 
 def list_chunks(directory: Path) -> Iterator[Chunk]:
@@ -152,13 +157,15 @@ def count_saved_runs(directory: Path) -> int:
     return sum(chunk.runs for chunk in list_chunks(directory / CHUNKS))
 
 
-def pack_tables(tables: Tables) -> tuple[bytes, ...]:
-    """Return the tables as Arrow streams, in the order of `TABLES`.
+def pack_tables(tables: Tables) -> dict[str, bytes]:
+    """Return the recorded tables as Arrow streams, by name.
 
     A year has about a hundred rows. As Python objects they take a hundred times the memory of their
     values, which matters in a study of ten thousand years.
     """
-    return tuple(to_arrow_stream(to_arrow(name, getattr(tables, name))) for name in TABLES)
+    return {
+        name: to_arrow_stream(to_arrow(name, getattr(tables, name))) for name in RECORDED_TABLES
+    }
 
 
 def to_arrow_stream(table: Any) -> bytes:

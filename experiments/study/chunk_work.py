@@ -26,13 +26,14 @@ def run_and_pack(configs: tuple[RunConfig, ...]) -> PackedChunk:
     """
     started_s, began_s = time.process_time(), time.monotonic()
     records: list[RunRecord] = []
-    streams, interruption = tuple[bytes, ...](), None
+    streams: dict[str, bytes] = {}
+    interruption = None
     try:
         with defer_interruptions():
             try:
                 call_interruptibly(records.extend, simulate_all(configs))
             finally:
-                streams = pack_tables(chunk_tables(records)) if records else ()
+                streams = pack_tables(chunk_tables(records)) if records else {}
     except (KeyboardInterrupt, WorkStopped) as error:
         if not streams:
             raise

@@ -11,8 +11,14 @@ import numpy as np
 from sengu.experiments.errors import StudyError, StudyRefused
 from sengu.experiments.results.atomic_write import atomic_replace
 from sengu.experiments.results.checksums import COMPLETE, digest
-from sengu.experiments.results.parquet import RowRange, count_rows, read_row_ranges, read_rows
-from sengu.experiments.results.schema import TABLES
+from sengu.experiments.results.parquet import (
+    RowRange,
+    count_rows,
+    has_table,
+    read_row_ranges,
+    read_rows,
+)
+from sengu.experiments.results.schema import RECORDED_TABLES, TABLES
 from sengu.experiments.study.chunk_files import CHUNKS, ChunkFiles, PackedChunk, to_arrow_stream
 from sengu.experiments.study.plan import Chunk, Study
 from sengu.experiments.study.spec_json import (
@@ -104,7 +110,8 @@ def _write_atomically(file: Path, content: bytes) -> None:
 def _stored_chunks(directory: Path, study: Study) -> Iterator[tuple[Chunk, PackedChunk]]:
     """Yield the stored years as packed chunks, none of which spans an interim check."""
     check_sizes = list(study.stages())
-    row_ranges = {name: read_row_ranges(directory, name) for name in TABLES}
+    names = [name for name in TABLES if name in RECORDED_TABLES or has_table(directory, name)]
+    row_ranges = {name: read_row_ranges(directory, name) for name in names}
     for number, study_point in enumerate(study.points):
         point = study_point.design_name, study_point.profile_name
         ranges = {
@@ -128,5 +135,5 @@ def _stored_chunks(directory: Path, study: Study) -> Iterator[tuple[Chunk, Packe
                 rows = RowRange(row_range.first + begin, end - begin)
                 tables[name] = read_rows(directory, name, columns, rows)
             events = sum(filter(None, tables["runs"]["kernel_events"].to_pylist()))
-            streams = tuple(map(to_arrow_stream, tables.values()))
+            streams = {name: to_arrow_stream(table) for name, table in tables.items()}
             yield Chunk(number, first, last), PackedChunk(streams, events * _CPU_S_PER_EVENT)

@@ -10,7 +10,7 @@ from sengu.experiments.errors import StudyRefused
 from sengu.experiments.results.checksums import COMPLETE, TABLES_KEY
 from sengu.experiments.study.plan import Study
 from sengu.experiments.study.spec_json import SPEC, has_same_source
-from sengu.experiments.study.storage import TABLE_FILES, read_json_object
+from sengu.experiments.study.storage import FILES, read_json_object
 from sengu.experiments.study.stored_years import StoredYears
 from sengu.experiments.study.study_directory import StudyDirectory
 
@@ -25,7 +25,7 @@ class SavedYears(StoredYears):
         self, directory: Path, failed: int, simulate: Callable[[Study], StoredYears]
     ) -> None:
         super().__init__(directory, failed)
-        self._home = StudyDirectory(directory, (SPEC, COMPLETE), TABLE_FILES)
+        self._home = StudyDirectory(directory, (SPEC, COMPLETE), FILES)
         self._record = read_json_object(directory / COMPLETE)
         self._simulate = simulate
 

@@ -21,7 +21,7 @@ lazy import pyarrow as pa
 lazy from pyarrow import parquet
 
 from sengu.experiments.results.parquet import to_arrow
-from sengu.experiments.results.schema import TABLES
+from sengu.experiments.results.schema import RECORDED_TABLES
 from sengu.experiments.simulation.recording.simulation import simulate_all
 from sengu.experiments.study.chunk_files import PackedChunk, to_arrow_stream
 from sengu.experiments.study.chunk_work import chunk_tables
@@ -75,13 +75,13 @@ def build_study(directory: Path, runs: int) -> None:
     files = begin_study(directory, study)
     orders = tuple(study.order(0, number) for number in range(TEMPLATE_RUNS))
     tables = chunk_tables([*simulate_all(orders)])
-    template = {name: to_arrow(name, getattr(tables, name)) for name in TABLES}
+    template = {name: to_arrow(name, getattr(tables, name)) for name in RECORDED_TABLES}
     first_incidents = tables.incidents[tables.incidents["incident"] < INCIDENTS_PER_RUN]
     template["incidents"] = to_arrow("incidents", first_incidents)
     for first in range(0, runs, CHUNK_RUNS):
         last = min(first + CHUNK_RUNS, runs) - 1
         rows = {name: repeat_runs(table, first, last) for name, table in template.items()}
-        streams = tuple(to_arrow_stream(rows[name]) for name in TABLES)
+        streams = {name: to_arrow_stream(table) for name, table in rows.items()}
         files.add(Chunk(0, first, last), PackedChunk(streams, 1.0))
 
 

@@ -249,7 +249,7 @@ def measure_memory(runs: int) -> list[Figure]:
 
     Each chunk is retained as in a study. The figure for 10,000 years is extrapolated.
     """
-    chunks: list[tuple[bytes, ...]] = []
+    chunks: list[list[bytes]] = []
     rows = 0
     for number in range(WARM_UP_RUNS):
         _run_and_retain(number, chunks)
@@ -269,10 +269,10 @@ def measure_memory(runs: int) -> list[Figure]:
     ]
 
 
-def _run_and_retain(replication: int, chunks: list[tuple[bytes, ...]]) -> int:
+def _run_and_retain(replication: int, chunks: list[list[bytes]]) -> int:
     """Simulate a year, retain its tables as a study does, and return the number of rows."""
     tables = chunk_tables([simulate(_make_order(replication))])
-    chunks.append(pack_tables(tables))
+    chunks.append([*pack_tables(tables).values()])
     return sum(map(len, tables))
 
 

@@ -4,14 +4,14 @@ from pathlib import Path
 
 import pytest
 
-from sengu.experiments.results.schema import TABLES
+from sengu.experiments.results.schema import RECORDED_TABLES
 from sengu.experiments.spec.catalogue import load_design, load_profile
 from sengu.experiments.study.execution import Execution, run_study
 from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.sim.clock import NS_PER_S
 
 DAY_NS = 86_400 * NS_PER_S
-FILES = tuple(TABLES)
+FILES = tuple(RECORDED_TABLES)
 
 
 def study(*, years: int = 4, seed: int = 3) -> Study:

@@ -5,7 +5,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from sengu.experiments.results.checksums import belongs_to_study
-from sengu.experiments.results.schema import TABLES
+from sengu.experiments.results.schema import RECORDED_TABLES
 lazy from sengu.experiments.commands.base.studies import open_years
 lazy from sengu.experiments.estimate.result import PlannedYears
 lazy from sengu.experiments.study.storage import lacks_tables
@@ -15,7 +15,7 @@ lazy from sengu.experiments.study.storage import lacks_tables
 def provide_tables(directory: Path | str) -> Iterator[Path]:
     """Yield a directory with the whole years of a study, simulating them if it lacks them."""
     directory = Path(directory)
-    if all(belongs_to_study(directory / f"{name}.parquet") for name in TABLES):
+    if all(belongs_to_study(directory / f"{name}.parquet") for name in RECORDED_TABLES):
         yield directory  # Importing the simulator would take as long as listing the incidents.
         return
 

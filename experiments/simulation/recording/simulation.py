@@ -47,7 +47,6 @@ def simulate(
         "causes": cause_rows(point, recorder),
         "loads": load_rows(point, recorder),
         "stages": stage_rows(point, recorder),
-        "controls": [],
         "stores": store_rows(point, recorder),
     }
     return RunRecord(rows, world.trace.records)

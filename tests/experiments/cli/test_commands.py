@@ -125,7 +125,6 @@ def test_run_writes_a_study(
     assert sorted(path.name for path in out.iterdir()) == [
         "causes.parquet",
         "complete.json",
-        "controls.parquet",
         "incidents.parquet",
         "loads.parquet",
         "runs.parquet",

@@ -14,7 +14,7 @@ import sengu
 from sengu.experiments.cli import main
 from sengu.experiments.commands.review import answer
 from sengu.experiments.commands.sensitivity.question import sensitivity
-from sengu.experiments.results.schema import TABLES
+from sengu.experiments.results.schema import RECORDED_TABLES
 from sengu.experiments.study import execution
 from sengu.experiments.workers import worker_map
 from sengu.experiments.workers.pool import InlineExecutor
@@ -169,7 +169,7 @@ def test_a_decision_stays_the_same_when_a_worker_dies(cluster: Cluster, tmp_path
     assert (
         output == subprocess.run(local_command, capture_output=True, text=True, check=True).stdout
     )
-    for name in (*(f"{name}.parquet" for name in TABLES), "complete.json"):
+    for name in (*(f"{name}.parquet" for name in RECORDED_TABLES), "complete.json"):
         assert (remote / name).read_bytes() == (local / name).read_bytes()
 
 

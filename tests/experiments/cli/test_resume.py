@@ -18,7 +18,7 @@ from tests.support.notes import DECK_REDIS_NOTE
 POINT = ["deck-redis", "--profile", "cloud-2015", "--seed", "5"]
 STUDY = [*POINT, "--years", "24", "--horizon", "8d"]
 SHORT = [*POINT, "--years", "3", "--horizon", "4d"]
-TABLES = ("runs", "incidents", "causes", "loads", "stages", "controls", "stores")
+TABLES = ("runs", "incidents", "causes", "loads", "stages", "stores")
 TIMEOUT_S = 60.0
 
 Start = Callable[..., subprocess.Popen[str]]

@@ -18,7 +18,7 @@ from sengu.experiments.cli import main
 from sengu.experiments.commands.base.studies import finish_study
 from sengu.experiments.errors import StudyRefused
 from sengu.experiments.results.parquet import read_tables
-from sengu.experiments.results.schema import TABLES, ResultsError
+from sengu.experiments.results.schema import RECORDED_TABLES, ResultsError
 from sengu.experiments.study import claiming
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.execution import Execution, end_study, resume_study, run_study
@@ -114,8 +114,8 @@ def test_each_flipped_bit_is_noticed(stored: Path) -> None:
     year.
     """
     draw = random.Random(5)
-    for name in (*TABLES, "complete"):
-        path = stored / (f"{name}.parquet" if name in TABLES else "complete.json")
+    for name in (*RECORDED_TABLES, "complete"):
+        path = stored / (f"{name}.parquet" if name in RECORDED_TABLES else "complete.json")
         intact = path.read_bytes()
         for _ in range(4):
             damaged = bytearray(intact)

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from sengu.experiments.errors import StudyRefused
-from sengu.experiments.results.schema import TABLES
+from sengu.experiments.results.schema import RECORDED_TABLES
 from sengu.experiments.spec.catalogue import load_design, load_profile
 from sengu.experiments.study.execution import Execution, run_study
 from sengu.experiments.study.plan import Study, StudyPoint
@@ -30,7 +30,7 @@ def study() -> Study:
 
 
 def read_table_bytes(directory: Path) -> list[bytes]:
-    return [(directory / f"{name}.parquet").read_bytes() for name in TABLES]
+    return [(directory / f"{name}.parquet").read_bytes() for name in RECORDED_TABLES]
 
 
 @pytest.mark.slow

@@ -12,7 +12,7 @@ from sengu.experiments.errors import StudyRefused
 from sengu.experiments.results.estimates import downtime_min
 from sengu.experiments.results.parquet import read_columns
 from sengu.experiments.results.sample import Sample
-from sengu.experiments.results.schema import TABLES
+from sengu.experiments.results.schema import RECORDED_TABLES
 from sengu.experiments.results.statistics.compound_poisson import rare_event_mean
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.stopping import (
@@ -41,7 +41,7 @@ from tests.support.lone_design import LONE
 from tests.support.parameters import slow_unless
 
 HOUR_NS = 3600 * NS_PER_S
-FILES = tuple(TABLES)
+FILES = tuple(RECORDED_TABLES)
 POINT = ("lone", "crashes")
 
 

@@ -20,6 +20,7 @@ from sengu.experiments.migration.document import FORMAT, migrate
 from sengu.experiments.results import parquet
 from sengu.experiments.results.parquet import read_columns, read_tables
 from sengu.experiments.results.schema import TABLES, ResultsError
+from sengu.experiments.results.tables import table_from_rows
 from sengu.experiments.simulation.recording import simulation
 from sengu.experiments.spec.catalogue import load_design, load_profile
 from sengu.experiments.study import spec_json
@@ -150,7 +151,7 @@ def test_a_new_format_has_a_new_version() -> None:
     """If this fails, a release would answer a newer study with "upgrade to" its own version."""
     formats = {"0.4.0": 2, "0.5.0": 4, "0.6.0": 5, "0.7.0": 6, "0.8.0": 7, "0.9.0": 8, "0.10.0": 8}
     formats |= {"0.11.0": 9, "0.12.0": 9, "0.13.0": 9, "0.14.0": 9, "0.15.0": 9, "0.16.0": 9}
-    formats |= {"0.17.0": 9, "0.18.0": 10}
+    formats |= {"0.17.0": 9, "0.18.0": 10, "0.19.0": 11}
     assert formats[sengu.__version__.partition(".dev")[0]] == FORMAT
 
 
@@ -337,7 +338,7 @@ def test_a_newer_format_names_the_required_version(tmp_path: Path) -> None:
     document = stored(format=FORMAT + 1, version="9.1.0")
     (tmp_path / "spec.json").write_text(json.dumps(document))
     with pytest.raises(
-        StudyRefused, match=r"has storage format 11.* upgrade to sengu 9\.1\.0 or later"
+        StudyRefused, match=r"has storage format 12.* upgrade to sengu 9\.1\.0 or later"
     ):
         read_document(tmp_path)
 
@@ -364,6 +365,37 @@ def test_a_study_of_format_7_shows_what_it_showed(tmp_path: Path) -> None:
     assert [len(table) for table in results.tables] == [100, 370, 148, 0, 476, 200, 264]
     figures = results.frame[["downtime_min_per_year", "writes_lost_per_year"]].round(4)
     assert figures.to_numpy().tolist() == [[0.4507, 13.4066]]
+
+
+def test_a_new_study_stores_no_controls(tmp_path: Path) -> None:
+    """If this fails, a study would have an empty file, or the table of the one that it replaced."""
+    directory = copy_study(COMPLETE, tmp_path)
+    controls = run_study(study(years=1), directory=directory).tables.controls
+    assert not (directory / "controls.parquet").exists()
+    assert controls.empty
+    assert [*controls] == [column.name for column in TABLES["controls"]]
+
+    shutil.copy(COMPLETE / "controls.parquet", directory)
+    assert read_tables(directory).controls.empty
+
+
+def test_an_extended_study_keeps_its_controls(tmp_path: Path) -> None:
+    """If this fails, adding years would delete a table that new runs no longer record."""
+    run_study(study(years=1), directory=tmp_path)
+    row = read_tables(tmp_path).runs.iloc[0][["design", "profile", "replication"]].to_dict()
+    controls = table_from_rows("controls", [{**row, "control": "every/vpn-flap", "value": 0.5}])
+    controls.to_parquet(tmp_path / "controls.parquet")
+    record = json.loads((tmp_path / "complete.json").read_text())
+    del record["tables"], record["checksum"]  # as in the earliest studies
+    (tmp_path / "complete.json").write_text(json.dumps(record))
+
+    longer = finish_study(study(years=2), Execution(), tmp_path).tables
+    assert len(longer.runs) == 4
+    assert longer.controls.equals(controls)
+
+    (tmp_path / "controls.parquet").unlink()
+    with pytest.raises(ResultsError, match=r"controls\.parquet: table not found"):
+        read_tables(tmp_path)
 
 
 def test_the_figures_of_another_version_are_marked(

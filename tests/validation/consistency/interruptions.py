@@ -17,7 +17,7 @@ from tempfile import TemporaryDirectory
 from typing import Final, NamedTuple
 
 from sengu.experiments.results.checksums import COMPLETE
-from sengu.experiments.results.schema import TABLES
+from sengu.experiments.results.schema import RECORDED_TABLES
 from sengu.experiments.study.chunk_files import CHUNKS, count_saved_runs
 from sengu.experiments.study.storage import is_unfinished
 from sengu.sim.streams import Streams
@@ -184,4 +184,4 @@ def _read_tables(out: Path) -> tuple[bytes, ...] | None:
     """Return the bytes of all tables, or None if the study has not finished."""
     if not (out / COMPLETE).exists():
         return None
-    return tuple((out / f"{name}.parquet").read_bytes() for name in TABLES)
+    return tuple((out / f"{name}.parquet").read_bytes() for name in RECORDED_TABLES)
