@@ -134,7 +134,7 @@ def test_a_hypothetical_value_is_marked_wherever_it_is_shown(orders):
     assert "(hypothetical)" in render_text(orders.details())
     for kind, mark in {
         "scorecard": "no such option",
-        "nines": "shuffled*",
+        "nines": "shuffled, hosts a01 boot 1min*",
         "heat": "shuffled*",
         "curve": "shuffled*",
     }.items():

@@ -94,6 +94,7 @@ def read_screen(capsys, *words: str) -> list[str]:
     return [line.rstrip() for line in capsys.readouterr().out.splitlines()]
 
 
+@pytest.mark.filterwarnings("ignore:Patroni .* is older than any version")
 @pytest.mark.parametrize("seed", seeds_by_tier(range(11, 17), merge=2, nightly=4))
 def test_the_text_is_the_whole_screen_at_any_width(seed: int, capsys, monkeypatch) -> None:
     """A notebook would miss the design's errors, or keep the width at which it was made."""

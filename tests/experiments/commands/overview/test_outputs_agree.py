@@ -136,7 +136,7 @@ def check_figures(outputs: Outputs) -> None:
         assert "with the changes (quick estimate)" in outputs.screen
         changed = sengu.Design.of("shop.yaml", outputs.answer.steps[-1]["set"])
         full_year = estimate_year(changed.spec, sengu.profile("rates.yaml").spec)
-        (full_point,) = sengu.run(changed, "rates.yaml", workers=1).json()["points"]
+        full_point = run_like_slide(slide, changed)
         full_rows = {label: [flatten(cell)] for label, cell in list_annual_rows([full_year])}
 
     for label, metric in METRICS.items():
@@ -149,12 +149,19 @@ def check_figures(outputs: Outputs) -> None:
         assert_is_rounded(on_slide[0], point["metrics"][metric])
         if outputs.answer.steps:
             assert_is_rounded(on_slide[-1], full_point["metrics"][metric])
-        if outputs.answer.steps:
             assert [flatten(cell) for cell in board_steps[label]] == passed_on
 
         for cell, year in zip(cells, years, strict=True):
             assert_is_rounded(cell, year["metrics"][metric])
         assert_is_rounded(board_now[label][0], point["metrics"][metric])
+
+
+def run_like_slide(slide: Any, changed: sengu.Design) -> dict[str, Any]:
+    """Return a design's point of `run`; in whole years, if a column of the slide needs them."""
+    count = re.search(r"from (\d+) years", " ".join(slide["section"]))
+    results = sengu.run(changed, "rates.yaml", years=count and int(count[1]), workers=1)
+    (point,) = results.json()["points"]
+    return point
 
 
 def assert_is_rounded(text: str, mean: dict[str, float]) -> None:

@@ -118,7 +118,9 @@ def test_every_printed_number_has_its_interval(study: sengu.Results) -> None:
         for estimate, bounds in PRINTED.findall(text):
             if estimate in known:
                 count += 1
-                assert bounds in known[estimate], (place, estimate)
+                # A scorecard does not repeat the estimate's unit.
+                spellings = {bounds, f"{bounds} {estimate.rpartition(' ')[2]}"}
+                assert spellings & known[estimate], (place, estimate)
         assert count, place
 
 
