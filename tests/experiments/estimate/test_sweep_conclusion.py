@@ -14,11 +14,11 @@ from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.analysis.paired_comparison import PAIRED_BY
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.figures.picture import new_figure
+from sengu.experiments.migration.document import parse_point_name
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK
 from sengu.experiments.results.statistics.interval import LACKS_RARE_CAUSE, Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.study.spec_json import parse_point_name
 from sengu.sim.clock import YEAR_S
 from tests.support.figure_texts import read_footnote, read_headings
 from tests.support.given_sweeps import compare_points, title_of_sweep

@@ -34,6 +34,7 @@ from sengu.experiments.figures.point_names import name_designs
 from sengu.experiments.figures.size import em, parse_size
 from sengu.experiments.figures.style import figure_style
 from sengu.experiments.figures.tornado import plot_tornado
+from sengu.experiments.migration.document import parse_point_name
 from sengu.experiments.outcomes.consequences import Consequences
 from sengu.experiments.outcomes.outcomes import FaultCase
 from sengu.experiments.outcomes.survey import FaultOutcome
@@ -42,7 +43,6 @@ from sengu.experiments.results.schema import INCIDENTS, RUNS
 from sengu.experiments.results.statistics.interval import KNOWN_LONGEST, Interval
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.tables import table_from_rows
-from sengu.experiments.study.spec_json import parse_point_name
 from tests.support.figure_texts import (
     read_footnote,
     read_headings,
