@@ -15,7 +15,7 @@ lazy from sengu.experiments.display.compact_table import CompactTable
 ROUGH_NOTE: Final = f"Rough: based on fewer than {MIN_RELIABLE_EVENTS} events."
 """The caption line for a table that contains rough estimates."""
 
-UNDERSAMPLED_NOTE: Final = "Undersampled: faults that the sample lacks may do most of the harm."
+UNDERSAMPLED_NOTE: Final = "Undersampled: faults that the sample lacks may dominate this figure."
 """The caption line for a table that has a bound in place of a mean."""
 
 TABLE_WIDTH: Final = 100

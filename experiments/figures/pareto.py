@@ -329,6 +329,6 @@ def _list_notes(designs: Sequence[DesignPoint], ax: Axes) -> Iterator[str]:
     """Explain the symbols that the figure uses."""
     yield "Lower left is better. Lines: 95 % CI."
     if any(design.is_dominated for design in designs):
-        yield "Hollow: another is clearly better."
+        yield "Hollow: another point is clearly better."
     if any(line.get_gid() == "clipped" for line in ax.lines):
         yield "Arrow: it extends further."

@@ -254,7 +254,7 @@ def _bound_effect(effect: Mapping[Hashable, object]) -> _EffectSize:
 
 def _list_notes(table: pd.DataFrame) -> Iterator[str]:
     if len(table) > MAX_BARS:
-        yield f"Omitted: {len(table) - MAX_BARS} lesser parameters."
+        yield f"Omitted: {len(table) - MAX_BARS} smaller effects."
     yield "Each bar changes one parameter; grey is better."
     if "at_low_low" in table.columns:
         yield "Thin lines: 95 % CI."

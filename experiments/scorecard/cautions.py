@@ -24,7 +24,7 @@ def describe_caution(caution: Caution, conclusion: Conclusion) -> str:
             profile = f"“{label_name(caution.names[0])}”" if has_several else "the profile"
             return f"Nobody is on call in {profile} to restore redundancy."
         case "unpunished":
-            return "The profile has no pause or partition to punish a shorter timer."
+            return "The profile has no pause or partition, so a shorter timer shows no cost."
         case "small":
             return "The gain is worth under a minute of downtime a year."
         case "stuck":

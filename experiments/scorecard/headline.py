@@ -89,7 +89,9 @@ class HeadlineWriter:
         last = self._main.options[-1]
         headline = self._justify(verdict, last)
         if headline.text == verdict:
-            return headline._replace(text=f"{verdict} against single faults; the year is tied")
+            return headline._replace(
+                text=f"{verdict} against single faults; annual figures are tied"
+            )
         return headline
 
     # The cases
@@ -146,7 +148,7 @@ class HeadlineWriter:
             lesser = next((each for each in step.gains if each.metric in self.shown), None)
             if lesser and step.end.is_hypothetical:
                 effect = f"{self.names.name(step.end)} would cut {_name_metric(lesser.metric)}"
-                text = f"{capitalise_first(effect)}, but is no real option"
+                text = f"{capitalise_first(effect)}, but is not a real option"
                 return Headline(text, step=step, reasons=[lesser])
         return Headline(f"{opening}; no other would clearly change {self._name_shown()}")
 
@@ -234,11 +236,13 @@ class HeadlineWriter:
             for row in self.incidents:
                 if row.cells[column].mark == "better":
                     gain = _describe_incident(row, row.cells[start], row.cells[column])
-                    return Headline(f"{subject} {gain}; the year is tied", step=step)
+                    return Headline(f"{subject} {gain}; annual figures are tied", step=step)
 
             if change := next((each for each in step.gains if each.metric in self.shown), None):
                 gain = f"{_name_metric(change.metric)} {self._write_levels(change)}".rstrip()
-                return Headline(f"{subject} cuts {gain}; the year is tied", None, step, [change])
+                return Headline(
+                    f"{subject} cuts {gain}; annual figures are tied", None, step, [change]
+                )
         return None
 
     def _describe_shortfall(self) -> Headline:

@@ -106,7 +106,7 @@ def list_explanations(finding: Finding) -> list[tuple[str, str]]:
     if finding.is_idle_split:
         text += f" {IDLE_SPLIT}"
     if finding.is_shared_limit and finding.annual:
-        text += " Sound designs share this limit."
+        text += " Even sound designs have this limit."
     elif finding.is_shared_limit:
         text += f" {_describe_limit(finding)}"
     if finding.assumed:
@@ -213,5 +213,5 @@ def _list_blamed_settings(finding: Finding) -> dict[str, tuple[str, ...]]:
 def _describe_limit(finding: Finding) -> str:
     """Say that sound designs share a weakness, and why, unless its cause already says that."""
     if finding.inherent in describe_cause(finding):
-        return "Sound designs share this limit."
-    return f"Sound designs share this limit: {finding.inherent}."
+        return "Even sound designs have this limit."
+    return f"Even sound designs have this limit: {finding.inherent}."

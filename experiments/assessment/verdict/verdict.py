@@ -29,7 +29,7 @@ from sengu.experiments.phrases import join_first, join_words, lowercase_first
 from sengu.models.assembly.design.design import DesignSpec
 lazy from sengu.experiments.config_files.assembly.deployment import Deployment
 
-_HARMFUL_PAIRS: Final = "But much of its harm comes from two faults at once."
+_HARMFUL_PAIRS: Final = "But overlapping faults cause much of its risk."
 
 
 class DesignVerdict(NamedTuple):

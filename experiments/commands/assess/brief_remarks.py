@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from sengu.experiments.assessment.verdict.verdict import DesignVerdict, is_partly_invented
 from sengu.experiments.estimate.annual.amounts import write_downtime
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
-from sengu.experiments.phrases import join_words
+from sengu.experiments.phrases import QUOTED, join_words
 from sengu.experiments.results.estimate_text import write_probability
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.text.estimates.guessed_rates import qualify_rates
@@ -16,7 +16,7 @@ lazy from sengu.experiments.api.designs import Profile
 
 def describe_year(year: YearlyTotal, profile: Profile, *, is_default: bool) -> str:
     """Return the answer: the harms of a year, and how far they depend on the failure rates."""
-    name = f"the default profile {profile.name}" if is_default else profile.name
+    name = f"the default profile {profile.name}" if is_default else QUOTED.format(profile.name)
     if not year.faults:
         return f"No fault of this design has a rate in {name}."
 
@@ -36,7 +36,7 @@ def summarise_year(year: YearlyTotal) -> str:
     risk = year.risk()
     if not risk.estimate:
         return downtime
-    return f"{downtime}, and a {write_probability(risk).estimate} chance of a split brain"
+    return f"{downtime}, and a split-brain risk of {write_probability(risk).estimate}"
 
 
 def describe_soundness(verdict: DesignVerdict) -> Iterator[str]:
@@ -57,6 +57,6 @@ def describe_decisive_assumptions(verdict: DesignVerdict) -> Iterator[str]:
     design = verdict.survival.design
     if design.provenance and design.provenance.decisive:
         guesses = join_words(design.provenance.decisive)
-        yield f"The loss of a host is inconclusive: sengu guessed {guesses}."
+        yield f"The result of losing a host is inconclusive: sengu guessed {guesses}."
     elif is_partly_invented(design):
         yield "This assumes the guesses at the top of the drafted design."

@@ -141,7 +141,7 @@ class FirstScreen(ReportLayout):
     def _format_interrupted(self, plan: AdvicePlan, request: AssessmentRequest) -> Iterator[str]:
         """Yield what is known of the steps so far, and the only command that gives these steps."""
         if plan.effect:
-            yield f"With them, a year has {brief_remarks.summarise_year(plan.effect.after)}."
+            yield f"After the steps, a year has {brief_remarks.summarise_year(plan.effect.after)}."
         else:
             yield "No annual estimate has confirmed these changes."
 

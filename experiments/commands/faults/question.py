@@ -154,7 +154,7 @@ def faults(
             does not end. Exit with code 1 if one is found.
         depth: the maximum number of faults in a chain; by default 3.
         budget: the most chains to try; by default the single faults plus 1,000, at least 2,000.
-        threshold: the amount of harm to ignore; by default 10s of split brain, 50 lost writes, or
+        threshold: the largest impact to ignore; by default 10s of split brain, 50 lost writes, or
             an outage that ends within 10min of the last repair.
         no_fixes: skip the search for changes, which takes most of the time.
 

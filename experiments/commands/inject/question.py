@@ -107,7 +107,7 @@ def inject(
             switchover, disk-full, partition, flap, stop-replication.
         vary: a setting and its values, as for ``sengu sweep``. ``fault.lasts=2s,10s`` varies the
             duration of the only fault.
-        metric: with ``--vary``, the harm to draw: downtime, split-brain or writes-lost. Default:
+        metric: with ``--vary``, the metric to draw: downtime, split-brain or writes-lost. Default:
             downtime; with ``fault.lasts``, the share of the trials with a failover.
         trials: the number of trials. Default: 1; with ``--vary``, 30 for each value.
         until: when to stop. Default: 5min after the last fault; a repeated trial continues until

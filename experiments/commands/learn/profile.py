@@ -189,7 +189,7 @@ def _describe_merging(records: Sequence[Records], context: LearningContext) -> I
     """Yield notes on the records that were merged, and on overlapping ones that were not."""
     outages = _merge_records(records, context)
     if merged := sum(len(file.outages) for file in records) - len(outages):
-        earlier = "an earlier one" if context.effects else "an earlier one of the same place"
+        earlier = "an earlier one" if context.effects else "an earlier one at the same location"
         yield f"Merged {_format_count(merged, 'record')} that overlapped {earlier}."
 
     unplaced = [outage for outage in outages if not outage.where]
@@ -334,7 +334,7 @@ def _calibrate_to_design(
     unnoticed = _list_unnoticed(recorded, effects)
     if len(unnoticed) >= _MIN_UNNOTICED:
         summary.append(
-            f"That looks false: {len(unnoticed)} records are of {quote_examples(unnoticed)}, "
+            f"That seems wrong: {len(unnoticed)} records are of {quote_examples(unnoticed)}, "
             f"where such a fault causes no outage in {context.design}."
         )
         warnings.warn(

@@ -67,7 +67,7 @@ def look(
         no_fixes: skip the search for changes, which takes most of the time.
         save: write the design with the recommended changes, and their warnings as comments.
             An existing file is replaced.
-        figure: draw the scorecard of today, the steps that need no purchase, and all steps:
+        figure: draw the scorecard of the design, the steps that need no purchase, and all steps:
             .png, .svg or .pdf.
     """
     return report_on(

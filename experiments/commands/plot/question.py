@@ -59,7 +59,7 @@ def plot(
     * `differences`: each design's paired difference from the lowest, in one metric
     * `ccdf`: the distribution of yearly downtime
     * `distributions`: each swept distribution, beside the range of its years
-    * `waterfall`: a harm, split into its largest parts
+    * `waterfall`: downtime, split brain or lost writes, divided into its largest parts
     * `timeline`: one incident, second by second; by default the worst
     * `tornado`: the effect of each parameter; needs a sensitivity study
     * `curve`: a metric against a parameter of a sweep, with intervals

@@ -25,5 +25,10 @@ def choose_design(review: Review) -> PageVerdict:
 
     avoided = list_avoided_findings(review) if review.conclusion.best else []
     for finding, _, rivals in avoided:
-        lines.append(("Not in these figures", f"{finding.title} Not so in {join_words(rivals)}."))
+        lines.append(
+            (
+                "Not in these figures",
+                f"{finding.title} This does not apply to {join_words(rivals)}.",
+            )
+        )
     return PageVerdict(scorecard.headline, lines)

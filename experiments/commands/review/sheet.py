@@ -104,7 +104,7 @@ def list_drawbacks(review: Review) -> Iterator[tuple[str, str]]:
     plan = review.changes
     worse, *remaining = list_outlook(review.outlook, plan, coverage=())
     if plan.steps:
-        for text in worse.values or ["Nothing that was simulated; load is not."]:
+        for text in worse.values or ["Nothing in the simulations. Load is not simulated."]:
             yield worse.label, text
 
     for label, texts in remaining:

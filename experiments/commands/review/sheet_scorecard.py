@@ -47,7 +47,7 @@ def list_notes(review: Review) -> Iterator[str]:
 
     profile = review.first_profile
     year = review.annual[review.subject, profile]
-    yield f"From the {qualify_rates(year, review.profiles[profile])} of {profile}."
+    yield f"From the {qualify_rates(year, review.profiles[profile])} of “{profile}”."
     if year.distribution and measure_year(year, WORST_YEAR) < year.mean_of(DOWNTIME):
         yield "Rare, long outages raise today's mean above its bad year."
 

@@ -298,7 +298,7 @@ def _draw_waterfall(study: StoredStudy, target: PlotTarget) -> Axes:
     by = cast("By", study.choice.by or "cause")
     metric = _resolve_metric(study)
     if by == "stage" and metric != DOWNTIME:
-        raise ArgumentError("metric", "only downtime has stages; other harms are drawn by cause")
+        raise ArgumentError("metric", "only downtime has stages; other metrics are drawn by cause")
     if by == "fault" and metric == SPLIT_BRAIN_RISK:
         raise ArgumentError("metric", "the risk is split by cause, not by fault")
 
@@ -578,7 +578,7 @@ def _draw_names(study: StoredStudy, target: PlotTarget) -> Axes:
     if study.choice.incident is not None:
         return plot_names_timeline(study, target)
     if study.choice.rows is not None:
-        raise ArgumentError("rows", "names takes it only with an incident")
+        raise ArgumentError("rows", "applies to the names figure only if an incident is given")
     return plot_name_states(
         study.finished_summaries, target.axes(), seed=study.seed, grow=target.is_resizable
     )
@@ -633,11 +633,11 @@ KINDS: Final[Mapping[str, FigureKind]] = {
         "each swept distribution, beside the range of its years", _draw_distributions
     ),
     "waterfall": FigureKind(
-        "a harm, split into its largest parts",
+        "downtime, split brain or lost writes, divided into its largest parts",
         _draw_waterfall,
         {
             "by": FigureOption("the parts; only downtime has stages", ("cause", "fault", "stage")),
-            "metric": _offer(*HARM, SPLIT_BRAIN_RISK, meaning="the harm"),
+            "metric": _offer(*HARM, SPLIT_BRAIN_RISK, meaning="the metric"),
         },
     ),
     "timeline": FigureKind(

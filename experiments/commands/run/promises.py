@@ -124,7 +124,7 @@ class Promises(Renderable, list[Promise]):
         yield table
 
         budget = format_elapsed(error_budget_s(period, first.share))
-        yield f"A {period} misses the SLO with more than {budget} of downtime."
+        yield f"A {period} misses the SLO if it has more than {budget} of downtime."
 
     def __repr__(self) -> str:
         answers = ", ".join(f"{verdict.design}: {verdict.answer}" for verdict in self)

@@ -210,7 +210,7 @@ class Sweep(Results):
     def _describe_sample(self) -> str:
         summaries = self._sweep.summaries
         runs = max(summary.runs + summary.failed for summary in summaries)
-        sample = f"{pluralise(runs, summaries[0].observation)} for each row"
+        sample = f"{pluralise(runs, summaries[0].observation)} for each value"
         return f"up to {sample}" if self._stored.estimates.totals else sample
 
     def _draw(self) -> Picture:

@@ -51,7 +51,7 @@ def sweep(
 
     Every combination is simulated. A scorecard shows the single faults that distinguish the values,
     and the downtime, split-brain risk and lost writes of each. Its headline chooses a value as
-    ``sengu compare`` would. A failure rate has only an effect; sweep it together with a setting to
+    ``sengu compare`` would. A failure rate is not a choice; sweep it together with a setting to
     see whether the choice holds at each rate.
 
     Args:

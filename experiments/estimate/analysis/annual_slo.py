@@ -38,7 +38,8 @@ class EstimatedSlo(Promise):
         """The frequency of misses and the verdict, in words."""
 
         budget = format_elapsed(error_budget_s(self.per, self.share))
-        misses = f"{self.rate} has more than {budget} of downtime"
+        verb = "have" if f"{self.per}s in" in self.rate else "has"
+        misses = f"{self.rate} {verb} more than {budget} of downtime"
         if self.worst:
             misses += f", {self.worst}"
 
@@ -53,7 +54,8 @@ class EstimatedSlo(Promise):
                 doubt = f"depends on the rate of {self.to_count}"
             verdict = f"not sure yet; whether that is at most {limit} {doubt}"
 
-        outlook = f"Expect a missed {self.per} {self.credit}.{self._mean_sentence}"
+        expected = f"Expect to miss the SLO {self.credit}" if self.missed.high else "Expect no miss"
+        outlook = f"{expected}.{self._mean_sentence}"
         return f"{self._heading}: {misses}. Verdict: {verdict}. {outlook}{self.planned}"
 
     @property

@@ -23,7 +23,7 @@ def describe_lasting_rate(per_year: float) -> str:
     every = short_number(1 / per_year)
     return (
         f"Once in {every} years, overlapping faults leave an outage or a split brain that nobody "
-        "repairs. It counts until a later fault or the service life ends it."
+        "repairs. It is counted until a later fault ends it, or the service life ends."
     )
 
 

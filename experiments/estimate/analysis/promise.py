@@ -156,7 +156,7 @@ class Promise(NamedTuple):
         elif self.too_few and not self.missed.seen:
             outlook = ""  # No bound is valid while rare causes are missing from the sample.
         else:
-            outlook = f": expect a missed {self.per} {self.credit}"
+            outlook = f": expect to miss the SLO {self.credit}"
         misses = f"{self._describe_misses()}{outlook}."
 
         annual = ""
@@ -260,7 +260,7 @@ class Promise(NamedTuple):
             return f"more years would not settle it; measure your own rate of {self.to_count}"
         if self.years_needed is None:
             return "the share is too close to that limit for more years to settle it"
-        return f"that takes about {pluralise(self.years_needed, 'year')}"
+        return f"deciding takes about {pluralise(self.years_needed, 'year')}"
 
 
 def error_budget_s(period: str, share: float) -> float:

@@ -438,7 +438,7 @@ def _settle_pair(run: DrivenWorld, start_ns: int) -> None:
 def _run_to_rest(run: DrivenWorld) -> None:
     """Run until no event is scheduled; raise NotIntegrable unless the service has recovered."""
     if not _run_while_busy(run, patience_ns=_SETTLING_NS):
-        raise NotIntegrable("the design does not come to rest after some faults")
+        raise NotIntegrable("the design does not stabilise after some faults")
     if _is_in_outage(run):
         raise NotIntegrable("the design does not recover from some faults")
 

@@ -57,7 +57,7 @@ def _choose_heading(plan: AdvicePlan) -> str:
         return "Change"
     if not plan.main_steps:
         return "Changes, in this order"
-    return f"Changes, in this order ({MAIN_MARK} main steps, given the earlier ones)"
+    return f"Changes, in this order ({MAIN_MARK} marks the steps that matter most)"
 
 
 def list_steps_so_far(plan: AdvicePlan) -> Iterator[str]:

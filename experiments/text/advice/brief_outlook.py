@@ -101,7 +101,7 @@ def _describe_fatal_faults(outlook: Outlook, *, has_errors: bool) -> tuple[list[
     if not others:
         return losses, []
     if losses and has_errors:
-        return losses, [f"Harm can also last in {pluralise(len(others), 'more fault')}."]
+        return losses, [f"Recovery can fail in {pluralise(len(others), 'other case')}."]
     return losses, [_describe_other_faults(others, outlook.design)]
 
 
@@ -110,9 +110,9 @@ def _describe_other_faults(faults: Sequence[Fault], design: DesignSpec) -> str:
     kind = build_label(faults[0], design).template
     named = [fault for fault in faults if build_label(fault, design).template == kind]
 
-    text = f"Harm can also last when {_name_faults(named, design)}"
+    text = f"Recovery can also fail when {_name_faults(named, design)}"
     if unnamed := len(faults) - len(named):
-        text += f", or in {pluralise(unnamed, 'more fault')}"
+        text += f", or in {pluralise(unnamed, 'other case')}"
     return f"{text}."
 
 
@@ -125,8 +125,8 @@ def _describe_gap(coverage: HarmCoverage, *, is_past: bool) -> str:
     gap = coverage.largest_gap
     assert gap is not None
     harm = f"today's {coverage.metric.name}" if is_past else f"the {coverage.metric.name}"
-    source = f"when {gap.event}" if gap.event else f"from {cause_label(gap.cause)}"
-    return f"No finding above explains most of {harm}; {format_share(gap.share)} arises {source}."
+    source = f"occurs when {gap.event}" if gap.event else f"comes from {cause_label(gap.cause)}"
+    return f"The findings do not cover most of {harm}; {format_share(gap.share)} {source}."
 
 
 def _group_losses(losses: Sequence[FaultEffect], design: DesignSpec) -> list[list[FaultEffect]]:

@@ -161,7 +161,7 @@ def _describe_aims(step: PlanStep) -> Iterator[str]:
     if step.shortens_failover:
         yield "shortens the failover"
     if step.cures_losses:
-        yield "cures a fatal loss"
+        yield "makes the loss of a host or site survivable"
 
 
 def _describe_step(step: PlanStep, earlier: Sequence[PlanStep]) -> Iterator[str]:

@@ -42,7 +42,7 @@ def format_changes(
     """
     if plan.steps:
         yield ""
-        yield "Changes, each on top of those before it"
+        yield "Changes, in this order; each builds on the earlier ones"
         steps = describe_steps(plan)
         yield from _format_proposals(steps, everything=everything, with_lines=with_lines)
 

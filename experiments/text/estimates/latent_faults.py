@@ -56,6 +56,6 @@ def _describe(cause: str, fault: FaultSpec, arguments: Sequence[str]) -> Iterato
     if fault.repaired_by is None:
         yield f"{name} breaks replicas unnoticed."  # Only a crew has a `noticed` to vary.
         return
-    yield f"{name} breaks replicas unnoticed; other causes include its harm. To measure it:"
+    yield f"{name} breaks replicas unnoticed; its cost is part of other causes. To measure it:"
     vary = local_shell.quote(f"profile.faults.{cause}.noticed=when-used,at-once")
     yield Verbatim(f"  sengu sweep {local_shell.join(arguments) or '...'} --vary {vary}")

@@ -135,7 +135,7 @@ def describe_failovers(points: Sequence[FaultPoint]) -> list[str]:
     else:
         return [f"A fault of {shortest} usually causes a failover"]
 
-    claim = f"A {shortest} fault usually fails over"
+    claim = f"A fault of {shortest} usually causes a failover"
     condition = name_values(drop_duration(first))
     full = f"{claim} with {condition}; with {_name_again(drop_duration(last))}, {contrast}"
     return [full, f"{claim} with some values; with others, {contrast}"]

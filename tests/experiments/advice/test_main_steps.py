@@ -57,7 +57,7 @@ def test_the_screen_marks_the_main_steps_in_their_order() -> None:
     """If this fails, all steps look equal, or the mark moves the text and costs lines."""
     screen = render_text(format_advice(plan_of(credited=(2,), needs={2: 4}), verdict=None))
     assert screen.strip().splitlines() == [
-        "Changes, in this order (* main steps, given the earlier ones)",
+        "Changes, in this order (* marks the steps that matter most)",
         "1  Set option 1.",
         "2* Set option 2 (for A; needs step 4).",
         "3  Set option 3.",

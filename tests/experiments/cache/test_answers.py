@@ -43,7 +43,7 @@ def test_one_search_serves_all_later_commands(tmp_path, monkeypatch, capsys):
     with monkeypatch.context() as patch:
         patch.setattr(plan, "_start_pass", interrupt)
         partial = run(LOOK, code=130)
-    assert "With them, a year has" in partial and "with the changes" not in partial
+    assert "After the steps, a year has" in partial and "with the changes" not in partial
 
     first = run(LOOK)
     assert "with the changes" in first

@@ -84,7 +84,11 @@ def test_missing_input_is_requested(capsys: pytest.CaptureFixture[str]) -> None:
     ("hosts", "counted", "note"),
     [
         (("a", "b", "c"), 3, ""),
-        (("a", "A", "b"), 2, "Merged 1 record that overlapped an earlier one of the same place."),
+        (
+            ("a", "A", "b"),
+            2,
+            "Merged 1 record that overlapped an earlier one at the same location.",
+        ),
         (("", "", ""), 3, "Counted 2 records separately that overlapped an earlier one;"),
     ],
 )

@@ -107,7 +107,7 @@ def test_a_timer_shows_the_outage_per_failover() -> None:
     fast, slow = sweep.frame["failover_outage_s"]
     assert 5 < fast < 10 and slow - fast == pytest.approx(25, abs=1)
     gain = f"shortens a failover from {slow:.0f} to {fast:.0f} s"
-    assert sweep.scorecard.headline == f"Timeout 5 s {gain}; the year is tied"
+    assert sweep.scorecard.headline == f"Timeout 5 s {gain}; annual figures are tied"
 
 
 PAUSE = {"fault": "hang", "on": ["b"], "mtbf": "100y", "mttr": "1s"}
@@ -117,7 +117,7 @@ CRASH = {"fault": "down", "on": ["a"], "mttr": "5min"}
 @pytest.mark.parametrize(
     ("faults", "caveat"),
     [
-        ({"crash": CRASH | {"mtbf": "1y"}}, "no pause or partition to punish a shorter timer"),
+        ({"crash": CRASH | {"mtbf": "1y"}}, "so a shorter timer shows no cost"),
         ({"crash": CRASH | {"mtbf": "1y"}, "pause": PAUSE}, "under a minute of downtime"),
         ({"crash": CRASH | {"on": ["a", "b"], "mtbf": "20d"}, "pause": PAUSE}, None),
     ],

@@ -57,7 +57,7 @@ def test_a_sweep_finds_the_cost_of_a_quorum_of_all() -> None:
     """A hundred years would show no significant effect of a setting that prevents failover."""
     sweep = sengu.sweep(SHOP, CRASHES, {QUORUM: [2, 3]}, workers=1)
     assert read_row(sweep.scorecard, "Downtime")[1].startswith("worse")
-    assert "incidents for each row" in render_text(sweep.details())
+    assert "incidents for each value" in render_text(sweep.details())
     for kind in ("curve", "ccdf", "nines", "waterfall", "pareto"):
         assert sweep.figure(kind).figure.axes
 

@@ -61,12 +61,12 @@ def test_months_years_and_causes_match_the_incidents() -> None:
 @pytest.mark.parametrize(
     ("often", "years", "at_most", "answer", "expected_text"),
     [
-        (0.02, 1000, 0.01, "yes", "a missed month once in 59 years (95 % CI 37 to 100 years)"),
+        (0.02, 1000, 0.01, "yes", "miss the SLO once in 59 years (95 % CI 37 to 100 years)"),
         (0.06, 400, 0.001, "no", " has more than 21 min 55 s of downtime, "),
         (0.12, 50, 0.01, "not sure yet", "takes about 600 years. About 1 month in"),
         (3.0, 100, 0.01, "no", "times a year (95 % CI"),
         (0.0, 100, 0.01, "yes", "None of 1,200 months has more than 21 min 55 s of downtime: "
-         "expect a missed month at most once in 27 years. "
+         "expect to miss the SLO at most once in 27 years. "
          "As an annual SLO, it is met in all 100 years."),
     ],
 )  # fmt: skip

@@ -158,7 +158,7 @@ def test_the_findings_include_a_late_split_brain(
     findings = " ".join(capsys.readouterr().out.split()).partition(" A ")[2]
 
     assert findings.startswith("Two masters (100 % of the split-brain risk)")
-    assert "No finding above explains most of the lost writes" not in findings
+    assert "The findings do not cover most of the lost writes" not in findings
     assert "nothing fences the old master" in findings
 
 

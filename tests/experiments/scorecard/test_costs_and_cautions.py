@@ -202,4 +202,4 @@ def test_a_lesser_gain_of_a_hypothetical_value_is_named():
     for summary, count in zip(sweep.summaries, (9, 2), strict=True):
         summary.numbers[FAILOVERS_FALSE.number] = Interval(count, count - 1, count + 1, "", 99, 99)
     headline = scorecard_of(sweep, WORDS).headline
-    assert headline == "6 would cut false failovers, but is no real option"
+    assert headline == "6 would cut false failovers, but is not a real option"

@@ -133,7 +133,7 @@ def test_a_tie_names_the_nearest_value_that_shortens_an_incident():
     """A tie would say "Change", although the profile may lack what punishes a shorter timer."""
     scorecard = scorecard_of(build_intervals(13, 18, 28, marks=["better", "better", ""]), WORDS)
     assert scorecard.headline == (
-        "Check interval 10 s shortens a failover from 28 to 18 s; the year is tied"
+        "Check interval 10 s shortens a failover from 28 to 18 s; annual figures are tied"
     )
     assert not list_chosen(scorecard)
 

@@ -112,7 +112,7 @@ def check_one_choice(points):
         assert not scorecard.headline.startswith(("Change", "Choose")), scorecard.headline
     for metrics in PANELS:
         title = title_of_sweep(points, metrics)
-        assert read_choice(title) in (choice, None) or "is tied" in scorecard.headline, title
+        assert read_choice(title) in (choice, None) or "are tied" in scorecard.headline, title
         assert set(re.findall(METRIC, title)) <= {metric.name for metric in metrics}, title
 
     if choice:
@@ -120,7 +120,7 @@ def check_one_choice(points):
         if conclusion.leader.leaves_users_down:
             assert "users stay down" in " ".join(scorecard.cautions), str(scorecard)
     elif conclusion.best:
-        assert "is tied" in scorecard.headline, str(scorecard)
+        assert "are tied" in scorecard.headline, str(scorecard)
     return choice
 
 
@@ -135,7 +135,7 @@ def test_a_comparison_names_one_choice(data, count, profiles, error):
         summaries += [replace(summary, profile=f"p{profile}") for summary in points.summaries]
 
     points = replace(points, estimates=GivenEstimates(summaries), summaries=summaries)
-    assert check_one_choice(points) or profiles > 1 or "is tied" in title_of_sweep(points)
+    assert check_one_choice(points) or profiles > 1 or "are tied" in title_of_sweep(points)
 
 
 @many_examples
@@ -165,7 +165,7 @@ def test_the_order_of_the_alternatives_does_not_count(generated, error, random):
 
     random.shuffle(rest)
     shuffled = title_of_sweep(build(dict([first, *rest]), error))
-    assert shuffled == headline or all("is tied" in each for each in (shuffled, headline))
+    assert shuffled == headline or all("are tied" in each for each in (shuffled, headline))
 
 
 @many_examples

@@ -265,7 +265,7 @@ def check_agreement(case: Case) -> Figures:
     # The page tries more faults, so it may pass over a design that loses a failover.
     opening = f"{'Keep' if advice.lead.leader == 'design' else 'Choose'} “{advice.lead.leader}”"
     has_title = title.startswith(opening) or re.search(
-        "no failover|point of failure|is tied", title
+        "no failover|point of failure|are tied", title
     )
     if not (has_title and board.startswith(expected)):
         raise Disagreement("the commands disagree", f"{comparison.conclusion} / {title} / {board}")

@@ -85,7 +85,7 @@ export function drawAdvice() {
     $("advice"),
     title,
     !is_final && row(make("progress", {}), progress, button("Stop", () => cancel("steps"))),
-    steps.some(isMarked) && hint("* main steps, given the earlier ones"),
+    steps.some(isMarked) && hint("* marks the steps that matter most"),
     ...steps.map(renderStep),
     is_final && !steps.length && make("p", {}, "No change is recommended."),
     year.length > 0 && renderYear(year),

@@ -49,7 +49,7 @@ function drawCard() {
   const pages = ranked.map((other, index) =>
     button(LETTERS[index], () => selectFinding(other), {
       ariaPressed: String(other.key === finding.key),
-      title: `Finding ${LETTERS[index]}, in the order of annual harm`,
+      title: `Finding ${LETTERS[index]}, ranked by annual impact`,
     })
   );
   if (sources.length) pages.push(button("Sources", showSources));

@@ -326,7 +326,7 @@ def _rate_text(rate: YearlyRate, profile: str) -> str:
         return f"{missing}; if {subject} occurs once a year, {_format_frequency(rate)} (95 % CI)"
 
     if not rate.per_year:
-        return f"too rare to estimate: no harm in {rate.samples} samples from {profile}"
+        return f"too rare to estimate: not seen in {rate.samples} samples from {profile}"
     return f"{_format_frequency(rate)} under {profile} (95 % CI, for independent faults)"
 
 

@@ -29,7 +29,7 @@ keepalived: {vip: {priority: [app1, app2], track-script: {haproxy: {of: lb}}}}
 applications:
   portal: {instances: [app1, app2], stores: {sessions: {connect-timeout: 2s, read-timeout: 2s}}}
 """)
-EXCUSE = "Sound designs share this limit"
+EXCUSE = "Even sound designs have this limit"
 
 
 def judge_outage(outcome, design):

@@ -196,7 +196,7 @@ def test_without_steps_the_fatal_faults_are_listed():
     assert read_statements(judge(initial, {"down west": [SPLIT]})) == [
         "Fatal When c or d dies, users are down.",
         "When west returns from an outage that began with b as master, there are two masters.",
-        "Harm can also last when site east is lost, or in 1 more fault.",
+        "Recovery can also fail when site east is lost, or in 1 other case.",
     ]
 
 
@@ -204,11 +204,11 @@ def test_other_fatal_faults_are_named_by_kind():
     """The screen would only count the faults that still need an operator, or fill up with them."""
     rare = [QUICK] * 99 + [DOWN]
     (line,) = read_statements(judge(dict.fromkeys(["hang c", "hang d"], rare)))
-    assert line.endswith("last when c or d hangs.")
+    assert line.endswith("fail when c or d hangs.")
 
     names = "hang c", "hang d", "isolate c", "cut east-west"
     (line,) = read_statements(judge(dict.fromkeys(names, rare)))
-    assert line.endswith("last when east-west is cut, or in 3 more faults.")
+    assert line.endswith("fail when east-west is cut, or in 3 other cases.")
 
 
 def test_a_harm_without_a_finding_names_its_largest_source():

@@ -204,7 +204,7 @@ def check_faults(outputs: Outputs) -> None:
 
     for block in re.findall(r"(?m)^(?:Worse|Remaining|Fatal)  +(.*(?:\n   +.*)*)", outputs.screen):
         for statement in block.splitlines():
-            if "No finding above" not in statement:
+            if "The findings do not cover" not in statement:
                 assert flatten(statement) in page
                 assert flatten(statement) in flatten(" ".join(outputs.board["steps"]["remarks"]))
 

@@ -79,7 +79,7 @@ def test_a_decisive_guess_is_stated_and_no_host_is_called_harmless():
     verdict = design_verdict(design.spec, outcomes, [])
 
     (line,) = describe_decisive_assumptions(verdict)
-    assert line == "The loss of a host is inconclusive: sengu guessed the quorum."
+    assert line == "The result of losing a host is inconclusive: sengu guessed the quorum."
     assert "any other host dies" not in outcome_rows(design, verdict)
 
 

@@ -159,7 +159,7 @@ def test_a_harm_without_a_rate_is_weighed(tmp_path: Path) -> None:
     sengu.review([fast, safe], profile=stalls, out=tmp_path / "page.html", workers=1)
     page = " ".join((tmp_path / "page.html").read_text(encoding="utf-8").split())
     assert "<h1>Keep “fast”" in page and "Not in these figures" in page
-    assert "acknowledged writes are lost. Not so in “safe”." in page
+    assert "acknowledged writes are lost. This does not apply to “safe”." in page
 
 
 CUT = Fault("cut", "pair", ("east", "west"))
