@@ -21,7 +21,7 @@ from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 from sengu.experiments.simulation.trials.unserved import ALL_USERS, name_share
 
 NO_TIME, SOME_TIME, REPAIR, PERSON = range(4)
-"""How an outage ends, from best to worst: there is none, by itself, by repair, by an operator."""
+"""The end of an outage, from best to worst: no outage, by itself, by repair, by an operator."""
 
 _MIN_REPORTED_S: Final = {NO_TIME: math.inf, SOME_TIME: 0.5, REPAIR: 60.0}
 """Heuristic: a shorter time is not reported."""

@@ -1,4 +1,4 @@
-"""How every table, page and figure writes an estimate: "rough", "none seen" and its interval.
+"""Formatting of estimates in all tables, pages and figures: "rough", "none seen", intervals.
 
 These functions are for the level of a metric. A difference of 0 is not "none seen"; write it with
 `Interval.text`.

@@ -31,7 +31,7 @@ class GridColumn(NamedTuple):
 
 
 class GridCell(NamedTuple):
-    """What one column has in one row.
+    """One cell of the scorecard.
 
     Attributes:
         design: the name of the point in the study.

@@ -17,7 +17,7 @@ from sengu.models.base.unlisted import unlisted
 @unlisted("conclude", "grid", "inputs", "legend", "source")
 @dataclass(frozen=True, eq=False, repr=False)
 class Scorecard(Renderable):
-    """What each design, or each value of a sweep, changes in one incident and in an average year.
+    """The effect of each design or swept value on one incident and on an average year.
 
     The terminal, Jupyter, JSON, the figure and the review page show the same rows and headline.
 

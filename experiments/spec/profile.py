@@ -333,9 +333,7 @@ class PlannedSpec(StrictModel):
     each further host follows as soon as the previous one responds.
     """
     lasts: DistributionField | None = None
-    """How long each host or program is unavailable. Default: the boot time for a host, and
-    5 s for a program
-    """
+    """Downtime of each host or program. Default: the boot time for a host, and 5 s for a program"""
     counts: YesNo = True
     """Whether the resulting downtime counts against an SLO. Use `no` if the SLO excludes
     maintenance windows.

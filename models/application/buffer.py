@@ -63,7 +63,7 @@ class Buffer(Entity):
 
     @property
     def max_outage_ns(self) -> int:
-        """How long an outage can last before the first request fails, in ns."""
+        """The longest outage in which no request fails, in ns."""
         time_to_fill_ns = from_seconds(self.spec.size / self.rate_per_s)
         return min(self.spec.timeout, time_to_fill_ns)
 

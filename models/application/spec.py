@@ -103,7 +103,7 @@ class BufferSpec(StrictModel):
     size: int = Field(ge=1)
     """The maximum number of waiting requests per instance."""
     timeout: PositiveDuration
-    """How long a request waits before it fails."""
+    """Maximum time that a request waits before it fails."""
 
 
 class ReadsSpec(StrictModel):
@@ -196,13 +196,13 @@ class StoreUseSpec(StrictModel):
     connect_timeout: PositiveDuration
     """The timeout of a connection attempt. Default: from `client`, or `1s` (assumed)"""
     read_timeout: ReadTimeout
-    """How long the client waits for a reply before it drops the connection. `none` or `924600ms`
+    """Time that the client waits for a reply before it drops the connection. `none` or `924600ms`
     means that it has no such timeout. Default: from `client`, or `1s` (assumed)
     """
     tcp_user_timeout: PositiveDuration = TCP_DEFAULT_TIMEOUT_NS
-    """How long packets may stay unacknowledged before Linux drops the connection. This timeout does
-    not apply to a hung process, because its host still acknowledges packets. Default: `924600ms`,
-    as in Linux
+    """Maximum time that packets may stay unacknowledged before Linux drops the connection. This
+    timeout does not apply to a hung process, because its host still acknowledges packets. Default:
+    `924600ms`, as in Linux
     """
     retry_interval: PositiveDuration
     """The time between two connection attempts. Default: from `client`, or `1s` (assumed)"""
@@ -248,8 +248,8 @@ class StoreUseSpec(StrictModel):
     processes. Default: unlimited
     """
     request_time: PositiveDuration = from_seconds(0.005)
-    """How long a request occupies a connection. It matters only for `validation-timeout`, because
-    busy connections are not validated. Default: 5 ms (assumed)
+    """Time for which a request occupies a connection. It matters only for `validation-timeout`,
+    because busy connections are not validated. Default: 5 ms (assumed)
     """
     max_lifetime: PositiveDuration | None = None
     """The age at which a connection is replaced; the new one may reach another server. With `1s` or
@@ -448,12 +448,12 @@ class CallSpec(StrictModel):
     own clients. Default: none, and a request that waits for 30 s counts as failed (assumed)
     """
     connect_timeout: PositiveDuration = from_seconds(1)
-    """How long an address that does not respond delays a new connection. `go` divides this time
-    among the addresses, and `curl` gives each half of what is left. Default: from `client`, or `1s`
-    (assumed)
+    """Time by which an address that does not respond delays a new connection. `go` divides this
+    time among the addresses, and `curl` gives each half of what is left. Default: from `client`, or
+    `1s` (assumed)
     """
     read_timeout: ReadTimeout = TCP_DEFAULT_TIMEOUT_NS
-    """How long `nginx` waits for a reply before it tries the next address. With other clients, a
+    """Time that `nginx` waits for a reply before it tries the next address. With other clients, a
     request to a hung instance fails whatever this value. Default: from `client`, or none
     """
 

@@ -3,7 +3,7 @@
 from typing import Literal, NamedTuple
 
 Status = Literal["simulated", "harmless", "not modelled", "rejected"]
-"""How a symptom is treated. A fault with a ``rejected`` symptom is an input error."""
+"""The treatment of a symptom. A fault with a ``rejected`` symptom is an input error."""
 
 
 class FaultCoverage(NamedTuple):

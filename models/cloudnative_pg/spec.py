@@ -60,9 +60,9 @@ class SynchronousSpec(StrictModel):
     1.25), they wait only for the replicas that are available.
     """
     min_sync_replicas: int | None = Field(default=None, ge=0)
-    """How many replicas a commit waits for while fewer than `number` are ready. This corresponds to
-    `minSyncReplicas`; if it is set, `number` acts as `maxSyncReplicas`. Default: none, so
-    `data-durability` applies
+    """The number of replicas that a commit waits for while fewer than `number` are ready. This
+    corresponds to `minSyncReplicas`; if it is set, `number` acts as `maxSyncReplicas`. Default:
+    none, so `data-durability` applies
     """
     failover_quorum: YesNo = False
     """Promote a replica only if one is guaranteed to have all commits (since 1.27)."""
@@ -95,21 +95,21 @@ class CloudNativePgSpec(StrictModel):
     lease prevents a premature promotion.
     """
     failover_delay: Duration = 0
-    """How long a primary may be unready before it is replaced."""
+    """Maximum time that a primary may be unready before it is replaced."""
     switchover_delay: PositiveDuration = from_seconds(3600)
-    """How long an old primary may take to shut down cleanly before it is killed."""
+    """Maximum time that an old primary may take to shut down cleanly before it is killed."""
     stop_delay: PositiveDuration = from_seconds(1800)
-    """How long a terminating pod may take before it is killed. The pod waits for its clients only
-    if this is longer than `smart-shutdown-timeout`.
+    """Maximum time that a terminating pod may take before it is killed. The pod waits for its
+    clients only if this is longer than `smart-shutdown-timeout`.
     """
     smart_shutdown_timeout: Duration = from_seconds(180)
-    """How long a terminating pod waits for its clients to disconnect."""
+    """Time that a terminating pod waits for its clients to disconnect."""
     liveness_probe_timeout: PositiveDuration = from_seconds(30)
-    """How long a primary may be isolated before its pod is killed."""
+    """Maximum time that a primary may be isolated before its pod is killed."""
     isolation_check: YesNo = True
     """Kill a primary that cannot reach the API server and also cannot reach some other instance."""
     lease_duration: PositiveDuration = from_seconds(15)
-    """How long a replica waits for the lease of an unresponsive primary to expire."""
+    """Time that a replica waits for the lease of an unresponsive primary to expire."""
     lease_retry_period: PositiveDuration = from_seconds(2)
     """The interval between a replica's attempts to take the lease."""
     primary_update_strategy: Literal["unsupervised", "supervised"] = "unsupervised"

@@ -172,7 +172,7 @@ class CheckSpec(AnyCheckSpec):
     other host. `ping`: Redis answers, so replicas pass too.
     """
     script_run_time: Duration = from_seconds(0.1)
-    """How long the script runs after its DNS lookup and role check; typically 0.05 to 0.2 s."""
+    """Run time of the script after its DNS lookup and role check; typically 0.05 to 0.2 s."""
     exit_code: int = Field(default=2, ge=1, le=255)
     """The exit code of the script when it fails. `1` is only a warning, which stays in DNS unless
     `dns-config.only-passing` is set. Any other code is critical.
@@ -244,7 +244,7 @@ class SoaSpec(StrictModel):
     kind: ClassVar[str] = "soa"
     units: ClassVar[Mapping[str, str]] = {"min-ttl": "s"}
     min_ttl: Duration = 0
-    """How long "no such name" is cached (negative caching). Needs Consul 1.3."""
+    """Cache time of "no such name" (negative caching). Needs Consul 1.3."""
 
 
 class DnsConfigSpec(StrictModel):
@@ -261,8 +261,8 @@ class DnsConfigSpec(StrictModel):
     Default: no before 0.7, else yes
     """
     max_stale: PositiveDuration | None = None
-    """How long a server keeps answering after its last contact with the leader. Default:
-    `5s` before 0.7.1, else ten years
+    """Time for which a server keeps answering after its last contact with the leader. Default: `5s`
+    before 0.7.1, else ten years
     """
     only_passing: YesNo = False
     """Also leave out the instances whose check is a warning."""

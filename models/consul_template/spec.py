@@ -24,7 +24,7 @@ class WaitSpec(StrictModel):
 
     kind: ClassVar[str] = "wait"
     min: PositiveDuration
-    """How long the data must stay unchanged before the file is rendered."""
+    """Time for which the data must stay unchanged before the file is rendered."""
     max: PositiveDuration | None = None
     """The maximum delay. Default: 4 times `min`"""
 

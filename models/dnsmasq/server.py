@@ -33,7 +33,7 @@ class UpstreamAnswer(Protocol):
 
     @property
     def ttl_ns(self) -> int:
-        """How long the answer may be cached."""
+        """The TTL of the answer."""
 
 
 class Reply(NamedTuple):

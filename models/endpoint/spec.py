@@ -67,12 +67,12 @@ class EndpointSpec(StrictModel):
     time of `provider`; without a provider, no replica is promoted
     """
     leads_by: Routing = "name"
-    """How clients reach the new master: a DNS `name`, which resolvers cache; a `service`, which
-    routes new connections immediately; or an `address` that moves to the new master, which resets
-    old connections. With `name` and `service`, old connections stay on the old server.
+    """The route from clients to the new master: a DNS `name`, which resolvers cache; a `service`,
+    which routes new connections immediately; or an `address` that moves to the new master, which
+    resets old connections. With `name` and `service`, old connections stay on the old server.
     """
     ttl: Duration = from_seconds(5)
-    """How long name servers cache a `name`."""
+    """Time for which name servers cache a `name`."""
     readable_stand_bys: YesNo = True
     """Whether clients can connect to a replica of a managed database. If so, a client with a stale
     DNS entry can get stuck on the old master, which is now read-only.

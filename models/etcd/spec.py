@@ -39,7 +39,7 @@ class EtcdSpec(StrictModel):
     heartbeat_interval: PositiveDuration = from_seconds(0.1)
     """The interval between the leader's heartbeats."""
     election_timeout: PositiveDuration = from_seconds(1)
-    """How long a member waits for a heartbeat before it starts an election. The actual wait is
+    """Time that a member waits for a heartbeat before it starts an election. The actual wait is
     random, between one and two times this value.
     """
     pre_vote: YesNo = False

@@ -68,24 +68,26 @@ class GaleraSpec(StrictModel):
     weights: dict[Name, Weight] = Field(default={}, examples=[{"a": 2}])
     """`pc.weight` by host: the number of votes of each node. Default: 1 for each"""
     evs_suspect_timeout: PositiveDuration = from_seconds(5)
-    """How long a node may be unresponsive before it is suspected. All writes block until it is
-    removed.
+    """Maximum time that a node may be unresponsive before it is suspected. All writes block until
+    it is removed.
     """
     evs_inactive_timeout: PositiveDuration = from_seconds(15)
-    """How long a node may be unresponsive before it is removed unconditionally. It matters only if
-    it is shorter than `evs-suspect-timeout`.
+    """Maximum time that a node may be unresponsive before it is removed unconditionally. It matters
+    only if it is shorter than `evs-suspect-timeout`.
     """
     evs_inactive_check_period: PositiveDuration = from_seconds(0.5)
-    """How often a node checks for unresponsive nodes; at most half of `evs-suspect-timeout`."""
+    """Interval at which a node checks for unresponsive nodes; at most half of
+    `evs-suspect-timeout`.
+    """
     evs_keepalive_period: PositiveDuration = from_seconds(1)
-    """How often an idle node sends a keepalive. Galera does not start if this is more than a third
-    of `evs-suspect-timeout`.
+    """Interval at which an idle node sends a keepalive. Galera does not start if this is more than
+    a third of `evs-suspect-timeout`.
     """
     evs_join_retrans_period: PositiveDuration = from_seconds(1)
     """The interval between join messages while the nodes agree on a new view."""
     gmcast_peer_timeout: PositiveDuration = from_seconds(3)
-    """How long a connection may be silent before it is closed. Nodes that reach both ends then
-    relay the messages.
+    """Maximum time that a connection may be silent before it is closed. Nodes that reach both ends
+    then relay the messages.
     """
     pc_ignore_sb: YesNo = False
     """Keep accepting writes with exactly half of the votes. In a partition, both halves then accept

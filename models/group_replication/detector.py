@@ -25,8 +25,9 @@ DETECTOR_NS: Final = NS_PER_S
 EXPEL_PERIOD_NS: Final = 15 * NS_PER_S
 _PARTITION_STEP_NS: Final = 2 * NS_PER_S
 TERMINATE_DELAY_NS: Final = 3 * NS_PER_S
-"""How long XCom keeps running after its own removal; MySQL notices only when XCom exits
-(``executor_task`` in ``xcom_base.cc``, ``TERMINATE_DELAY`` in ``gcs_profile.in``; MySQL 8.0.40)."""
+"""Time for which XCom keeps running after its own removal; MySQL notices only when XCom exits
+(``executor_task`` in ``xcom_base.cc``, ``TERMINATE_DELAY`` in ``gcs_profile.in``; MySQL 8.0.40).
+"""
 
 
 class Detector(Entity):

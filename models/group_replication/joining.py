@@ -32,7 +32,7 @@ _XCOM_START_NS: Final = from_seconds(1.2)
 _RETRY_PERIOD_NS: Final = 5 * NS_PER_S + _XCOM_START_NS
 """The interval between refused requests (``join_sleep_time`` in ``plugin.cc``)."""
 _REQUESTING_NS: Final = from_seconds(0.5)
-"""How long one attempt keeps retrying a refused request (measured)."""
+"""Time for which one attempt keeps retrying a refused request (measured)."""
 _P_REQUEST_DURING_EXPULSION: Final = 3 / 12
 """A fit to the quick restarts in ``tests/fidelity/data/mysql-group``. Real retries were 6.2 to
 7.1 s apart, so the start-up time does not determine which one meets the expulsion.

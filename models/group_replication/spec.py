@@ -74,21 +74,21 @@ class GroupReplicationSpec(StrictModel):
     """The MySQL version, which determines some of the defaults below. `8.0` means 8.0.21 and later.
     """
     group_replication_member_expel_timeout: Duration = from_seconds(5)
-    """How long a suspected member may stay unresponsive before it is expelled. A member is
+    """Maximum time that a suspected member may stay unresponsive before it is expelled. A member is
     suspected after 5 s, and MySQL checks this timeout only every 15 s. All values from 1 s to 15 s
     therefore behave the same, and 0 s is much faster.
     """
     group_replication_unreachable_majority_timeout: Duration = 0
-    """How long a member without a majority waits before it rolls back pending writes and leaves the
-    group. With `0s` it waits forever.
+    """Time that a member without a majority waits before it rolls back pending writes and leaves
+    the group. With `0s` it waits forever.
     """
     group_replication_autorejoin_tries: int = Field(default=3, ge=0, le=2016)
-    """How many times an expelled member tries to rejoin, at 5 min intervals. With 0, an operator
-    must restart Group Replication on it.
+    """The number of times that an expelled member tries to rejoin, at 5 min intervals. With 0, an
+    operator must restart Group Replication on it.
     """
     group_replication_exit_state_action: ExitAction | None = None
-    """What a server does once it has left the group permanently: reject writes, reject connections
-    too, or shut down. Default: `OFFLINE_MODE` (`READ_ONLY` in 8.0)
+    """The action of a server once it has left the group permanently: reject writes, reject
+    connections too, or shut down. Default: `OFFLINE_MODE` (`READ_ONLY` in 8.0)
     """
     group_replication_consistency: Consistency | None = None
     """The consistency level of transactions. With `AFTER` and `BEFORE_AND_AFTER`, each write waits
@@ -108,16 +108,16 @@ class GroupReplicationSpec(StrictModel):
     restart: SupervisorDelay = None
     start_at_boot: StartAtBoot = "always"
     start_time: DistributionField = Uniform(1.6, 2.8)
-    """How long the server takes to accept connections after a clean restart."""
+    """Time until the server accepts connections after a clean restart."""
     crash_recovery: DistributionField = Uniform(1.9, 3.7)
-    """How long the server takes to start after a crash. It grows with the redo log."""
+    """Startup time of the server after a crash. It grows with the redo log."""
     join_time: DistributionField | None = None
     """Time until the group admits a joining server. Default: up to 20 s, depending on the other
     members' reconnect backoff
     """
     recovery_time: DistributionField = Uniform(1.0, 4.0)
-    """How long a joining server takes to fetch the transactions that it missed. The more it missed,
-    the longer this takes.
+    """Time that a joining server takes to fetch the transactions that it missed. The more it
+    missed, the longer this takes.
     """
     applier_lag: DistributionField = Uniform(0.001, 0.02)
     """The apply lag of a secondary. A new primary accepts no writes until it has caught up. Long

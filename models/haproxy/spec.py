@@ -118,7 +118,7 @@ class HaproxySpec(StrictModel):
     timeout_connect: PositiveDuration
     """The timeout for connecting to a server."""
     timeout_server: PositiveDuration
-    """How long a server may be unresponsive before its connection is closed."""
+    """Maximum time that a server may be unresponsive before its connection is closed."""
     timeout_check: PositiveDuration | None = None
     """The timeout for the reply to a check, once connected. Default: the rest of `inter`"""
     retries: int = Field(default=3, ge=0)

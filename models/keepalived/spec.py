@@ -40,8 +40,8 @@ class TrackScriptSpec(StrictModel):
     of: Name
     """The local program to check: a `haproxy` block, a data store or an application."""
     asks: Literal["alive", "answers", "role:master"] = "alive"
-    """What the script checks: that the process exists (`killall -0`), that it responds, or that the
-    local server is the master.
+    """The condition that the script checks: that the process exists (`killall -0`), that it
+    responds, or that the local server is the master.
     """
     interval: PositiveDuration = from_seconds(1)
     """The time between two runs."""

@@ -23,8 +23,8 @@ class KubernetesSpec(StrictModel):
     """The hosts that run an API server, each with an etcd member, as in kubeadm's stacked topology.
     """
     node_monitor_grace_period: PositiveDuration = from_seconds(50)
-    """How long a node may be unresponsive before its pods are marked not ready. Before Kubernetes
-    1.32, the default was 40s.
+    """Maximum time that a node may be unresponsive before its pods are marked not ready. Before
+    Kubernetes 1.32, the default was 40s.
     """
     restart: SupervisorDelay = None
 

@@ -119,8 +119,8 @@ class MySqlSpec(StrictModel):
     skip_slave_start: YesNo = False
     """After a restart, a replica does not replicate until an operator starts it."""
     slave_net_timeout: PositiveDuration | None = None
-    """How long a master may be unresponsive before its replica reconnects. Default: `60s` (`1h` in
-    5.6)
+    """Maximum time that a master may be unresponsive before its replica reconnects. Default: `60s`
+    (`1h` in 5.6)
     """
     master_connect_retry: PositiveDuration = from_seconds(60)
     """Interval between a replica's connection attempts."""
@@ -137,7 +137,7 @@ class MySqlSpec(StrictModel):
     rpl_semi_sync_slave_enabled: YesNo = False
     """Make replicas acknowledge the transactions that they receive."""
     rpl_semi_sync_master_timeout: PositiveDuration | Literal["infinite"] = from_seconds(10)
-    """How long a commit waits before the master falls back to asynchronous replication."""
+    """Time that a commit waits before the master falls back to asynchronous replication."""
     rpl_semi_sync_master_wait_point: Literal["AFTER_COMMIT", "AFTER_SYNC"] | None = None
     """Whether the master waits for a replica after or before the storage engine commits. Default:
     `AFTER_SYNC`; 5.6 has only `AFTER_COMMIT`
@@ -156,11 +156,11 @@ class MySqlSpec(StrictModel):
     max_connections: int = Field(default=151, ge=1)
     """The maximum number of clients that can wait for an acknowledgement at once."""
     io_thread_lag: DistributionField = THREAD_LAG
-    """How long a commit takes to reach the replica's relay log. The default is an estimate."""
+    """Time that a commit takes to reach the replica's relay log. The default is an estimate."""
     sql_thread_lag: DistributionField = THREAD_LAG
-    """How long a replica takes to apply a received transaction. The default is an estimate."""
+    """Time that a replica takes to apply a received transaction. The default is an estimate."""
     crash_recovery: DistributionField = CRASH_RECOVERY
-    """How long a server refuses connections after a crash. The default is an estimate."""
+    """Time for which a server refuses connections after a crash. The default is an estimate."""
     unsynced_binlog: DistributionField = UNSYNCED_BINLOG
     """With `sync-binlog: 0`, how many seconds of writes the binary log loses in a power failure.
     The default is based on Linux's 30 s write-back delay.

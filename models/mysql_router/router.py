@@ -24,7 +24,7 @@ from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
 _PRIMARY_FAILOVER_TIMEOUT_NS: Final = 10 * NS_PER_S
-"""How long a new client waits for a new primary after a refused connection. It does not wait after
+"""Time that a new client waits for a new primary after a refused connection. It does not wait after
 a timeout (``refresh_destinations``).
 """
 

@@ -38,7 +38,7 @@ class MySqlRouterSpec(StrictModel):
     hosts: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b"]])
     """The hosts that run Router, usually the application's hosts."""
     ttl: PositiveDuration = from_seconds(0.5)
-    """How often Router refreshes its metadata to find the primary."""
+    """Interval at which Router refreshes its metadata to find the primary."""
     use_gr_notifications: YesNo = False
     """Also refresh as soon as the group reports a change. `--bootstrap` then sets `ttl` to 60 s."""
     connect_timeout: PositiveDuration = from_seconds(5)

@@ -1,4 +1,4 @@
-"""How operators restart mysqlfailover: with SIGKILL, and then once with ``--force``.
+"""An operator's restart of mysqlfailover: with SIGKILL, and then once with ``--force``.
 
 SIGTERM makes a detached daemon stop the replicas (``shutdown.py``). After either signal the tool
 may stay registered, so it would start in ``fail`` mode without ``--force``. SIGKILL leaves the pid

@@ -1,4 +1,4 @@
-"""What mysqlfailover does when it exits, after SIGTERM or an uncaught exception.
+"""Exit handling of mysqlfailover, after SIGTERM or an uncaught exception.
 
 Source: the ``finally`` clauses of ``auto_failover`` and ``auto_failover_as_daemon`` in
 ``rpl_admin.py``, and ``cleanup`` in ``failover_daemon.py``. Measurements: the scenarios

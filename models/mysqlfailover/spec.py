@@ -123,11 +123,11 @@ class MysqlFailoverSpec(StrictModel):
     longer.
     """
     ping: _Seconds = 3 * NS_PER_S
-    """How long the tool waits for replicas to connect after a failover, in whole seconds. It does
+    """Time that the tool waits for replicas to connect after a failover, in whole seconds. It does
     not affect failure detection; see `pings` and `ping-wait`.
     """
     timeout: _Seconds = 300 * NS_PER_S
-    """How long the tool waits for a replica to catch up, in whole seconds."""
+    """Time that the tool waits for a replica to catch up, in whole seconds."""
     master_fail_retry: _Seconds | None = None
     """An extra wait, in whole seconds, before the master is declared dead. Needs version 1.6.5,
     running as a console.

@@ -35,7 +35,7 @@ _RESTART_INTERVAL_NS: Final = from_seconds(30)
 _MAX_TAKEOVER_LAG_NS: Final = from_seconds(20)
 """``ReasonableMaintenanceReplicationLagSeconds``: the maximum lag for a takeover."""
 _TAKEOVER_ATTEMPTS: Final = 5
-"""How many times an operator is assumed to request a takeover before giving up."""
+"""The number of times that an operator is assumed to request a takeover before giving up."""
 _SILENT_REPLICA_DELAY: Final[Distribution] = Uniform(3.0, 17.0)
 """Measured delay caused by the attempts to stop an unresponsive replica. Each attempt takes 2 s on
 a new connection, and 10 s on an open one.

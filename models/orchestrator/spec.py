@@ -89,7 +89,8 @@ class OrchestratorSpec(StrictModel):
     set, Orchestrator only reports a dead source.
     """
     recovery_period_block_seconds: Duration = from_seconds(3600)
-    """How long a failover blocks further ones, unless an operator acknowledges the recovery."""
+    """Time for which a failover blocks further ones, unless an operator acknowledges the recovery.
+    """
     replication_lag_query: YesNo = False
     """Whether Orchestrator reads the lag from a heartbeat table. If so, it does not have to wait
     for the replicas to time out on an unresponsive source.
@@ -103,7 +104,7 @@ class OrchestratorSpec(StrictModel):
     prevent_cross_data_center_master_failover: YesNo = False
     """Never promote a replica at another site."""
     instance_bulk_operations_wait_timeout_seconds: PositiveDuration = from_seconds(10)
-    """How long Orchestrator waits for the replicas to apply their relay logs before it chooses a
+    """Time that Orchestrator waits for the replicas to apply their relay logs before it chooses a
     replica to promote. It does not wait if there is only one replica.
     """
     delay_master_promotion_if_sql_thread_not_up_to_date: YesNo = False

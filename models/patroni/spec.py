@@ -144,15 +144,16 @@ class PatroniSpec(StrictModel):
     version: PatroniVersion = "4.1"
     """The release, such as `3.2.2`. `4.1` means 4.1.5, and `3.0` means 3.0.2, as in Debian 12."""
     ttl: PositiveDuration = from_seconds(DEFAULTS_S["ttl"])
-    """How long the leader key lasts after its last renewal."""
+    """Lifetime of the leader key after its last renewal."""
     loop_wait: PositiveDuration = from_seconds(DEFAULTS_S["loop_wait"])
     """The interval between cycles of the HA loop."""
     retry_timeout: PositiveDuration = from_seconds(DEFAULTS_S["retry_timeout"])
-    """How long DCS calls are retried before a primary demotes itself."""
+    """Time for which DCS calls are retried before a primary demotes itself."""
     maximum_lag_on_failover: int = Field(default=1_048_576, ge=0)
     """The maximum lag, in bytes, of a replica that may be promoted."""
     primary_start_timeout: Duration = from_seconds(DEFAULTS_S["primary_start_timeout"])
-    """How long a crashed primary may take to restart before a failover; 0s fails over immediately.
+    """Maximum time that a crashed primary may take to restart before a failover; 0s fails over
+    immediately.
     """
     synchronous_mode: SynchronousModeField = False
     """Maintain a synchronous standby, and promote only that standby. With `quorum` (requires
@@ -167,7 +168,7 @@ class PatroniSpec(StrictModel):
     pause: YesNo = False
     """Maintenance mode (`patronictl pause`): no automatic promotion or demotion."""
     postgresql: RewindSpec = RewindSpec()
-    """How a diverged old primary rejoins."""
+    """The method by which a diverged old primary rejoins."""
     watchdog: WatchdogSpec = WatchdogSpec()
     """The watchdog, which fences a primary whose Patroni has died or hangs."""
     start: DistributionField = distribution_from_mapping(_START_4_1)

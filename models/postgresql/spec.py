@@ -56,11 +56,11 @@ class PostgresqlSpec(StrictModel):
     With any other value, it also waits for the synchronous standby, if there is one.
     """
     wal_sender_timeout: PositiveDuration = from_seconds(60)
-    """How long a standby may be unresponsive before the primary drops the connection."""
+    """Maximum time that a standby may be unresponsive before the primary drops the connection."""
     wal_receiver_timeout: PositiveDuration = from_seconds(60)
-    """How long the primary may be unresponsive before a standby drops the connection."""
+    """Maximum time that the primary may be unresponsive before a standby drops the connection."""
     wal_receiver_status_interval: PositiveDuration = from_seconds(10)
-    """How often an idle standby reports to the primary."""
+    """Interval at which an idle standby reports to the primary."""
     wal_retrieve_retry_interval: PositiveDuration = from_seconds(5)
     """The interval between a standby's connection attempts."""
     wal_per_write: int = Field(default=105, gt=0)
@@ -70,10 +70,10 @@ class PostgresqlSpec(StrictModel):
     this lag, query `write_lag` in `pg_stat_replication`. The default is for lightly loaded servers.
     """
     start_time: DistributionField = Uniform(0.2, 0.5)
-    """How long the server takes to accept connections after a clean restart."""
+    """Time until the server accepts connections after a clean restart."""
     crash_recovery: DistributionField = Uniform(1.9, 4.3)
-    """How long the server takes to start after a crash, a rewind or a base backup. It grows with
-    the WAL written since the last checkpoint.
+    """Startup time of the server after a crash, a rewind or a base backup. It grows with the WAL
+    written since the last checkpoint.
     """
     shutdown_time: DistributionField = Uniform(0.13, 0.35)
     """The duration of a fast shutdown. It grows with the amount of dirty data."""

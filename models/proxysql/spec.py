@@ -57,29 +57,29 @@ class ProxySqlSpec(StrictModel):
     the host that sorts last alphabetically wins
     """
     monitor_galera_healthcheck_interval: PositiveDuration = from_seconds(5)
-    """How often ProxySQL checks each Galera node."""
+    """Interval at which ProxySQL checks each Galera node."""
     monitor_galera_healthcheck_timeout: PositiveDuration = from_seconds(0.8)
-    """How long a Galera node may take to respond."""
+    """Maximum time that a Galera node may take to respond."""
     monitor_galera_healthcheck_max_timeout_count: int = Field(default=3, ge=1, le=10)
     """The number of consecutive timeouts after which a Galera node is taken offline. A node that
     refuses connections is taken offline immediately.
     """
     monitor_groupreplication_healthcheck_interval: PositiveDuration = from_seconds(5)
-    """How often ProxySQL checks each member of a group."""
+    """Interval at which ProxySQL checks each member of a group."""
     monitor_groupreplication_healthcheck_timeout: PositiveDuration = from_seconds(0.8)
-    """How long a member may take to respond."""
+    """Maximum time that a member may take to respond."""
     monitor_groupreplication_healthcheck_max_timeout_count: int = Field(default=3, ge=1, le=10)
     """The number of consecutive timeouts after which a member is taken offline."""
     monitor_read_only_interval: PositiveDuration = from_seconds(1)
-    """How often ProxySQL checks `read_only` on each server of a `mysql` block."""
+    """Interval at which ProxySQL checks `read_only` on each server of a `mysql` block."""
     monitor_read_only_timeout: PositiveDuration = from_seconds(0.8)
-    """How long a server may take to respond."""
+    """Maximum time that a server may take to respond."""
     monitor_read_only_max_timeout_count: int = Field(default=3, ge=1)
     """The number of consecutive timeouts or refused connections after which a server counts as
     read-only.
     """
     connect_timeout_server_max: PositiveDuration = from_seconds(10)
-    """How long a request waits for a backend before the client gets an error."""
+    """Time that a request waits for a backend before the client gets an error."""
     restart: SupervisorDelay = None
     start_at_boot: StartAtBoot = "always"
 

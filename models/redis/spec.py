@@ -87,11 +87,11 @@ class RedisSpec(StrictModel):
     """When a snapshot is written to disk: pairs of seconds and changes, such as `"900 1 300 10"`,
     or `""` for never. Default: `3600 1 300 100 60 10000` (`900 1 300 10 60 10000` before 6.2)"""
     repl_timeout: PositiveDuration = from_seconds(60)
-    """How long a master may be unresponsive before its replica drops the connection."""
+    """Maximum time that a master may be unresponsive before its replica drops the connection."""
     repl_diskless_sync: YesNo | None = None
     """Stream a full resync without writing it to disk first. Default: yes (no before 7.0)"""
     repl_diskless_sync_delay: Duration = from_seconds(5)
-    """How long a diskless resync waits for more replicas."""
+    """Time that a diskless resync waits for more replicas."""
     repl_backlog_size: int = Field(default=1 << 20, gt=0)
     """Size of the master's replication backlog, in bytes. A replica that has missed more needs a
     full resync.

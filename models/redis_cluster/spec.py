@@ -66,7 +66,7 @@ class RedisClusterSpec(RedisSpec):
     The model card lists how the release affects failovers.
     """
     cluster_node_timeout: PositiveDuration = from_seconds(15)
-    """How long a PING may go unanswered before the node is suspected of having failed."""
+    """Maximum time that a PING may go unanswered before the node is suspected of having failed."""
     cluster_replica_validity_factor: int = Field(default=10, ge=0)
     """A replica is not promoted if it has been disconnected from its master for longer than this
     factor times `cluster-node-timeout`, plus 10 s. 0 disables the check.

@@ -37,8 +37,8 @@ class ResolverSpec(StrictModel):
     nscd: YesNo = False
     """Run nscd. It caches failed lookups, and addresses that have a TTL."""
     negative_time_to_live: PositiveDuration = _NEGATIVE_TTL_NS
-    """How long nscd caches a failed lookup, as for `hosts` in nscd.conf. Any entry lasts up to 15 s
-    longer than its TTL.
+    """Time for which nscd caches a failed lookup, as for `hosts` in nscd.conf. Any entry lasts up
+    to 15 s longer than its TTL.
     """
 
     @model_validator(mode="after")

@@ -65,7 +65,7 @@ class DnsReply(Protocol):
 
     @property
     def ttl_ns(self) -> int:
-        """How long the addresses may be cached."""
+        """The TTL of the addresses."""
 
 
 class SystemResolver(Entity):

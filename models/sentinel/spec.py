@@ -50,12 +50,13 @@ class SentinelSpec(StrictModel):
     votes of a majority of all known Sentinels.
     """
     down_after_milliseconds: PositiveDuration = from_seconds(30)
-    """How long a server may be unresponsive before a Sentinel marks it as down (`+sdown`)."""
+    """Maximum time that a server may be unresponsive before a Sentinel marks it as down (`+sdown`).
+    """
     failover_timeout: PositiveDuration = from_seconds(180)
     """A failed failover is retried after twice this time."""
     master_reboot_down_after_period: Duration = 0
-    """How long a restarted master may load its data before it counts as down; 0 for no limit. The
-    load time is the Redis group's `dataset.load-time`.
+    """Maximum time that a restarted master may load its data before it counts as down; 0 for no
+    limit. The load time is the Redis group's `dataset.load-time`.
     """
     parallel_syncs: int = Field(default=1, ge=1)
     """The number of replicas that are pointed to the new master at the same time."""

@@ -55,8 +55,8 @@ class VipManagerSpec(StrictModel):
         ("ip", "netmask", "interface"), "addresses are identified by name here, not by IP"
     )
     dcs_type: Literal["etcd", "consul", "patroni"] = "etcd"
-    """Where vip-manager looks up the leader: Patroni's DCS, or the REST API of the Patroni on its
-    own host.
+    """The source of the leader's name: Patroni's DCS, or the REST API of the Patroni on its own
+    host.
     """
     dcs_endpoints: tuple[Name, ...] = Field(default=(), examples=[["a", "b", "c"]])
     """The hosts of the etcd members to connect to. Default: the local host"""
@@ -73,7 +73,7 @@ class VipManagerSpec(StrictModel):
     versions watch etcd.
     """
     manager_type: Literal["basic"] = "basic"
-    """How the address is moved: with `ip address`. Hetzner's API is not simulated."""
+    """The method of moving the address: `ip address`. Hetzner's API is not simulated."""
     retry_num: int = Field(default=3, ge=1)
     """Has no effect; vip-manager has not used it since 4.0."""
     retry_after: PositiveDuration = from_seconds(0.25)

@@ -1,4 +1,4 @@
-"""What is left of some steps without one of them."""
+"""Leave-one-out plans: the steps that remain if one is omitted."""
 
 from functools import reduce
 from itertools import pairwise

@@ -56,7 +56,7 @@ LOST: Final = f"{MANY_WRITES:,} more acknowledged writes are lost"
 
 
 class Directions(NamedTuple):
-    """How each column of the FMEA table has changed: `BETTER`, `UNCHANGED` or `WORSE`."""
+    """The change in each column of the FMEA table: `BETTER`, `UNCHANGED` or `WORSE`."""
 
     median_outage: int
     worst_outage: int

@@ -303,7 +303,7 @@ class Finding(NamedTuple):
 
     @property
     def heading(self) -> str:
-        """What the annual estimate says about it, as a sentence; without a rate, its `title`."""
+        """The finding's annual estimate, as a sentence; without a rate, its `title`."""
         return finding_wording.describe_heading(self)
 
     @property

@@ -1,4 +1,4 @@
-"""What all commands share.
+"""Code shared by all commands.
 
 question.py         the decorator that makes a function both public and a command
 design_input.py     the input of a command: a design or configuration files

@@ -1,4 +1,4 @@
-"""How the applications of a design find their masters, as lines and as JSON rows."""
+"""Master discovery of a design's applications, as lines and as JSON rows."""
 
 from collections.abc import Iterator
 from typing import Any

@@ -85,7 +85,7 @@ class FaultRefused(SpecError, ValueError):
 
 @dataclass(frozen=True)
 class StudyRequest:
-    """What a caller asks of a study. The fields are the arguments of :func:`sengu.run`.
+    """The request for a study. The fields are the arguments of :func:`sengu.run`.
 
     ``method`` is "annual" for the annual model, or "years" for whole years.
     """

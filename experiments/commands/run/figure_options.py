@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 class FigureOption(NamedTuple):
-    """What an option means to one kind of figure, and its values if they are fixed."""
+    """The meaning of an option for one kind of figure, and its values if they are fixed."""
 
     meaning: str
     choices: Sequence[str] = ()

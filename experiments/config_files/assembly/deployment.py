@@ -277,7 +277,7 @@ class Deployment:
 
     @cached_property
     def redis_membership(self) -> Membership:
-        """Which Redis servers belong to which master, for both the rules and the draft."""
+        """The Redis servers of each master, for both the rules and the draft."""
         return Membership(self)
 
     @cached_property
@@ -292,7 +292,7 @@ class Deployment:
 
     @cached_property
     def name_servers(self) -> NameServers:
-        """How the clients' hosts reach Consul, for both the rules and the draft."""
+        """The route from the clients' hosts to Consul, for both the rules and the draft."""
         return NameServers(self.inventory)
 
     def older(self, program: str, than: str, config: Config | None = None) -> bool | None:

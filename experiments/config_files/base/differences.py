@@ -57,7 +57,7 @@ class Setting(NamedTuple):
 
 
 class Consequence(NamedTuple):
-    """What is known about a difference in one option: its harm, severity, fix and source."""
+    """Known facts about a difference in one option: its harm, severity, fix and source."""
 
     harm: str = ""
     level: Level = "notice"

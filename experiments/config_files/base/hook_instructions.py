@@ -1,4 +1,4 @@
-"""What the script of each hook action must do, for the text of a fix."""
+"""Requirements for the script of each hook action, for the text of a fix."""
 
 from collections.abc import Iterator
 from typing import Final

@@ -83,7 +83,7 @@ class Step(NamedTuple):
 
 
 class BlockChange(NamedTuple):
-    """What changes in one block of a design.
+    """The changes to one block of a design.
 
     Attributes:
         name: the name of the block; empty for Consul and etcd.

@@ -38,7 +38,7 @@ class AnnualEstimates(ABC):
 
     @property
     def advice(self) -> str:
-        """What to do about too few years, as a sentence."""
+        """Advice for a sample of too few years, as a sentence."""
         return ""
 
     @property

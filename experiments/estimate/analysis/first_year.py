@@ -1,4 +1,4 @@
-"""What annual means hide: a first year that differs, escalations, and the loss of all data.
+"""Caveats of annual means: a first year that differs, escalations, and the loss of all data.
 
 Annual means cover a *service life*: consecutive years, each starting from the state that the last
 one left. Only the first year starts with the masters where the design file puts them.

@@ -73,7 +73,7 @@ class HarmDistribution(ABC):
     """The intervals that a study of whole years reports, by harm; they replace the bootstrap's."""
 
     unseen_overlaps: Mapping[str, float] = frozendict()
-    """What the overlaps that whole years were too few to meet could add to each of ``means``."""
+    """Allowance in each of ``means`` for overlapping faults that the whole years did not sample."""
 
     @abstractmethod
     def exceedance(

@@ -19,7 +19,7 @@ Simulated = list[tuple[Incident, Outcome]]
 
 
 class Ageing(NamedTuple):
-    """How to age a world.
+    """A recipe for ageing a world.
 
     Attributes:
         draw_past: returns the faults to replay, for a random integer.

@@ -205,7 +205,7 @@ def no_faults() -> ProfileSpec:
 
 
 class InitialState(NamedTuple):
-    """What a design's world shows before any fault; see `list_misled_clients`."""
+    """Observations of a design's world before any fault; see `list_misled_clients`."""
 
     targets: TargetNames
     misled_clients: tuple[tuple[str, str], ...]

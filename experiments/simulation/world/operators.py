@@ -30,7 +30,7 @@ from sengu.sim.watch import Watch
 lazy from sengu.experiments.simulation.world.world import World
 
 _SCRIPTED_SWITCHOVER: Final = Fixed(1.0)
-"""How long a script stops writes before it promotes an in-sync replica (an assumption).
+"""Duration of the write pause before a script promotes an in-sync replica (an assumption).
 
 A managed store uses the failover time of its provider instead.
 """

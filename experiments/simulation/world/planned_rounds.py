@@ -40,7 +40,7 @@ WaitCondition = Literal["answers", "in-step", "served"]
 """
 
 SwitchoverMode = Literal["no", "plain", "safely"]
-"""What happens to a master before its host goes down.
+"""The handling of a master before its host goes down.
 
 - "no": nothing.
 - "plain": a switchover.

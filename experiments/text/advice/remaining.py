@@ -1,4 +1,4 @@
-"""What can still go wrong after all steps, as the sentences of the full reports."""
+"""Residual risks after all steps, as the sentences of the full reports."""
 
 from collections.abc import Iterator
 

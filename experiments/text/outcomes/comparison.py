@@ -1,4 +1,4 @@
-"""What the outcome table of several designs shows, as sentences."""
+"""Summary of the outcome table of several designs, as sentences."""
 
 from collections.abc import Iterator
 from typing import Final

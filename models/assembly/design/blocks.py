@@ -90,7 +90,7 @@ class NetworkSpec(StrictModel):
     suitable profile. Default: inferred from the site names or the latency
     """
     unreachable_hosts: Literal["reported-in-site", "reported", "dropped"] = "reported-in-site"
-    """What happens to packets for a dead or partitioned host. `reported-in-site`: within a site,
+    """The handling of packets for a dead or partitioned host. `reported-in-site`: within a site,
     ARP fails and a connect ends with "No route to host"; between sites, packets are dropped
     silently. `reported`: routers also report a dead host at another site. `dropped`: nothing is
     reported, as behind a firewall that passes ARP. A program without timeouts, such as

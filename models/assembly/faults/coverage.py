@@ -14,7 +14,7 @@ from sengu.models.base.system import System
 
 
 class Symptom(NamedTuple):
-    """What a program experiences under some fault ``kinds``, separated by spaces.
+    """The symptoms of a program under some fault ``kinds``, separated by spaces.
 
     ``option`` is the fault option without which the symptom is absent. ``default`` is the status
     for a program whose record omits the symptom; without one, an omission is a gap.

@@ -15,7 +15,7 @@ from sengu.sim.watch import Watch
 EFFECTS: Final = EffectRegistry()
 
 HALT_DELAY_NS: Final = from_seconds(0.45)
-"""How long a host refuses connections after its programs have exited.
+"""Time for which a host refuses connections after its programs have exited.
 
 Measured with systemd 252: the median ``off`` of 51 reboots of a Redis replica, which exits at once
 (tests/fidelity/data/planned-real/steps.csv).

@@ -32,24 +32,24 @@ if TYPE_CHECKING:
 
 
 class FencingSpec(StrictModel):
-    """How the hook actions of a failover reach the old master, and what happens if they cannot.
+    """Fencing: the route of a failover's hook actions to the old master, and their failure mode.
 
     The actions are described in the [model card](../../models/fencing.md).
     """
 
     kind: ClassVar[str] = "fencing"
     on_failure: Literal["continue", "abort"] | None = None
-    """What happens if the old master cannot be fenced before the promotion: `continue` risks split
+    """The action if the old master cannot be fenced before the promotion: `continue` risks split
     brain, and `abort` leaves the service down. Default: what the program does if a hook fails
     """
     power_control: Literal["in-band", "out-of-band"] = "in-band"
-    """How the power controller is reached: `in-band` over the same links as its host, so that a
+    """The route to the power controller: `in-band` over the same links as its host, so that a
     partition blocks it, or `out-of-band` over a management network or a cloud API.
     """
     power_off_time: DistributionField = Uniform(7.0, 10.0)
-    """How long it takes to power a host off. The default is from the "Overview" of MHA's wiki."""
+    """Time to power a host off. The default is from the "Overview" of MHA's wiki."""
     timeout: PositiveDuration = 20 * NS_PER_S
-    """How long an action waits for an unresponsive target. The default is `power_timeout` of
+    """Time that an action waits for an unresponsive target. The default is `power_timeout` of
     ClusterLabs' fence agents 4.17.
     """
     p_failure: Probability = 0.0

@@ -68,7 +68,7 @@ class SwapSpec(StrictModel):
     stores: tuple[Name, ...] = Field(min_length=1, strict=False)  # See `_drop_never`.
     """The data stores to switch over."""
     takes: DistributionField
-    """How long writes are stopped while an operator follows the runbook."""
+    """Duration of the write pause while an operator follows the runbook."""
     p_goes_wrong: Probability = 0.0
     """The probability that the operator misses a step. Neither server then accepts writes until the
     on-call operator finds the mistake.
@@ -88,7 +88,7 @@ class OperatorSpec(StrictModel):
     system.
     """
     alert_after: Duration = 120 * NS_PER_S
-    """How long a failure must last before an operator is paged. The default is an assumption."""
+    """Time that a failure must last before an operator is paged. The default is an assumption."""
     move_sentinels: MoveSpec | None = None
     """Move Sentinels after a Redis failover."""
     promote_by_hand: tuple[Name, ...] = ()

@@ -19,7 +19,7 @@ class Client(Protocol):
 
     @property
     def resolution(self) -> Resolution:
-        """Where it would connect now."""
+        """The address that it would connect to now."""
 
 
 class ClientAccess(Entity):

@@ -29,7 +29,9 @@ class Front(Protocol):
 
     @property
     def retained_state(self) -> Mapping[str, object] | None:
-        """What earlier incidents left in each entry of the block, such as an address's holder."""
+        """The state that earlier incidents left in each entry of the block, such as an address's
+        holder.
+        """
 
 
 class BuildContext(NamedTuple):

@@ -1,4 +1,4 @@
-"""What a connection connects to, and whether that pins its client to one host."""
+"""The destination of a connection, and whether that pins its client to one host."""
 
 import re
 from collections.abc import Iterator

@@ -31,7 +31,7 @@ PUBLIC_RESOLVERS: Final = frozenset(
 """Heuristic: well-known public resolvers, which cannot forward to anybody's Consul."""
 
 _RESOLVED_STUBS: Final = ("127.0.0.53", "127.0.0.54")
-"""Where systemd-resolved listens (systemd-resolved.service(8), 252)."""
+"""The listening addresses of systemd-resolved (systemd-resolved.service(8), 252)."""
 
 
 class ServerList(NamedTuple):

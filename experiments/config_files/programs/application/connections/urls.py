@@ -29,7 +29,7 @@ _URL: Final = re.compile(
     r"(?P<rest>[^\s\"']*)"
 )
 _LOCATION: Final = re.compile(r"(?P<hosts>[^/?]*)[^?<]*\??(?P<options>[^<]*)")
-"""What follows the credentials of a URL."""
+"""The part of a URL after its credentials."""
 
 _QUERY: Final = re.compile(r"\?[\w.-]+=")
 _MORE_CREDENTIALS: Final = re.compile(r"(?:(?!://|[=,:]\s|\s[\w-]+=|[\"'][,;)]).){1,200}@")
