@@ -86,9 +86,8 @@ def count_processors() -> int:
     """
     if multiprocessing.parent_process() is not None:
         return 1
-    available = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count()
     allowed = read_limits()
-    processors = ceil(min(available or 1, allowed.processors))
+    processors = ceil(min(os.process_cpu_count() or 1, allowed.processors))
     memory_bytes = min(allowed.memory_bytes, _MEMORY_SHARE * read_machine_memory_bytes())
     fitting = (memory_bytes - _PARENT_BYTES) / _WORKER_BYTES
     return limit_workers(max(1, floor(min(processors, fitting))))
