@@ -42,7 +42,8 @@ def test_the_demo_fits_one_screen(capsys: pytest.CaptureFixture[str]) -> None:
 
     # The first cause is that of the split brain, and the second that of the downtime.
     assert re.search(r"\nA  Two masters .*\n   Cause: nothing stops the old master", printed)
-    assert re.search(r"\nB  .*\n   Cause: .*web on a cannot reach the master on b", printed)
+    cause = "Cause: .*web on a cannot reach the master on b"
+    assert re.search(rf"\nB  Half of the users .*\n(   .*\n)?   {cause}", printed)
 
     saved = {path.name for path in demo.OUT.iterdir()}
     assert saved >= {"downtime.png", "incident.png", "demo-design.yaml", "demo-fixed.yaml"}
