@@ -27,6 +27,7 @@ from sengu.experiments.assessment.differences.regressions import Regression
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.outcomes.failure_modes import STOP_ALL
 from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.placements import INITIAL
 from sengu.experiments.results.margins import MANY_WRITES
@@ -60,6 +61,8 @@ def is_weakness(cost: Regression) -> bool:
     if cost.harm == "lost writes":
         return before.writes_lost < MANY_WRITES
 
+    if cost.mode.fault.kind == STOP_ALL:
+        return False  # The operator who restarts all servers can make the master writable.
     if cost.placement != INITIAL and not cost.mode.fault.is_loss:
         return False  # Some cut link keeps users from a moved master in nearly any design.
 

@@ -14,7 +14,9 @@ from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.regressions import find_regression
+from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, STOP_ALL, possible_faults
 from sengu.experiments.outcomes.placements import INITIAL
+from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.models.base.system import ProposedChange
 from tests.support.made_up_trials import DOWN, QUICK, SPLIT, TWO, outage, outcomes_of
 from tests.support.single_faults import HOST_CRASHES, year_with
@@ -145,3 +147,16 @@ def test_only_a_new_kind_of_harm_is_a_weakness(before, after, changes, expected)
     rates = FixEvaluator(TWO, map, profile=HOST_CRASHES).rates
     cost = find_regression(old, new, INITIAL, TWO.spec, rates)
     assert is_weakness(cost._replace(**changes)) == expected
+
+
+@pytest.mark.parametrize(
+    ("after", "expected"), [(DOWN, False), (SPLIT, True), (outage(20, lost=9000), True)]
+)
+def test_a_restart_of_all_servers_may_only_get_an_outage(after, expected):
+    """The advice would not start MySQL read-only, and a lost site would return as a master."""
+    modes = possible_faults(TWO.spec, REPAIRED_NS)
+    (mode,) = (mode for mode in modes if mode.fault.kind == STOP_ALL)
+    old, new = (FaultOutcome(mode, "1h", 0, (trial,)) for trial in (QUICK, after))
+    rates = FixEvaluator(TWO, map, profile=HOST_CRASHES).rates
+    cost = find_regression(old, new, INITIAL, TWO.spec, rates)
+    assert is_weakness(cost) == expected
