@@ -45,7 +45,7 @@ demo: .venv/.sengu ## a first result: downtime, its cause and a fix
 # In a container the user is often root; the server still needs its token, and listens on loopback only.
 notebooks: .venv/.lab ## open the notebooks in JupyterLab; its options: JUPYTER="--no-browser --port 8890"
 	@env -u MPLBACKEND PATH="$(CURDIR)/$(BIN):$$PATH" jupyter lab --ip 127.0.0.1 --allow-root \
-		--LabApp.default_url=/lab/tree/notebooks/01-failure-distributions.ipynb $(JUPYTER)
+		--LabApp.default_url=/lab/tree/notebooks/00-first-steps.ipynb $(JUPYTER)
 
 lint: .venv/.dev ## style, types and import contracts
 	@test -d sengu/sim || { \

@@ -10,8 +10,8 @@ from docs.writers.markdown import ROOT
 
 _IMAGES: Final = ROOT / "docs/images"
 _FIGURES: Final[dict[str, tuple[str | None, ...]]] = {
-    "01-failure-distributions": (None, "shapes.png", None),
-    "02-sentinel-quorum": ("quorums.png",),
+    "01-failure-distributions": ("shapes.png", None),
+    "02-sentinel-quorum": ("quorums.png", None),
     "03-mysqlfailover-pings": (None, None, "pings.png"),
     "04-consul-check-interval": (None, None, "intervals.png", None, None),
     "05-hosts-order": ("orders.png",),

@@ -17,6 +17,7 @@ from tests.support.paths import ROOT
 lazy import sengu
 
 NAMES = [
+    "00-first-steps",
     "01-failure-distributions",
     "02-sentinel-quorum",
     "03-mysqlfailover-pings",
