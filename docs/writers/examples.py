@@ -29,6 +29,7 @@ from docs.writers.markdown import BLOCK, LINK, ROOT, fenced
 
 PAGES: Final = {
     "readme": ROOT / "README.md",
+    "assessing": ROOT / "docs/assessing.md",
     "tutorial": ROOT / "docs/tutorial.md",
     "gallery": ROOT / "docs/gallery.md",
 }

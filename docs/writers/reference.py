@@ -389,9 +389,10 @@ def _render_evidence() -> dict[str, str]:
     evidences.sort(key=lambda evidence: ([*Level].index(evidence.level), evidence.program.lower()))
     counts = Counter(row.level for row in evidences)
     levels = (
-        f"Of sengu's {len(evidences)} models of programs, "
-        f"{counts[Level.PREDICTED]} **predicted** measurements of real servers, "
-        f"and {counts[Level.FITTED]} were **fitted** to such measurements. "
+        f"We compared {len(evidences) - counts[Level.SOURCE_ONLY]} of sengu's {len(evidences)} "
+        f"program models with real servers. {counts[Level.PREDICTED]} of them **predicted** "
+        f"measurements that they were not tuned to, and {counts[Level.FITTED]} were **fitted** "
+        "to their measurements. "
         f"The other {counts[Level.SOURCE_ONLY]} follow **only source code or manuals**."
     )
     return {"evidence": table(("model", "level", "basis"), evidences), "levels": levels}
