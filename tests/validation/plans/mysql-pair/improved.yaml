@@ -1,6 +1,6 @@
 hosts: {db1: east, db2: west, admin: third, web1: east, web2: west}
 mysql:
-  db: {version: "5.7", gtid-mode: yes, master: db1, slaves: [db2], read-only: yes, restart: 50s}
+  db: {version: "5.7", gtid-mode: yes, master: db1, slaves: [db2], read-only: yes, restart: 60s}
 mysqlfailover:
   monitor:
     of: db
