@@ -19,11 +19,11 @@ lazy from rich.console import Console
 lazy from rich.table import Table
 lazy from rich.text import Text
 
-from sengu.experiments.display.hints import reword_hints
-from sengu.experiments.display.wrapping import fill
 from sengu.models.base.unlisted import unlisted
 from sengu.sim.process_lock import Exclusive
 lazy from sengu.experiments.display.compact_table import CompactTable
+lazy from sengu.experiments.display.hints import reword_hints
+lazy from sengu.experiments.display.wrapping import fill
 
 WIDTH: Final = 100
 """The width, in columns, that tables are designed for."""
