@@ -137,8 +137,12 @@ def describe_failovers(points: Sequence[FaultPoint]) -> list[str]:
 
     claim = f"A fault of {shortest} usually causes a failover"
     condition = name_values(drop_duration(first))
-    full = f"{claim} with {condition}; with {_name_again(drop_duration(last))}, {contrast}"
-    return [full, f"{claim} with some values; with others, {contrast}"]
+    values = f"with {condition}; with {_name_again(drop_duration(last))}, {contrast}"
+    return [
+        f"{claim} {values}",
+        f"Faults of {shortest} usually fail over {values}",
+        f"{claim} with some values; with others, {contrast}",
+    ]
 
 
 # The table

@@ -98,7 +98,7 @@ def test_a_waterfall_by_fault_has_the_figures_of_the_breakdown(study: Any, metri
         ("pareto", {"metric": "split-brain,writes-lost"}, "against one other metric"),
         ("nines", {"rows": 3}, "rows: applies only"),
         ("ccdf", {"incident": "a/b/1/2"}, "an incident applies only"),
-        ("names", {"rows": 3}, "only with an incident"),
+        ("names", {"rows": 3}, "only if an incident is given"),
         ("waterfall", {"metric": "pages"}, "metric: expected one of downtime"),
         ("waterfall", {"metric": "split-brain-risk", "by": "fault"}, "not by fault"),
         ("heat", {"metric": "downtime,split-brain"}, "draws one metric"),
