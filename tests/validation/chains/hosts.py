@@ -88,7 +88,10 @@ class Hosts:
         output = (os.POSIX_SPAWN_OPEN, 1, f"{directory}/{program.name}.log", flags, 0o644)
         actions = [output, (os.POSIX_SPAWN_DUP2, 1, 2)]
         environment = {"PATH": os.environ["PATH"], "LANG": "C.UTF-8"}
-        pid = os.posix_spawnp("ip", words, environment, file_actions=actions, setsid=True)
+
+        # Some builds of Python lack posix_spawn's own setsid. The program keeps the PID, since
+        # setsid(1) forks only if it leads a process group.
+        pid = os.posix_spawnp("setsid", ["setsid", *words], environment, file_actions=actions)
         self._running[pid] = program
 
     def pids(self, target: str) -> list[int]:
