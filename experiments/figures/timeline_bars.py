@@ -27,10 +27,11 @@ _STATE_LABELS: Final = {
 
 
 class _Note(NamedTuple):
-    """A text below a lane, and the time at which it should start."""
+    """A text below a lane, and the time at which it should start. Its detail may be omitted."""
 
     time: float
     text: str
+    detail: str
     colour: str
 
 
@@ -71,9 +72,11 @@ def draw_lane_bars(
 
     notes = []
     for name, bars in unlabelled_by_name.items():
-        total = _describe_total(name, bars, unit_s)
+        total_s = sum(bar.end - bar.start for bar in bars) * unit_s
+        total = f"{name} {format_elapsed(total_s)}"
         text = f"also {total}" if name in labelled_names else total
-        notes.append(_Note(bars[0].start, text, state_style(lane.kind, bars[0].state).face))
+        detail = f" in {len(bars)} intervals" if len(bars) > 1 else ""
+        notes.append(_Note(bars[0].start, text, detail, state_style(lane.kind, bars[0].state).face))
     _draw_notes(ax, notes, middle + thickness / 2 + 0.15)
 
 
@@ -163,20 +166,15 @@ def _label_bar(
     )
 
 
-def _describe_total(name: str, bars: Sequence[StateBar], unit_s: float) -> str:
-    """Describe the bars of one state together: ``down 2.0 s in 2 intervals``."""
-    total_s = sum(bar.end - bar.start for bar in bars) * unit_s
-    text = f"{name} {format_elapsed(total_s)}"
-    if len(bars) > 1:
-        text += f" in {len(bars)} intervals"
-    return text
-
-
 def _draw_notes(ax: Axes, notes: Sequence[_Note], y: float) -> None:
     """Draw the notes on one line, each as near to its time as it can be without overlap."""
     gap_px = 2 * space_px(ax)
-    widths_px = [text_width_px(note.text, ax, weight="bold") + gap_px for note in notes]
     line_end_px = ax.bbox.x1 + gap_px
+
+    for texts in ([note.text + note.detail for note in notes], [note.text for note in notes]):
+        widths_px = [text_width_px(text, ax, weight="bold") + gap_px for text in texts]
+        if ax.bbox.x0 + sum(widths_px) <= line_end_px:
+            break
 
     earliest_px = ax.bbox.x0
     for index, note in enumerate(notes):
@@ -188,7 +186,7 @@ def _draw_notes(ax: Axes, notes: Sequence[_Note], y: float) -> None:
         ax.text(
             x,
             y,
-            note.text,
+            texts[index],
             va="top",
             fontsize="small",
             weight="bold",
