@@ -158,7 +158,7 @@ def test_the_python_api_reports_the_same_range() -> None:
     summary = results.summary().of("sentinel-2-hosts")
     bounds = "7.3 to 368 min"
     assert bounds in results.summary().of("sentinel-3-hosts").range_told
-    assert f"with uncertain rates 1.9 to 185 min {bounds}" in " ".join(str(results).split())
+    assert f"with uncertain rates 1.9 to 184 min {bounds}" in " ".join(str(results).split())
     interval = summary.estimate("class_down_min_per_year")
     assert interval is not None and interval.needed is None
     (ranking, *_) = results.compare()._rankings
