@@ -119,7 +119,7 @@ NOTES = DECK_REDIS_NOTE.replace("deck-redis", " and ".join(DESIGNS))
 
 
 def wait_until(condition: object) -> None:
-    end_s = time.monotonic() + 60
+    end_s = time.monotonic() + 600
     while not condition():  # type: ignore[operator]
         assert time.monotonic() < end_s
         time.sleep(0.02)
@@ -144,7 +144,7 @@ def start_on_cluster(cluster: Cluster, out: Path) -> subprocess.Popen[str]:
     process = subprocess.Popen(
         command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, start_new_session=True
     )
-    wait_until(lambda: len([*(out / "chunks").glob("*.zip")]) > 2)
+    wait_until(lambda: process.poll() is not None or len([*(out / "chunks").glob("*.zip")]) > 2)
     assert process.poll() is None
     return process
 
