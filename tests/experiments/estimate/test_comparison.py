@@ -1,6 +1,7 @@
 """Paired rankings: pairing of years, the best design, and rankings that change with the profile."""
 
 import json
+import re
 
 import pytest
 
@@ -126,17 +127,18 @@ def test_compare_prints_tables_and_json(
     words += ["--years", "3", "--horizon", "20d", "--workers", "1"]
     assert main(words) == 0
     shown = capsys.readouterr().out
-    assert "under cloud-2015" in shown and "From 3 paired runs" in shown
     assert "more than the best" not in shown
-    # The results of single faults come first, then the table, then the recommendation.
-    faults = " ".join(shown.partition("\n\n")[0].split())
-    assert faults.startswith("One fault of 30 min") and shown.count("One fault") == 1
-    # The designs differ after a failover. The table shows that, so no sentence follows it.
-    assert "a02 dies as master" in faults and "worse: down" in faults
-    assert "When a01 hangs" not in faults and "No single fault" not in faults
-    assert shown.index("No recommendation: ") > shown.index("paired runs")
+
+    # The single faults come first, then the year, then the recommendation.
+    faults, _, year = shown.partition("An average year, from 3 runs")
+    assert shown.count("One incident") == faults.count("One incident") == 1
+    assert re.search(r"\(a02\) dies, after a failover .*worse: down", faults)
+    assert "\n\n3 runs are too few to rank these designs.\n" in year
+
     assert main([*words, "--all"]) == 0
     details = capsys.readouterr().out
+    assert "under cloud-2015, 3 paired runs" in details
+    assert re.search(r"a02 dies as master  .*worse: down", details)
     assert "more than the best" in details and "split-brain risk (> 60 s in 20 days)" in details
     assert main([*words, "--json"]) == 0
     document = json.loads(capsys.readouterr().out)

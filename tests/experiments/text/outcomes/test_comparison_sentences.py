@@ -66,7 +66,7 @@ def test_the_downtime_threshold_does_not_favour_more_servers() -> None:
         "listen: {{shop: {{on-marked-down: shutdown-sessions}}}}}}}}\n"
     )
     (warning,) = warn_of_threshold(tabulate(few=design.format(10), many=design.format(21)))
-    assert "10% with “few”, which counts as downtime. With “many”, their share is too" in warning
+    assert "10 % with “few”, which counts as downtime. With “many”, their share is too" in warning
 
 
 def test_a_random_leader_does_not_distinguish_designs() -> None:
