@@ -83,7 +83,7 @@ def _remove_weakness(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
         is_valuable = _saves_minute(search, steps, index)
 
         if cost.harm != "outage" and search.history.safeguards < MAX_SAFEGUARDS:
-            safeguard = _find_safeguard(search, steps, cost, is_valuable=is_valuable)
+            safeguard = _find_safeguard(search, steps, index, cost, is_valuable=is_valuable)
             if safeguard:
                 search.history.safeguards += 1
                 return *steps, safeguard
@@ -99,15 +99,20 @@ def _saves_minute(search: StepSearch, steps: PlanSteps, index: int) -> bool:
     if set(steps[index].remedy.change.settings) <= search.history.guards_valuable:
         return True
 
+    return _saves_over(search, steps, index, HOST_GAIN_S)
+
+
+def _saves_over(search: StepSearch, steps: PlanSteps, index: int, harm_s: float) -> bool:
+    """Return whether a step saves more than some harm a year in any sample."""
     samples = search.history.samples
     gains_s = (measure_marginal_gain_s(each, search.evaluator, steps, index) for each in samples)
-    return any(gain_s > HOST_GAIN_S for gain_s in gains_s)
+    return any(gain_s > harm_s for gain_s in gains_s)
 
 
 def _find_safeguard(
-    search: StepSearch, steps: PlanSteps, cost: Regression, *, is_valuable: bool
+    search: StepSearch, steps: PlanSteps, index: int, cost: Regression, *, is_valuable: bool
 ) -> PlanStep | None:
-    """Return a further step that removes a cost, and adds little annual harm.
+    """Return a further step that removes the cost of the one at ``index``, and adds little harm.
 
     Only for a step that ``is_valuable`` may it add a minute a year, or buy a host.
     """
@@ -124,9 +129,25 @@ def _find_safeguard(
             continue
 
         if is_valuable:
+            if _may_cancel_gain(search, steps, index, step, limit_s):
+                continue
             search.history.guards_valuable.update(change.settings)
         return step._replace(is_safeguard=True, reduced_harm=METRIC_OF_HARM[cost.harm].name)
     return None
+
+
+def _may_cancel_gain(
+    search: StepSearch, steps: PlanSteps, index: int, safeguard: PlanStep, limit_s: float
+) -> bool:
+    """Return whether a safeguard's estimated harm exceeds a limit and the gain of its step.
+
+    That harm need not be significant, because a safeguard can make the estimate imprecise.
+    """
+    if not search.sample.has_year:
+        return False
+
+    added_s = -_estimate_change(search, get_settings(steps), safeguard.settings).net_gain_s
+    return added_s > limit_s and not _saves_over(search, steps, index, added_s)
 
 
 def _list_safeguards(
@@ -178,7 +199,11 @@ def _is_harmful(search: StepSearch, before: Settings, after: Settings, limit_s: 
     if not search.sample.has_year:
         return False
 
+    effect = _estimate_change(search, before, after)
+    return bool(effect.worse) and -effect.net_gain_s > limit_s
+
+
+def _estimate_change(search: StepSearch, before: Settings, after: Settings) -> AnnualEffect:
     old_year = estimate_effect(search.evaluator, before).after
     new_year = estimate_effect(search.evaluator, after).after
-    effect = AnnualEffect(before=old_year, after=new_year)
-    return bool(effect.worse) and -effect.net_gain_s > limit_s
+    return AnnualEffect(before=old_year, after=new_year)

@@ -96,6 +96,14 @@ def test_a_safeguard_that_adds_much_harm_is_left_out(gains_s, years_s):
     assert get_settings(steps) == (QUORUM,)
 
 
+@pytest.mark.parametrize(("gain_s", "is_guarded"), [(200, False), (3000, True)])
+def test_a_safeguard_may_not_cancel_the_gain_of_its_step(gain_s, is_guarded, monkeypatch):
+    """A step and its safeguard would together be worse than neither, if the estimate is rough."""
+    monkeypatch.setattr(AnnualEffect, "worse", [])
+    steps, _ = check(CAUTIOUS, {QUORUM: gain_s}, QUORUM, years_s={QUORUM: gain_s, GUARD: -1000})
+    assert (GUARD in get_settings(steps)) == is_guarded
+
+
 @pytest.mark.parametrize(
     ("gain_s", "partners", "years_s", "is_kept"),
     [
