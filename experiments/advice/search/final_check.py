@@ -114,16 +114,19 @@ def _find_safeguard(
 ) -> PlanStep | None:
     """Return a further step that removes the cost of the one at ``index``, and adds little harm.
 
-    Only for a step that ``is_valuable`` may it add a minute a year, or buy a host.
+    Only for a step that ``is_valuable`` may it add a minute a year, or buy a host against a split
+    brain.
     """
     limit_s = MIN_GAIN_S
     if is_valuable:
         limit_s = max(HOST_GAIN_S, ANNUAL_SHARE * search.measure_left_s(steps))
 
+    may_buy = is_valuable and cost.harm == "split brain"
+
     for change in _list_safeguards(search, steps, cost):
         step = make_step(search.apply(steps), change)
         added_s = search.measure_left_s((*steps, step)) - search.measure_left_s(steps)
-        if added_s > limit_s or (step.purchases and not is_valuable):
+        if added_s > limit_s or (step.purchases and not may_buy):
             continue
         if _is_harmful(search, get_settings(steps), step.settings, limit_s):
             continue

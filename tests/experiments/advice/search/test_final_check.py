@@ -96,6 +96,16 @@ def test_a_safeguard_that_adds_much_harm_is_left_out(gains_s, years_s):
     assert get_settings(steps) == (QUORUM,)
 
 
+@pytest.mark.parametrize(("harm", "is_bought"), [("split brain", True), ("lost writes", False)])
+def test_a_safeguard_buys_a_host_only_against_a_split_brain(harm, is_bought, monkeypatch):
+    """A user would buy a host because one trial happened to lose a thousand writes."""
+    replica = ProposedChange("replica", ("hosts.d={}", "redis.kv.replicas=[b, c, d]"))
+    monkeypatch.setattr(final_check, "_list_safeguards", lambda *_: [replica])
+    _, search = check(CAUTIOUS, {})
+    cost = SimpleNamespace(harm=harm)
+    assert bool(final_check._find_safeguard(search, (), 0, cost, is_valuable=True)) == is_bought
+
+
 @pytest.mark.parametrize(("gain_s", "is_guarded"), [(200, False), (3000, True)])
 def test_a_safeguard_may_not_cancel_the_gain_of_its_step(gain_s, is_guarded, monkeypatch):
     """A step and its safeguard would together be worse than neither, if the estimate is rough."""
