@@ -1,6 +1,6 @@
 """The outcome table of a design without and with its recommended steps, and what they leave."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 lazy from rich.table import Table
@@ -10,6 +10,7 @@ from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.verdict.loss_frequency import estimate_loss_rate
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.outcomes.failure_modes import OPERATIONS
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.trial_summary import FATAL, Harm, TrialSummary
@@ -239,8 +240,21 @@ def _select_worse(effects: Sequence[FaultEffect], final: DesignTrials) -> list[F
         return final.rates.covers(effect.fault), _rank(effect, final)
 
     groups = group_by_store(sorted(effects, key=rank, reverse=True))
+    groups = list(_omit_further_outages(groups))
     stated = sorted(groups, key=lambda group: not group[0].endangers_data)[:MAX_WORSE]
     return [*group for group in groups if group in stated]
+
+
+def _omit_further_outages(groups: Iterable[list[FaultEffect]]) -> Iterator[list[FaultEffect]]:
+    """Yield every danger to the data, but only the first outage that each step is blamed for."""
+    steps_with_outage = set()
+    for group in groups:
+        step = group[0].step
+        if group[0].endangers_data or not step:
+            yield group
+        elif step not in steps_with_outage:
+            steps_with_outage.add(step)
+            yield group
 
 
 def _find_grown_harm(row: Row, final: DesignTrials) -> FaultEffect:
@@ -289,6 +303,7 @@ def _rank(effect: FaultEffect, final: DesignTrials) -> tuple[object, ...]:
         effect.placement == INITIAL,
         share * final.rates.per_year(effect.fault),
         share,
+        effect.fault.kind not in OPERATIONS,
     )
 
 

@@ -102,18 +102,19 @@ def _describe_fatal_faults(outlook: Outlook, *, has_errors: bool) -> tuple[list[
         return losses, []
     if losses and has_errors:
         return losses, [f"Recovery can fail in {pluralise(len(others), 'other case')}."]
-    return losses, [_describe_other_faults(others, outlook.design)]
+    claim = "Recovery can also fail" if losses else "Recovery can fail"
+    return losses, [f"{claim} when {_name_other_faults(others, outlook.design)}."]
 
 
-def _describe_other_faults(faults: Sequence[Fault], design: DesignSpec) -> str:
+def _name_other_faults(faults: Sequence[Fault], design: DesignSpec) -> str:
     """Name the first kind of some fatal faults with its targets, and count the rest."""
     kind = build_label(faults[0], design).template
     named = [fault for fault in faults if build_label(fault, design).template == kind]
 
-    text = f"Recovery can also fail when {_name_faults(named, design)}"
+    text = _name_faults(named, design)
     if unnamed := len(faults) - len(named):
         text += f", or in {pluralise(unnamed, 'other case')}"
-    return f"{text}."
+    return text
 
 
 def _name_faults(faults: Sequence[Fault], design: DesignSpec) -> str:

@@ -179,6 +179,24 @@ def test_faults_with_a_rate_are_stated_first():
     assert count == "The steps make 2 more faults worse."
 
 
+def test_only_one_outage_of_a_step_is_stated(monkeypatch):
+    """One step's outages would fill the lines, and hide what another step makes worse."""
+
+    def blame(self, effect, plan):
+        return effect._replace(step=2 if effect.fault.kind == "stop-all" else 1)
+
+    monkeypatch.setattr(BeforeAfter, "_blame_step", blame)
+    after = {"hang c": [DOWN], "hang d": [DOWN], "isolate d": [SPLIT], "stop-all shop": [DOWN]}
+    *stated, count, _remaining = read_statements(
+        judge(dict.fromkeys(after, (QUICK,))), judge(after)
+    )
+
+    assert sum("hangs" in line for line in stated) == 1
+    assert any(line.endswith("two masters when d is isolated.") for line in stated)
+    assert stated[-1].startswith("After step 2, users are down when all servers")
+    assert count == "The steps make 1 more fault worse."
+
+
 def test_the_steps_are_blamed_only_for_a_loss_that_was_survived():
     """A step would be blamed for an outage that the design has today, or not for a new one."""
     final = judge({"down west": [HALF_DOWN]}, {"down west": [HALF_DOWN]})
