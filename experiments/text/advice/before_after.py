@@ -33,7 +33,9 @@ from sengu.experiments.text.outcomes.outcome_table import (
     tabulate_outcomes,
 )
 from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.advice.effects.residual import RemainingCost
 lazy from sengu.experiments.advice.plan import AdvicePlan
+lazy from sengu.experiments.advice.search.final_check import is_weakness
 lazy from sengu.experiments.assessment.verdict.verdict import DesignVerdict
 
 MAX_WORSE: Final = 3
@@ -148,6 +150,7 @@ class BeforeAfter:
             all_worse = [_find_grown_harm(row, final) for row in rows if row.gets_worse]
             if plan and plan.residual:
                 all_worse = [self._blame_step(effect, plan) for effect in all_worse]
+                all_worse = _add_new_dangers(all_worse, plan.residual.costs)
             worse = _select_worse(all_worse, final)
 
             stated = {(effect.fault, effect.harm) for effect in worse}
@@ -228,6 +231,32 @@ def group_by_store(effects: Sequence[FaultEffect]) -> list[list[FaultEffect]]:
             key = effect.fault.kind, effect.placement, statement
         groups.setdefault(key, []).append(effect)
     return list(groups.values())
+
+
+def _add_new_dangers(
+    effects: Sequence[FaultEffect], costs: Iterable[RemainingCost]
+) -> list[FaultEffect]:
+    """Add the dangers to the data that the search's final check has left, one for each fault.
+
+    The table can miss them: a fault that trades an outage for lost writes is no worse overall.
+    """
+    by_fault = {effect.fault: effect for effect in effects}
+    for cost in costs:
+        regression = cost.regression
+        if regression.harm == "outage" or not is_weakness(regression):
+            continue
+
+        effect = FaultEffect(
+            trials=TrialSummary(regression.outcome),
+            placement=regression.placement,
+            harm=Harm.TWO_MASTERS if regression.harm == "split brain" else None,
+            before=regression.before and TrialSummary(regression.before),
+            step=cost.step,
+        )
+        known = by_fault.get(effect.fault)
+        if effect.endangers_data and not (known and known.endangers_data):
+            by_fault[effect.fault] = effect
+    return list(by_fault.values())
 
 
 def _select_worse(effects: Sequence[FaultEffect], final: DesignTrials) -> list[FaultEffect]:

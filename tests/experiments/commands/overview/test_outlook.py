@@ -8,10 +8,11 @@ import pytest
 import sengu
 from sengu.experiments.advice.effects.credit import Credit
 from sengu.experiments.advice.effects.final_survival import find_final_survival
-from sengu.experiments.advice.effects.residual import Residual, find_residual
+from sengu.experiments.advice.effects.residual import RemainingCost, Residual, find_residual
 from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.advice.steps.costs import assign_final_costs
 from sengu.experiments.advice.steps.step import PlanStep
+from sengu.experiments.assessment.differences.regressions import find_regression
 from sengu.experiments.assessment.differences.remedy import Remedy
 from sengu.experiments.assessment.findings.finding_builder import describe_harm
 from sengu.experiments.assessment.findings.harm_coverage import HarmCoverage, UnexplainedSource
@@ -195,6 +196,19 @@ def test_only_one_outage_of_a_step_is_stated(monkeypatch):
     assert any(line.endswith("two masters when d is isolated.") for line in stated)
     assert stated[-1].startswith("After step 2, users are down when all servers")
     assert count == "The steps make 1 more fault worse."
+
+
+def test_a_loss_of_writes_in_place_of_an_outage_is_stated():
+    """The screen would hide a new loss of writes, because the fault is no worse overall."""
+    before, after = (judge({"isolate c": [trial]}) for trial in (DOWN, LOSS))
+    (old,), (new,) = (outcomes_of(TWO, {"isolate c": [trial]}) for trial in (DOWN, LOSS))
+    evaluator = build_evaluator()
+    cost = RemainingCost(1, find_regression(old, new, INITIAL, TWO.spec, evaluator.rates), True)
+    plan = replace(make_plan(after.survival), residual=Residual((), after.survival, (cost,)))
+
+    outlook = BeforeAfter(evaluator, before, []).summarise(plan)
+    (line,) = format_outlook(outlook, plan, ())
+    assert line.endswith("After step 1, 4,000 writes are lost when c is isolated.")
 
 
 def test_the_steps_are_blamed_only_for_a_loss_that_was_survived():
