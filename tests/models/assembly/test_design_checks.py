@@ -49,6 +49,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("'db01' runs no server of this Redis group", ("redis.sessions.replica-priorities={db01: 1}",)),
     ("'x' is not among the external-nodes of consul", ("redis.sessions.published=x",)),
     ("sentinel 'x' has no redis group", ("sentinel.x={quorum: 1, processes: {s9: db01}}",)),
+    ("unknown host 'x'; known hosts", ("sentinel.sessions.stale-entries={x: 1}",)),
     ("no failover could ever start", ("sentinel.sessions.quorum=4",)),
     ("there are no Sentinels to move", ("sentinel={}", f"{STORES}.sessions={USE}fixed}}")),
     # Redis Cluster.
@@ -275,7 +276,8 @@ def capture_error(sets: tuple[str, ...]) -> tuple[str, str]:
             field_error = detail.get("ctx", {}).get("error")
             if isinstance(field_error, FieldError):
                 frame = traceback.extract_tb(field_error.__traceback__)[-1]
-                return str(error), f"{Path(frame.filename).name}:{frame.lineno}"
+                file = Path(frame.filename)
+                return str(error), f"{file.parent.name}/{file.name}:{frame.lineno}"
         return str(error), ""
     return "", ""
 
@@ -290,7 +292,7 @@ def test_each_error_is_covered() -> None:
     """If this fails, add a case that triggers the new error to the table above."""
     shared = (MODELS / "assembly/design/checks.py", MODELS / "base/spec/blocks.py")
     raised = {
-        f"{file.name}:{node.lineno}"
+        f"{file.parent.name}/{file.name}:{node.lineno}"
         for file in (*shared, *MODELS.glob("*/*.py"))
         for check in ast.walk(ast.parse(file.read_text("utf-8")))
         if isinstance(check, ast.FunctionDef)
