@@ -71,8 +71,10 @@ def test_a_stored_sweep_keeps_the_pairs_of_each_row(tmp_path):
     document = json.loads(gzip.decompress(path.read_bytes()))
     del document["further_pairs"]
     path.write_bytes(gzip.compress(json.dumps(document).encode()))
-    first, last = sengu.open_study(tmp_path)._stored.estimates.totals.values()
-    assert first.distribution.model.table is last.distribution.model.table
+    years = sengu.open_study(tmp_path)._stored.estimates.totals.values()
+    first, last = (year.distribution.model.table for year in years)
+    assert first.pair_details.sizes == last.pair_details.sizes == often.pair_details.sizes
+    assert first.cells is last.cells
 
 
 @pytest.mark.parametrize(
