@@ -250,7 +250,7 @@ def _add_new_dangers(
             trials=TrialSummary(regression.outcome),
             placement=regression.placement,
             harm=Harm.TWO_MASTERS if regression.harm == "split brain" else None,
-            before=regression.before and TrialSummary(regression.before),
+            before=TrialSummary(regression.before) if regression.before else None,
             step=cost.step,
         )
         known = by_fault.get(effect.fault)
