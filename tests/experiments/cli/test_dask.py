@@ -119,7 +119,7 @@ NOTES = DECK_REDIS_NOTE.replace("deck-redis", " and ".join(DESIGNS))
 
 
 def wait_until(condition: object) -> None:
-    end_s = time.monotonic() + 600
+    end_s = time.monotonic() + 60
     while not condition():  # type: ignore[operator]
         assert time.monotonic() < end_s
         time.sleep(0.02)
