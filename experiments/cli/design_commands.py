@@ -201,13 +201,13 @@ def _format_profile(name: str, profile: ProfileSpec, design: DesignSpec) -> Iter
 
 def _format_fault(cause: str, fault: FaultSpec, design: DesignSpec, scale: float) -> Iterator[str]:
     yield ""
-    yield f"{cause}: {fault.summary}"
-    targets = resolve_targets(fault, design)
-    together = ", all at once" if fault.together and len(targets) > 1 else ""
-    affected = f"{', '.join(targets)}{together}" if targets else "nothing in this design"
-    yield f"  affects {affected}"
-    frequency = fault.scale_rate(scale).frequency_text
-    yield f"  {', '.join(filter(None, (frequency, fault.duration_text)))}"
+    for part in fault.scale_rate(scale).split(design.sites):
+        yield f"{cause}: {part.summary}"
+        targets = resolve_targets(part, design)
+        together = ", all at once" if part.together and len(targets) > 1 else ""
+        affected = f"{', '.join(targets)}{together}" if targets else "nothing in this design"
+        yield f"  affects {affected}"
+        yield f"  {', '.join(filter(None, (part.frequency_text, part.duration_text)))}"
     yield f"  source: {find_provenance(cause, fault, scale).source}"
 
 

@@ -430,7 +430,11 @@ def _read_sources(stored: list[dict[str, Any]], point: StudyPoint) -> Iterator[I
         source = IncidentSource(**values)
         if planned := point.profile.planned.get(source.cause):
             yield source._replace(planned=planned)
-        elif (fault := point.profile.scaled_faults[source.cause]).every is not None:
+            continue
+
+        entry = point.profile.scaled_faults[source.cause]
+        fault = entry.select_part(source.target, point.design.sites)
+        if fault.every is not None:
             yield source._replace(every=fault.every)
         else:
             people = point.profile.people

@@ -1,6 +1,6 @@
 """The causes of a harm in words, for an audience that does not know the profile's keys."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from sengu.experiments.phrases import join_words
@@ -70,7 +70,7 @@ def name_causes(profiles: Sequence[ProfileSpec]) -> dict[str, CauseName]:
 
 
 def name_faults(
-    profiles: Sequence[ProfileSpec], costs: Sequence[FaultCost]
+    profiles: Sequence[ProfileSpec], costs: Sequence[FaultCost], sites: Collection[str]
 ) -> dict[str, CauseName]:
     """Name each cause with its target: ``outages of db2``."""
     causes = name_causes(profiles)
@@ -79,7 +79,8 @@ def name_faults(
     names = {}
     for cost in costs:
         if cost.cause in causes and cost.target:
-            words = f"{_EVENTS[faults[cost.cause].fault]} {cost.target}"
+            fault = faults[cost.cause].select_part(cost.target, sites)
+            words = f"{_EVENTS[fault.fault]} {cost.target}"
             names[cost.name] = causes[cost.cause]._replace(words=words)
     return names
 

@@ -43,7 +43,7 @@ class FaultRates:
         self._origins: dict[Fault, list[_Origin]] = defaultdict(list)
         self._site_losses: dict[Fault, list[LossRate]] = defaultdict(list)
 
-        for name, spec in profile.scaled_faults.items():
+        for name, spec in profile.list_faults(design.sites):
             if spec.every is None:
                 continue
 

@@ -88,9 +88,11 @@ faults:
   vpn-flap:
     fault: cut
     on: site-paths
+    whole-site: 80%
     every: {distribution: exponential, mean: 30.44d}
     lasts: {distribution: lognormal, median: 45s, log-sd: 0.8}
-    source: "assumed: 12 a year, and 45 s to detect the dead peer and restore the tunnel"
+    source: "assumed: 12 a year, and 45 s to detect the dead peer and restore the tunnel;
+      whole-site as in evidence-2026"
   vpn-detour:
     fault: detour
     on: site-paths
@@ -103,10 +105,11 @@ faults:
   path-outage:
     fault: cut
     on: site-paths
+    whole-site: 80%
     every: {distribution: exponential, mean: 91.3d}
     lasts: {distribution: lognormal, median: 2.7min, log-sd: 1.214}
     source: "assumed: 4 a year, in addition to vpn-flap. Duration: software failures in Turner et al., SIGCOMM
-      (2010)"
+      (2010). Whole-site: as in evidence-2026"
   path-loss:
     fault: loss
     on: site-paths

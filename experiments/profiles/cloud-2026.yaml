@@ -73,6 +73,56 @@ faults:
     on: vip-manager
     every: {distribution: exponential, mean: 365.25d}
     source: "assumed: one crash a year per process"
+  proxysql-crash:
+    fault: kill
+    on: proxysql
+    every: {distribution: exponential, mean: 365.25d}
+    source: "assumed: one crash a year per process"
+  mysql-router-crash:
+    fault: kill
+    on: mysql-router
+    every: {distribution: exponential, mean: 365.25d}
+    source: "assumed: one crash a year per process"
+  orchestrator-crash:
+    fault: kill
+    on: orchestrator
+    every: {distribution: exponential, mean: 365.25d}
+    source: "assumed: one crash a year per process"
+  mysqlfailover-crash:
+    fault: kill
+    on: mysqlfailover
+    every: {distribution: exponential, mean: 365.25d}
+    source: "assumed: one crash a year per process"
+  consul-template-crash:
+    fault: kill
+    on: consul-templates
+    every: {distribution: exponential, mean: 365.25d}
+    source: "assumed: one crash a year per process"
+  dnsmasq-crash:
+    fault: kill
+    on: dnsmasqs
+    every: {distribution: exponential, mean: 365.25d}
+    source: "assumed: one crash a year per process"
+  garbd-crash:
+    fault: kill
+    on: garbd
+    every: {distribution: exponential, mean: 365.25d}
+    source: "assumed: one crash a year per process"
+  cnpg-operator-crash:
+    fault: kill
+    on: cnpg-operator
+    every: {distribution: exponential, mean: 365.25d}
+    source: "assumed: one crash a year per process"
+  script-crash:
+    fault: kill
+    on: scripts
+    every: {distribution: exponential, mean: 365.25d}
+    source: "assumed: one crash a year per process"
+  application-crash:
+    fault: kill
+    on: applications
+    every: {distribution: exponential, mean: 365.25d}
+    source: "assumed: one crash a year per process"
   zone-outage:
     fault: down
     on: sites
@@ -82,9 +132,11 @@ faults:
   zone-cut:
     fault: cut
     on: site-paths
+    whole-site: 80%
     every: {distribution: exponential, mean: 365.25d}
     lasts: {distribution: lognormal, median: 1min, log-sd: 1.2}
-    source: "assumed: one a year per pair of zones, 1 in 10 longer than 5 min"
+    source: "assumed: one a year per pair of zones, 1 in 10 longer than 5 min;
+      whole-site as in evidence-2026"
 people:
   crew: 1
   acknowledge: {distribution: lognormal, median: 4min, log-sd: 0.7}

@@ -93,6 +93,51 @@ faults:
     on: vip-manager
     every: {distribution: exponential, mean: 1217d, low: 64d, high: 63y}
     source: "assumed: 0.3 crashes a year, as for data stores"
+  proxysql-crash:
+    fault: kill
+    on: proxysql
+    every: {distribution: exponential, mean: 1217d, low: 64d, high: 63y}
+    source: "assumed: 0.3 crashes a year, as for data stores"
+  mysql-router-crash:
+    fault: kill
+    on: mysql-router
+    every: {distribution: exponential, mean: 1217d, low: 64d, high: 63y}
+    source: "assumed: 0.3 crashes a year, as for data stores"
+  orchestrator-crash:
+    fault: kill
+    on: orchestrator
+    every: {distribution: exponential, mean: 1217d, low: 64d, high: 63y}
+    source: "assumed: 0.3 crashes a year, as for data stores"
+  mysqlfailover-crash:
+    fault: kill
+    on: mysqlfailover
+    every: {distribution: exponential, mean: 1217d, low: 64d, high: 63y}
+    source: "assumed: 0.3 crashes a year, as for data stores"
+  consul-template-crash:
+    fault: kill
+    on: consul-templates
+    every: {distribution: exponential, mean: 1217d, low: 64d, high: 63y}
+    source: "assumed: 0.3 crashes a year, as for data stores"
+  dnsmasq-crash:
+    fault: kill
+    on: dnsmasqs
+    every: {distribution: exponential, mean: 1217d, low: 64d, high: 63y}
+    source: "assumed: 0.3 crashes a year, as for data stores"
+  garbd-crash:
+    fault: kill
+    on: garbd
+    every: {distribution: exponential, mean: 1217d, low: 64d, high: 63y}
+    source: "assumed: 0.3 crashes a year, as for data stores"
+  cnpg-operator-crash:
+    fault: kill
+    on: cnpg-operator
+    every: {distribution: exponential, mean: 1217d, low: 64d, high: 63y}
+    source: "assumed: 0.3 crashes a year, as for data stores"
+  script-crash:
+    fault: kill
+    on: scripts
+    every: {distribution: exponential, mean: 1217d, low: 64d, high: 63y}
+    source: "assumed: 0.3 crashes a year, as for data stores"
   application-crash:
     fault: kill
     on: applications
@@ -117,10 +162,13 @@ faults:
   zone-cut:
     fault: cut
     on: site-paths
+    whole-site: 80%
     every: {distribution: exponential, events: 2, years: 462}
     lasts: {distribution: lognormal, median: 5min, log-sd: 1.6}
     source: "AWS status page, 2016 to 2022: 2 failures of a link between zones in 462 pair-years, lasting 1
-      and 25 min"
+      and 25 min. Assumed: whole-site. With three sites, 80 % of the rate makes two failures in three cut a
+      site off. Alquraan et al., OSDI (2018), traced 69 % of 136 failures of distributed systems to complete
+      partitions, but counted bug reports, not faults of networks"
 people:
   crew: 1
   acknowledge: {distribution: lognormal, median: 5min, log-sd: 0.7}

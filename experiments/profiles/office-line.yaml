@@ -7,8 +7,10 @@ faults:
   zone-cut:
     fault: cut
     on: site-paths
+    whole-site: 100%
     every: {distribution: exponential, mean: 182.6d, low: 91d, high: 1y}
     lasts: {distribution: lognormal, mean: 8h, log-sd: 1.2}
     source: "Opinium surveys for the internet provider Beaming, each of 500 British companies: 2 major line
       failures a year in 2017 and 2018, twice as many in 2016, and 16 h of outage a year in total (2018).
-      Short failures at night are probably undercounted. Assumed: the spread of the duration"
+      Short failures at night are probably undercounted. Assumed: the spread of the duration. A site
+      has one line, so each failure cuts it off from all others"

@@ -34,7 +34,9 @@ faults:
   zone-cut:
     fault: cut
     on: site-paths
+    whole-site: 80%
     every: {distribution: exponential, mean: 15y, low: 1y, high: 230y}
     lasts: {distribution: lognormal, median: 165min, log-sd: 1}
     source: "assumed, for lack of published data: between the rate of a WAN link (once a year) and that of a
-      link between cloud zones (once in 231 years). Duration: as for zone-network"
+      link between cloud zones (once in 231 years). Duration: as for zone-network. Whole-site:
+      as in evidence-2026"

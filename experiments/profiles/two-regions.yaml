@@ -15,10 +15,12 @@ faults:
   zone-cut:
     fault: cut
     on: site-paths
+    whole-site: 80%
     every: {distribution: exponential, mean: 4y, low: 120d, high: 48y}
     lasts: {distribution: lognormal, median: 20min, log-sd: 1.6}
     source: "Two data sets; the range is wide because your WAN may differ from both. AWS status page, 2016 to
       2022: a region was partly cut off 4 times in 125 region-years, for 8 to 39 min, which is once in 16
       years per pair. Turner et al., SIGCOMM (2010), as quoted by P. Bailis and K. Kingsbury: 508 partitions
       in 5 years in a network of 200 routers, which is once a year per pair; the median duration was 3 min for
-      software failures and 32 min for hardware failures. No data was found on VPN flaps"
+      software failures and 32 min for hardware failures. No data was found on VPN flaps.
+      Assumed: whole-site, as in evidence-2026"

@@ -203,7 +203,7 @@ def _replace_in_mapping(
     if adds_client and _is_in_draft(place):
         entries = {name: entry for name, entry in entries.items() if not _is_assumed(name, entry)}
     if not rest:
-        entries = _drop_superseded(place.shape, entries, key)
+        entries = _drop_superseded(place.shape, entries, key, old=node.entries.get(key))
     return MappingNode(entries, node.mark)
 
 
@@ -255,8 +255,10 @@ def _is_assumed(key: str, entry: Entry) -> bool:
     return is_from_file and key in TIMEOUTS and to_plain(entry.node) == TIMEOUTS[key]
 
 
-def _drop_superseded(shape: Shape, entries: Mapping[str, Entry], key: str) -> Mapping[str, Entry]:
-    """Remove the entries of a block that conflict with the new value of ``key``."""
+def _drop_superseded(
+    shape: Shape, entries: Mapping[str, Entry], key: str, old: Entry | None
+) -> Mapping[str, Entry]:
+    """Remove the entries of a block that conflict with the new value of ``key``, after ``old``."""
     if Distribution in shape and key != "distribution":
         family = entries.get("distribution")
         name = "exponential" if family is None else to_plain(family.node)
@@ -268,6 +270,9 @@ def _drop_superseded(shape: Shape, entries: Mapping[str, Entry], key: str) -> Ma
         mark = entries[key].mark
         kept = {parameter: entry for parameter, entry in entries.items() if parameter in remaining}
         return {"distribution": Entry(mark, ScalarNode(name, mark)), **kept}
+
+    if old is not None and to_plain(old.node) == to_plain(entries[key].node):
+        return entries
 
     superseded: set[str] = set()
     for model in spec_classes(shape):

@@ -1,6 +1,6 @@
 """Schema of a profile: fault targets, failure and repair distributions, and operators."""
 
-from collections.abc import Mapping
+from collections.abc import Collection, Iterator, Mapping
 from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal, get_args
 
 from pydantic import Field, field_validator, model_validator
@@ -62,6 +62,7 @@ _OPTIONS: Final = (
     "p_loss",
     "delay",
     "share",
+    "whole_site",
     "noticed",
     "fenced",
     "applier",
@@ -99,6 +100,8 @@ class FaultSpec(StrictModel):
         "at-boot": ("every",),
         "lasts": ("repaired-by", "fix", "noticed"),
         "repaired-by": ("lasts", "felt-from"),
+        "fault": ("whole-site",),
+        "on": ("whole-site",),
     }
     fault: Literal[
         "kill",
@@ -185,6 +188,12 @@ class FaultSpec(StrictModel):
     """With `down` and `isolate` on `sites`: the probability that each host of the site is affected,
     since most zone outages are partial. Default: all hosts
     """
+    whole_site: Probability | None = None
+    """With `cut` on `site-paths`: the part of each link's failures in which one of its two sites is
+    cut off from all others, as in a `partition`. Each site gets half of that part of the rate, so
+    a link fails as often as without it. It changes nothing with two sites, or with `together`.
+    Default: links fail only one at a time
+    """
     fenced: YesNo = False
     """With `switchover`: stop writes first, and close the connections that remain on the old
     master. Redis then loses no writes.
@@ -241,6 +250,24 @@ class FaultSpec(StrictModel):
             return self
         return self.model_copy(update={"every": divide_durations(self.every, scale)})
 
+    def split(self, sites: Collection[str]) -> tuple[FaultSpec, ...]:
+        """Return the faults of this entry among some sites, each of one kind and with its own rate.
+
+        ``whole_site`` divides a cut into the cuts of single links and the partitions of sites.
+        """
+        if not self.whole_site or self.together or len(sites) < 3:
+            return (self,)
+
+        cut = self.model_copy(update={"whole_site": None})
+        partition = cut.model_copy(update={"fault": "partition", "on": "sites"})
+        shares = (cut, 1 - self.whole_site), (partition, self.whole_site / 2)
+        return tuple(part.scale_rate(share) for part, share in shares if share)
+
+    def select_part(self, target: str, sites: Collection[str]) -> FaultSpec:
+        """Return the fault of `split` that has a target."""
+        parts = self.split(sites)
+        return parts[-1] if target in sites else parts[0]
+
     @field_validator("fault", mode="before")
     @classmethod
     def _refuse_inject_only(cls, kind: object) -> object:
@@ -278,6 +305,17 @@ class FaultSpec(StrictModel):
             raise FieldError(("noticed",), "'noticed' requires repaired-by: crew")
         if self.fix is not None and self.repaired_by is None:
             raise FieldError(("fix",), "'fix' requires repaired-by: crew")
+        return self
+
+    @model_validator(mode="after")
+    def _check_whole_site(self) -> FaultSpec:
+        if self.whole_site is not None and (self.fault, self.on) != ("cut", "site-paths"):
+            raise FieldError(("whole-site",), "'whole-site' requires a 'cut' on 'site-paths'")
+        if self.whole_site and self.every is not None:
+            try:
+                self.split(("a", "b", "c"))
+            except ValueError as error:
+                raise FieldError(("whole-site",), f"cannot divide the rate: {error}") from None
         return self
 
     @model_validator(mode="after")
@@ -425,6 +463,19 @@ class ProfileSpec(StrictModel):
     def scaled_faults(self) -> dict[str, FaultSpec]:
         """The faults with the rates that are simulated; `faults` has them before `scale`."""
         return {name: fault.scale_rate(self.scale) for name, fault in self.faults.items()}
+
+    def list_faults(self, sites: Collection[str]) -> Iterator[tuple[str, FaultSpec]]:
+        """Yield the faults that are simulated among some sites, each with its cause."""
+        for cause, fault in self.scaled_faults.items():
+            for part in fault.split(sites):
+                yield cause, part
+
+    def find_fault(self, cause: str, target: str, sites: Collection[str]) -> FaultSpec | None:
+        """Return the fault of `list_faults` with a cause and a target; None for any other cause."""
+        fault = self.faults.get(cause)
+        if fault is None:
+            return None
+        return fault.scale_rate(self.scale).select_part(target, sites)
 
     @model_validator(mode="after")
     def _check_scale(self) -> ProfileSpec:

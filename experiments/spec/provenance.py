@@ -92,7 +92,10 @@ def _list_changed_keys(old: ProfileEntry, new: ProfileEntry) -> list[str]:
     # Compare them as written, since saving a profile rounds its durations.
     before = resolved_tree(old)
     after = resolved_tree(new)
-    return [key for key in before if key != "source" and before[key] != after[key]]
+    changed = [key for key in before if key != "source" and before[key] != after[key]]
+
+    # A copy that was saved without this key has not been changed by its user.
+    return [key for key in changed if key != "whole-site" or after[key] is not None]
 
 
 def list_shipped_profiles(cause: str) -> list[str]:

@@ -6,7 +6,7 @@ interval that covered the true downtime.
 """
 
 import math
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import Final, NamedTuple
 
@@ -241,8 +241,13 @@ def rare_causes(
     Only causes that could add noticeably to ``minutes`` of annual downtime are included.
     """
     rare = []
-    for cause, every_s in _find_undersampled_causes(profile, years):
-        fault = profile.faults[cause]
+    for cause, fault in profile.list_faults(design.sites):
+        if fault.every is None:
+            continue
+        every_s = fault.every.mean_s
+        if MIN_FAULTS_PER_TARGET * every_s <= years * YEAR_S:
+            continue
+
         if targets := resolve_targets(fault, design):
             faults_per_year = (1 if fault.together else len(targets)) * YEAR_S / every_s
             max_minutes = min(
@@ -253,13 +258,6 @@ def rare_causes(
         (cause for cause in rare if cause.minutes > _MIN_DOWNTIME_SHARE * minutes),
         key=lambda cause: -cause.every_s,
     )
-
-
-def _find_undersampled_causes(profile: ProfileSpec, years: float) -> Iterator[tuple[str, float]]:
-    """Yield the name and MTBF of each cause that is too rare for this many years."""
-    for cause, fault in profile.scaled_faults.items():
-        if fault.every is not None and MIN_FAULTS_PER_TARGET * fault.every.mean_s > years * YEAR_S:
-            yield cause, fault.every.mean_s
 
 
 def _mean_duration_s(fault: FaultSpec, profile: ProfileSpec) -> float:

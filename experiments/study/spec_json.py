@@ -202,14 +202,15 @@ def _list_line_orders(study: Study) -> Document:
 
 
 def _drop_idle_inputs(study: Study) -> Study:
-    """Remove the swept values, and the faults that affect none of the study's designs."""
+    """Remove the swept values, and the faults and keys that affect none of the study's designs."""
     designs: dict[str, list[DesignSpec]] = {}
     for point in study.points:
         designs.setdefault(point.profile_name, []).append(point.design)
 
     def prune(point: StudyPoint) -> ProfileSpec:
+        has_three_sites = any(len(design.sites) > 2 for design in designs[point.profile_name])
         faults = {
-            cause: fault
+            cause: fault if has_three_sites else fault.model_copy(update={"whole_site": None})
             for cause, fault in point.profile.faults.items()
             if any(resolve_targets(fault, design) for design in designs[point.profile_name])
         }

@@ -146,6 +146,7 @@ GARBD: Final = System(
     ),
     omits="garbd is assumed to use the same options as the nodes.",
     process="garbd",
+    selector="garbd",
     unit="garb",
     package="galera-arbitrator-4",
 )

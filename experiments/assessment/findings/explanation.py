@@ -1,5 +1,6 @@
 """Combine some annual incidents with the trial that reproduces them, and describe the result."""
 
+from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Final, NamedTuple
@@ -10,7 +11,7 @@ from sengu.experiments.assessment.findings.finding_builder import describe_harm
 from sengu.experiments.assessment.findings.harm_rules import is_lost_by_split_brain
 from sengu.experiments.assessment.findings.weaknesses import explain_inherent
 from sengu.experiments.assessment.incidents.annual_share import AnnualShare
-from sengu.experiments.assessment.incidents.examples import Example, is_lost_after_trial
+from sengu.experiments.assessment.incidents.examples import Example, find_spec, is_lost_after_trial
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
 from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.outcomes.clauses import describe_any, label_faults
@@ -114,7 +115,7 @@ def _describe_events(annual: AnnualShare, evaluator: FixEvaluator) -> AnnualShar
     event = describe(sources, annual.targets)
 
     if not annual.group.pairs:
-        spec = evaluator.profile.faults.get(annual.group.source.cause)
+        spec = find_spec(annual.group.source, evaluator)
         short_event = describe(sources, annual.targets, is_short=True)
         return annual._replace(
             event=event, short_event=short_event, kind=spec.fault if spec else ""
@@ -139,19 +140,28 @@ def describe_source(
     source = max(sources, key=lambda source: len(source.exposed_hosts))
     names = [*target.split(", ") for target in targets]
 
-    spec = profile.faults.get(source.cause)
-    if spec is None:
+    entry = profile.faults.get(source.cause)
+    if entry is None:
         return f"planned work on {join_first(names)}"
 
-    known_targets = list_targets(design)
-    faults = [Fault.resolve(spec.fault, name, known_targets) for name in names]
+    # One entry may cut both single links and whole sites off.
+    faults_by_kind = defaultdict[str, list[Fault]](list)
+    for name in names:
+        kind = entry.select_part(name, design.sites).fault
+        faults_by_kind[kind].append(Fault.resolve(kind, name, list_targets(design)))
 
-    affects_several_at_once = len(names) > len(targets)
-    if affects_several_at_once:
-        faults = [Fault(kind=spec.fault, sort="group", names=tuple(names))]
-    elif spec.fault == "partition" and all(name in design.sites for name in names):
-        faults = [fault._replace(sort="site") for fault in faults]
+    clauses = []
+    for kind, faults in sorted(faults_by_kind.items(), reverse=True):
+        affects_several_at_once = len(names) > len(targets)
+        if affects_several_at_once:
+            described = [Fault(kind=kind, sort="group", names=tuple(names))]
+        elif kind == "partition" and all(fault.target in design.sites for fault in faults):
+            described = [fault._replace(sort="site") for fault in faults]
+        else:
+            described = faults
 
-    if is_short and faults[0].sort in ("pair", "host", "process"):
-        return label_faults(faults, design)
-    return describe_any(faults, is_partial=len(source.exposed_hosts) > 1)
+        if is_short and described[0].sort in ("pair", "host", "process"):
+            clauses.append(label_faults(described, design))
+        else:
+            clauses.append(describe_any(described, is_partial=len(source.exposed_hosts) > 1))
+    return ", or ".join(clauses)

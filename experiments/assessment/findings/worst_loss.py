@@ -76,7 +76,9 @@ def _attach_incidents(
 ) -> FatalLoss:
     """Add the costliest fault of the profile that includes a loss, unless that is temporary."""
     sources = [
-        name for name, spec in profile.faults.items() if loss.fault in resolve_faults(spec, design)
+        name
+        for name, spec in profile.list_faults(design.sites)
+        if loss.fault in resolve_faults(spec, design)
     ]
 
     if not loss.placement.is_temporary:

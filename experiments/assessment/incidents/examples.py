@@ -11,6 +11,7 @@ from sengu.experiments.assessment.incidents.harm_groups import SEVERE, HarmGroup
 from sengu.experiments.assessment.incidents.incident_causes import IncidentCause
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual.incident_rows import IncidentRow
+from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.outcomes.consequences import LONG_S
 from sengu.experiments.outcomes.failure_modes import (
     BEGINS_NS,
@@ -150,7 +151,7 @@ def _find_attended_example(
     if evaluator.profile.people is None or group.harm == "outage":
         return None
 
-    spec = evaluator.profile.faults.get(attempt.row.source.cause)
+    spec = find_spec(attempt.row.source, evaluator)
     lasts_ns = _choose_duration_ns(attempt, spec)
     operator = evaluator.design.spec.operator or DEFAULT_OPERATOR
     if lasts_ns is None or lasts_ns <= operator.alert_after:
@@ -168,7 +169,7 @@ def _run(
 ) -> FaultOutcome | None:
     """Simulate an attempt, by default with the duration of its incident."""
     design = evaluator.design.spec
-    spec = evaluator.profile.faults.get(attempt.row.source.cause)
+    spec = find_spec(attempt.row.source, evaluator)
     lasts_ns = lasts_ns or _choose_duration_ns(attempt, spec)
 
     at_ns = BEGINS_NS + SETTLED_NS if attempt.absent else BEGINS_NS
@@ -305,13 +306,18 @@ def list_start_states(
         yield StartState(row=row, placement=placement, stand_ins=stand_ins, weight=weight)
 
 
+def find_spec(source: IncidentSource, evaluator: FixEvaluator) -> FaultSpec | None:
+    """Return the profile's fault behind a source; None for planned work and swaps."""
+    return evaluator.profile.find_fault(source.cause, source.target, evaluator.design.spec.sites)
+
+
 def list_faults(
     row: IncidentRow, stand_ins: Mapping[str, str], evaluator: FixEvaluator
 ) -> Iterator[list[Fault]]:
     """Yield the faults of an incident: a profile's, a step of planned work, or a switchover."""
     design = evaluator.design.spec
     source = row.source
-    spec = evaluator.profile.faults.get(source.cause)
+    spec = find_spec(source, evaluator)
     planned_work = evaluator.profile.planned.get(source.cause)
 
     if spec:

@@ -13,6 +13,7 @@ from sengu.experiments.assessment.incidents.examples import (
     Example,
     StartState,
     default_duration_ns,
+    find_spec,
     list_faults,
     list_start_states,
     round_duration_ns,
@@ -160,7 +161,7 @@ def _build_fault(
     if faults is None:
         return None
 
-    spec = evaluator.profile.faults.get(row.source.cause)
+    spec = find_spec(row.source, evaluator)
     lasts_ns: int | None
     if row.source.duration and row.lasts_s:
         lasts_ns = _round_ns(row.lasts_s)

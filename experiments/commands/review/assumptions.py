@@ -245,9 +245,12 @@ def list_profile_entries(
 
     With a ``review``, faults that affect nothing in its designs are omitted.
     """
+    designs = review.specs.values() if review else ()
+    sites = max((design.sites for design in designs), key=len, default=())
     for name, fault in profile.faults.items():
         if review is None or _affects_any_design(fault, review):
-            text = _describe_fault(fault.scale_rate(profile.scale))
+            parts = fault.scale_rate(profile.scale).split(sites)
+            text = "; ".join(_describe_fault(part) for part in parts)
             yield ProfileAssumption(name, text, find_provenance(name, fault, profile.scale))
 
     for name, planned in profile.planned.items():

@@ -332,7 +332,8 @@ def _name_parts(study: StoredStudy, by: By) -> PartNames:
     profiles = [point.profile for point in study.result.points]
     if by == "fault":
         costs = study.result.estimates.list_fault_costs().values()
-        return name_faults(profiles, [*each for each in costs])
+        sites = {*point.design.sites for point in study.result.points}
+        return name_faults(profiles, [*each for each in costs], sites)
     return name_causes(profiles) if by == "cause" else {}
 
 

@@ -137,8 +137,8 @@ def read_sources(world: World, profile: ProfileSpec) -> list[IncidentSource]:
 
 def _read_fault(world: World, profile: ProfileSpec, number: int) -> IncidentSource:
     source = world.sources[number]
-    spec = profile.faults[source.cause]
     target = ", ".join(source.targets)
+    spec = profile.faults[source.cause].select_part(target, world.service.design.sites)
     # An alternating renewal process: an uptime starts when the previous fault ends.
     cycle_s = source.every.mean_s
     if source.duration_source:

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import combinations
+from operator import itemgetter
 from typing import NamedTuple
 
 from sengu.experiments.spec.profile import FaultSpec, PlannedSpec, ProfileSpec
@@ -157,8 +158,7 @@ def replay_faults(
 def _build_groups(
     design: DesignSpec, profile: ProfileSpec, targets: Targets, crew: Crew | None
 ) -> Iterator[_Group]:
-    for cause in sorted(profile.faults):
-        spec = profile.faults[cause].scale_rate(profile.scale)
+    for cause, spec in sorted(profile.list_faults(design.sites), key=itemgetter(0)):
         names = resolve_targets(spec, design)
         if spec.together and names:
             groups = {cause: names}

@@ -294,13 +294,13 @@ def _describe_links(design: DesignSpec, profile: ProfileSpec) -> str:
     """Say, in lower case, how often a link between sites fails; "" if there is only one site."""
     links = [f"{first}-{second}" for first, second in combinations(design.sites, 2)]
     rates_per_s = dict.fromkeys(links, 0.0)
-    cause_counts = Counter[str]()
-    for fault in profile.scaled_faults.values():
+    causes = {link: set[str]() for link in links}
+    for cause, fault in profile.list_faults(design.sites):
         if fault.every is None:
             continue
         for link, cuts in _count_cuts(fault, design).items():
             rates_per_s[link] += cuts / fault.every.mean_s
-            cause_counts[link] += 1
+            causes[link].add(cause)
     if not links:
         return ""
 
@@ -311,9 +311,9 @@ def _describe_links(design: DesignSpec, profile: ProfileSpec) -> str:
     are_rates_equal = len(set(rates_per_s.values())) == 1
     subject = "each link between sites" if are_rates_equal else f"the link {worst}"
     frequency = format_frequency(1 / rates_per_s[worst])
-    if cause_counts[worst] > 1:
+    if len(causes[worst]) > 1:
         # Without this, the total would seem to contradict the rate of the main cause.
-        frequency += f", from {cause_counts[worst]} causes combined"
+        frequency += f", from {len(causes[worst])} causes combined"
     return f"{subject} fails {frequency}."
 
 

@@ -9,6 +9,7 @@ its faults.
 
 from collections.abc import Iterator, Sequence
 from math import inf, log
+from operator import itemgetter
 from typing import Final, NamedTuple
 
 from sengu.experiments.commands.faults.search.chain import (
@@ -151,7 +152,7 @@ def _estimate_rate(
 
 def _list_sources(space: FaultSpace, profile: ProfileSpec) -> Iterator[_Source]:
     """Yield each recurring fault of a profile on each of its targets."""
-    for _, spec in sorted(profile.scaled_faults.items()):
+    for _, spec in sorted(profile.list_faults(space.design.sites), key=itemgetter(0)):
         if spec.every is None:
             continue
         for target_name in resolve_targets(spec, space.design):
