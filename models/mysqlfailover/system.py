@@ -95,6 +95,36 @@ def propose_forced_restart(design: DesignSpec, system: System) -> Iterator[Propo
         )
 
 
+def propose_force(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose ``--force`` for good, and running in the foreground, which needs it.
+
+    Only a detached daemon of 1.6.5 unregisters at a clean stop, and so stops the replicas
+    (``shutdown.py``). Any other tool finds its own registration, and restarts in mode fail.
+    """
+    for name, monitor in design.mysqlfailover.items():
+        subject = "mysqlfailover" if len(design.mysqlfailover) == 1 else f"mysqlfailover {name}"
+        force = ProposedChange(
+            text=f"Always start {subject} with --force",
+            settings=(f"mysqlfailover.{name}.force=yes",),
+            note="with --force, a second monitor of the same servers does not yield, and both fail "
+            "over. After each failover, put the new master into the command",
+            labels=("--force",),
+            kind=ChangeKind.PROTECTION,
+        )
+        if not monitor.force and monitor.failover_mode != "fail":
+            yield force
+
+        if monitor.deletes_row_at_exit:
+            foreground = ProposedChange(
+                text=f"Remove --daemon from {subject}",
+                settings=(f"mysqlfailover.{name}.daemon=no",),
+                against="lost writes",
+                labels=("no --daemon",),
+                kind=ChangeKind.PROTECTION,
+            )
+            yield foreground if monitor.force else combine(foreground, force)
+
+
 def _label_exit(event: str, fields: Fields) -> str:
     return f"exit: {fields['reason']}"
 
@@ -256,6 +286,8 @@ MYSQLFAILOVER: Final = System(
         "pings",
         "ping-wait",
         "register-retry",
+        "daemon",
+        "force",
     ),
     changes=(
         propose_own_host,
@@ -265,5 +297,6 @@ MYSQLFAILOVER: Final = System(
         propose_fail_check,
         propose_host_move,
         propose_forced_restart,
+        propose_force,
     ),
 )

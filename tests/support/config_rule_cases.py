@@ -371,6 +371,9 @@ CASES = {
         "--candidates=db2",
         files(monitor=MONITOR),
     ),
+    "monitor-restarts-disarmed": Case(
+        files(monitor=MONITOR), "no --force", files(monitor=f"{MONITOR} --force")
+    ),
     "monitor-needs-gtids": Case(
         files(server="[mysqld]\nserver-id = 1", monitor=MONITOR),
         "gtid_mode OFF (default)",

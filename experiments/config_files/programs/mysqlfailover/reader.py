@@ -389,6 +389,8 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
         if monitor.candidates:
             lines.append(writer.line([*path, "candidates"], "candidates", *monitor.candidates))
         lines.append(writer.line(path, "failover-mode", monitor.failover_mode))
+        if monitor.force:
+            lines.append(writer.line([*path, "force"], "force"))
         if POWER_OFF in monitor.actions:
             lines.append(writer.line(path, "exec-before", POWER_OFF))
         if MAKE_WRITABLE in monitor.actions:

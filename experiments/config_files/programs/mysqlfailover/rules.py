@@ -198,6 +198,24 @@ def candidates_stop_monitor(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "warning",
+    "After a restart, mysqlfailover no longer fails over",
+    happens="The tool registers on the master, and the row outlives a crash and most stops. After "
+    "a restart of the tool or its host, it takes that row for another monitor, and falls back to "
+    "fail mode. When the master fails, it then exits without promoting a replica.",
+    source=f"{_TOOL}/command/failover_console.py",
+)
+def monitor_restarts_disarmed(deployment: Deployment) -> Iterator[Breach]:
+    """Find a monitor without ``--force`` (``register_instance`` in 1.6.5)."""
+    for monitor in deployment.of(MYSQLFAILOVER_FILES):
+        if monitor.root.last("force") or monitor.root.text("failover-mode") == "fail":
+            continue
+
+        instead = "--force in its command, if it is the only monitor of these servers"
+        yield Breach(monitor.root.mark, "no --force", instead)
+
+
+@rule(
+    "warning",
     "mysqlfailover runs on a server that it watches",
     happens="If that host fails while it is the master, the monitor is lost with it, so no replica "
     "is promoted. A replica's host is only a notice: it is safe until that replica is promoted.",
