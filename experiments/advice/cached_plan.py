@@ -4,8 +4,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Final, cast
 
-from sengu.experiments.advice.effects.before_purchase import estimate_before_purchase
 from sengu.experiments.advice.effects.credit import Credit, credit_steps
+from sengu.experiments.advice.effects.missing_failover import explain_missing_failover
 from sengu.experiments.advice.effects.residual import RemainingCost, Residual, find_residual
 from sengu.experiments.advice.effects.rises import AnnualRise
 from sengu.experiments.advice.plan import (
@@ -79,7 +79,7 @@ def recall_plan(
 ) -> AdvicePlan:
     """Return the plan without its findings. It is searched for only if the cache lacks it."""
     evaluator.reporter.expect_stages(*SEARCH_STAGES)
-    plan = _make_plan(evaluator.fork(), findings, year, on_plan)
+    plan = _make_plan(_fork(evaluator), findings, year, on_plan)
     if plan.residual is None:
         return plan
 
@@ -108,7 +108,7 @@ def recall_examples(
     evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, plan: AdvicePlan
 ) -> AdvicePlan:
     """Add each step's own costs and its example to the result of `recall_plan`."""
-    steps = _make_examples(evaluator.fork(), findings, year, plan)
+    steps = _make_examples(_fork(evaluator), findings, year, plan)
     return replace(plan, steps=_restore_lines(evaluator, steps))
 
 
@@ -116,11 +116,16 @@ def recall_alternative(
     evaluator: FixEvaluator, findings: Sequence[Finding], year: YearlyTotal, plan: AdvicePlan
 ) -> AdvicePlan:
     """Add the alternative, if there is one, to the result of `recall_plan`."""
-    alternative = _make_alternative(evaluator.fork(), findings, year, plan)
+    alternative = _make_alternative(_fork(evaluator), findings, year, plan)
     if alternative:
         year = estimate_effect(evaluator, alternative.settings).after
         alternative = alternative._replace(year=year)
     return replace(plan, alternative=alternative)
+
+
+def _fork(evaluator: FixEvaluator) -> FixEvaluator:
+    """Return the evaluator of a search, which obeys the design's constraints."""
+    return evaluator.fork().constrain(evaluator.design.spec.constraints)
 
 
 def _make_key(
@@ -158,6 +163,9 @@ def _make_plan(
     else:
         plan = search_unconfirmed(evaluator, on_plan)
     on_plan(plan)
+
+    with evaluator.reporter.stage(CLOSING):
+        plan = replace(plan, missing_failover=explain_missing_failover(evaluator, plan.settings))
     if not plan.steps:
         return replace(plan, errors=list_remaining_errors(evaluator, ()))
 
@@ -173,7 +181,6 @@ def _make_plan(
             effect=None,
             credits=credit_findings(evaluator, plan, findings[:SHOWN], sample),
             residual=_replace_design(residual, cast("DesignSpec", None)),
-            before_purchase=estimate_before_purchase(evaluator, steps) if year else None,
         )
 
 
@@ -201,11 +208,10 @@ def credit_findings(
     sample: HarmSample | None = None,
 ) -> dict[int, Credit]:
     """Return what a plan's steps do to each finding that has evidence, by its number from 1."""
-    stages = [step.settings for step in plan.steps]
     credits = {}
     for number, finding in enumerate(findings, 1):
         if finding.reason or (finding.annual and plan.effect):
-            credits[number] = credit_steps(finding, evaluator, stages, plan.effect, sample)
+            credits[number] = credit_steps(finding, evaluator, plan.steps, plan.effect, sample)
     return credits
 
 

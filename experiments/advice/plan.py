@@ -10,16 +10,19 @@ from dataclasses import dataclass, field, replace
 from functools import reduce
 from typing import Final
 
-from sengu.experiments.advice.effects.before_purchase import BeforePurchase
 from sengu.experiments.advice.effects.credit import Credit, sets_blamed_option
+from sengu.experiments.advice.effects.free_plan import FreePlan, describe_free_plan
+from sengu.experiments.advice.effects.missing_failover import MissingFailover
 from sengu.experiments.advice.effects.residual import Residual
 from sengu.experiments.advice.search.attempts import run_pass
+from sengu.experiments.advice.search.close_calls import add_close_safeguard
 from sengu.experiments.advice.search.companions import list_joint_steps
 from sengu.experiments.advice.search.confirmation import confirm_first, estimate_effect
 from sengu.experiments.advice.search.dropping import find_reduced_harm
 from sengu.experiments.advice.search.fault_sample import FaultSample, draw_sample
 from sengu.experiments.advice.search.final_check import check_final_design
 from sengu.experiments.advice.search.forward_pass import SearchHistory, StepSearch
+from sengu.experiments.advice.search.free_steps import find_free_steps, is_worth_buying
 from sengu.experiments.advice.search.recipe import (
     build_recipe,
 )
@@ -33,7 +36,7 @@ from sengu.experiments.advice.search.sample import HarmSample
 from sengu.experiments.advice.steps.alternative import Alternative, AlternativeParts
 from sengu.experiments.advice.steps.dependencies import mark_dependencies
 from sengu.experiments.advice.steps.ordering import sort_steps
-from sengu.experiments.advice.steps.step import PlanSteps, get_settings
+from sengu.experiments.advice.steps.step import PlanSteps, buys_anything, get_settings
 from sengu.experiments.advice.steps.vetoes import Veto, select_vetoes
 from sengu.experiments.assessment.candidates.errors import RemainingError
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect, weigh_year
@@ -65,8 +68,9 @@ class AdvicePlan:
         credits: what the steps do to each finding, by its number from 1.
         residual: what can still go wrong after all steps; None until they are confirmed.
         errors: the errors of `sengu check` if there is no step; otherwise ``residual`` has them.
+        missing_failover: why the death of a master stays fatal, if no safe failover is allowed.
         vetoes: the changes that were ranked first, but then rejected.
-        before_purchase: what the steps before the first purchase achieve, if a harm falls.
+        free: the plan without purchases, if the steps buy something and a harm falls without.
         alternative: other changes that survive the loss of a site, if the steps do not. Like the
             steps' examples, it is only in a plan with details; it is built from ``spare_parts``.
     """
@@ -77,8 +81,9 @@ class AdvicePlan:
     credits: Mapping[int, Credit] = field(default_factory=dict)
     residual: Residual | None = None
     errors: tuple[RemainingError, ...] = ()
+    missing_failover: MissingFailover | None = None
     vetoes: tuple[Veto, ...] = ()
-    before_purchase: BeforePurchase | None = None
+    free: FreePlan | None = None
     alternative: Alternative | None = None
     spare_parts: AlternativeParts = field(default_factory=AlternativeParts)
 
@@ -176,26 +181,57 @@ def search_plan(
         if not steps:
             history.forget_later_samples()
 
-    # Run forward passes until one changes nothing.
-    with evaluator.reporter.stage(IMPROVING):
-        revised: PlanSteps | None = steps
-        while revised is not None:
-            plan = _make_plan(evaluator, revised)
-            on_plan(plan)
-            search = _start_pass(first, plan.settings) if plan.steps else first
-            revised = run_pass(search, plan.steps)
+    search, steps = _finish(first, steps, on_plan)
 
     with evaluator.reporter.stage(CLOSING):
-        steps = check_final_design(search, plan.steps)
-        if steps != plan.steps:
-            plan = _make_plan(evaluator, steps)
+        free = find_free_steps(first, steps) if buys_anything(steps) else ()
+        if free and not is_worth_buying(first, steps, free=free):
+            steps, free = free, ()
 
+        plan = _make_plan(evaluator, steps)
         return replace(
             plan,
             steps=_add_reasons(search, plan.steps),
+            free=describe_free_plan(evaluator, free, plan.steps),
             vetoes=select_vetoes(history.vetoes, plan.settings),
             spare_parts=AlternativeParts(changes=spread_recipe.changes, options=recipe.options),
         )
+
+
+def _finish(
+    first: StepSearch, steps: PlanSteps, on_plan: Callable[[AdvicePlan], object]
+) -> tuple[StepSearch, PlanSteps]:
+    """Improve confirmed steps, and check them; return the last pass with its result.
+
+    If the check drops a step for a split brain, the others must be confirmed and improved anew.
+    """
+    evaluator = first.evaluator
+    with evaluator.reporter.stage(IMPROVING):
+        search, steps = _run_passes(first, steps, on_plan)
+
+    with evaluator.reporter.stage(CLOSING):
+        unsafe = first.history.count_unsafe_changes()
+        steps = check_final_design(search, steps)
+        if first.history.count_unsafe_changes() == unsafe:
+            return search, steps
+        steps = confirm_first(first, start=(), attempts=[steps], is_site_judged=True)
+    return _finish(first, steps, on_plan)
+
+
+def _run_passes(
+    first: StepSearch, steps: PlanSteps, on_plan: Callable[[AdvicePlan], object]
+) -> tuple[StepSearch, PlanSteps]:
+    """Run forward passes until one changes nothing; return that one with the sorted steps."""
+    revised: PlanSteps | None = steps
+    while revised is not None:
+        plan = _make_plan(first.evaluator, revised)
+        on_plan(plan)
+        search = _start_pass(first, plan.settings) if plan.steps else first
+
+        revised = run_pass(search, plan.steps)
+        if revised is None:
+            revised = add_close_safeguard(search, plan.steps)
+    return search, plan.steps
 
 
 def search_unconfirmed(

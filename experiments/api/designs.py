@@ -330,7 +330,7 @@ class Design(Loaded[DesignSpec]):
             return type(self)(self._document, [*kept, *settings], self.name)
 
     def _hash_spec(self) -> object:
-        return hash_design(self.spec)
+        return hash_design(self.spec), self.spec.constraints
 
     @property
     def short_yaml(self) -> str:

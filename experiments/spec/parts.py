@@ -13,9 +13,9 @@ from contextlib import suppress
 from functools import cached_property
 from typing import Any, Final, NamedTuple
 
-from sengu.experiments.spec.symmetry import DESCRIPTIVE, count_references
+from sengu.experiments.spec.symmetry import count_references
 from sengu.models.assembly.design.checks import check_design
-from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.design.design import DESCRIPTIVE, DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.spec.base import FieldError
 from sengu.models.base.system import PlacedProgram
@@ -288,7 +288,12 @@ def _drop_stores(
     design: DesignSpec, stores: set[str], blocks: set[tuple[str | int, ...]]
 ) -> DesignSpec:
     """Remove some stores and blocks, and what refers to them; the result is not validated."""
-    update: dict[str, Any] = {"title": "", "description": "", "provenance": None}
+    update: dict[str, Any] = {
+        "title": "",
+        "description": "",
+        "provenance": None,
+        "constraints": None,
+    }
     for key in {str(place[0]) for place in blocks}:
         entries = getattr(design, key)
         update[key] = None

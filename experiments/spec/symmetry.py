@@ -6,13 +6,12 @@ from typing import Final
 
 from pydantic import BaseModel
 
-from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.design.design import DESCRIPTIVE, DesignSpec
 from sengu.models.base.spec.cache import cache_per_design
 
 MANY_SHARDS: Final = 7
 """Heuristic: the number of shards from which symmetry reduction applies to a cluster."""
 
-DESCRIPTIVE: Final = frozenset({"title", "description", "provenance"})
 """The keys of a design that have no effect on a simulation."""
 
 

@@ -30,6 +30,7 @@ Document = dict[str, Any]
 
 _DIFFERENCES_SHOWN: Final = 3
 _TEXTS: Final = ("title", "description", "source")
+_REMARKS: Final = ("provenance", "constraints")
 
 
 def study_to_document(study: Study) -> Document:
@@ -224,7 +225,7 @@ def _drop_descriptions(value: Any) -> Any:
     """Remove titles, descriptions and sources, which do not affect results."""
     if isinstance(value, dict):
         items = ((k, v) for k, v in value.items() if k not in _TEXTS or not isinstance(v, str))
-        return {key: _drop_descriptions(inner) for key, inner in items if key != "provenance"}
+        return {key: _drop_descriptions(inner) for key, inner in items if key not in _REMARKS}
     return value
 
 

@@ -5,7 +5,7 @@ from typing import Any, Final, NamedTuple
 
 from sengu.experiments.phrases import join_words
 from sengu.experiments.spec.resolved import resolved_tree
-from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.design.design import DESCRIPTIVE, DesignSpec
 from sengu.models.base.system import System
 
 _ORDINALS: Final = {2: "second", 3: "third", 4: "fourth", 5: "fifth"}
@@ -145,7 +145,7 @@ def _find_changed_options(first: DesignSpec, other: DesignSpec) -> Iterator[_Cha
     for option in _find_changed_values(resolved_tree(first), resolved_tree(other)):
         path = option.path
         section = path[0]
-        if section in ("title", "description", "provenance"):
+        if section in DESCRIPTIVE:
             continue
         if section == "hosts" and (path[-1] == "site" or path[1] not in common_hosts):
             continue

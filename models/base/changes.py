@@ -226,6 +226,11 @@ def is_voter(system: System) -> bool:
     return propose_voter_move in system.changes
 
 
+def is_replica(program: PlacedProgram) -> bool:
+    """Return whether a program is a data server that the design does not make the master."""
+    return program.system.stores_data and program.copies not in ("", program.host)
+
+
 def _find_busy_hosts(design: DesignSpec) -> set[str]:
     """Return the hosts that run more than voters and the agents of every host."""
     programs = (program for program in design.programs() if program.text)
@@ -235,13 +240,18 @@ def _find_busy_hosts(design: DesignSpec) -> set[str]:
 def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose moving a voter to another site, if the loss of one site would break the quorum.
 
-    A host that runs only voters is moved whole. Any voter can move to an existing host, and one on
-    a busy host also to a new host.
+    A host that runs only voters and replicas is moved whole. Any voter can move to an existing
+    host, and one on a busy host also to a new host.
     """
     groups: dict[tuple[str | int, ...], list[PlacedProgram]] = {}
     for program in programs_of(design, system):
         groups.setdefault(program.place[:-1], []).append(program)
     busy_hosts = _find_busy_hosts(design)
+    pinned_hosts = {
+        program.host
+        for program in design.programs()
+        if program.text and not (is_voter(program.system) or is_replica(program))
+    }
 
     for group in groups.values():
         hosts = [voter.host for voter in group]
@@ -261,6 +271,8 @@ def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedC
         if idle:
             for target in (free_site, *other_sites):
                 yield _move_voter_host(design, idle[0], target)
+        elif movable := [voter for voter in at_site if voter.host not in pinned_hosts]:
+            yield _move_voter_host(design, movable[-1], free_site)
         if targets := _choose_voter_targets(design, group):
             yield _move_voters(design, group, targets)
         if not idle:
@@ -460,7 +472,10 @@ def _add_as_backups(design: DesignSpec, store: str, hosts: Sequence[str]) -> Ite
 
 
 def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose an extra replica, at a site without a server or at the site of the only replica."""
+    """Propose an extra replica at a site without a server.
+
+    A second replica may also be beside the first, or on a witness beside the master.
+    """
     for path, name, block in groups_of(design, system):
         master_key, replicas_key = block.short_form[:2]
         master, replicas = getattr(block, master_key), getattr(block, replicas_key)
@@ -472,7 +487,13 @@ def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChan
             )
             continue
         sites = [site for site in design.sites if site not in used] or [unused_site_name(design)]
-        for site in (*sites, *(design.hosts[host].site for host in replicas if len(replicas) == 1)):
+        if len(replicas) == 1:
+            sites.append(design.hosts[replicas[0]].site)
+            master_site = design.hosts[master].site
+            if master_site not in sites and _list_witnesses(design, name, master_site):
+                sites.append(master_site)
+
+        for site in sites:
             host, location, host_settings = _choose_replica_host(design, name, site)
             text = f"Add a {kind} of {name} {location}"
             added = _format_list_setting(f"{path}.{replicas_key}", (*replicas, host))
@@ -594,22 +615,26 @@ def propose_host_move(design: DesignSpec, system: System) -> Iterator[ProposedCh
                 )
 
 
-def _choose_replica_host(
-    design: DesignSpec, store: str, site: str
-) -> tuple[str, str, tuple[str, ...]]:
-    """Choose a host for a new replica of a store at a site: a witness, or else a new one.
-
-    A witness runs only voters, or else also the failover managers of other stores.
-    Returns the host's name, a description of its location, and the settings that add the host.
-    """
-    busy_hosts = _find_busy_hosts(design)
+def _list_witnesses(design: DesignSpec, store: str, site: str) -> list[str]:
+    """Return the hosts of a site that run only voters, or failover managers of other stores."""
     unsuitable = {
         program.host
         for program in design.programs()
         if program.text and not is_voter(program.system) and program.watches in ("", store)
     }
     at_site = (host for host, spec in design.hosts.items() if spec.site == site)
-    witnesses = [host for host in at_site if host not in unsuitable]
+    return [host for host in at_site if host not in unsuitable]
+
+
+def _choose_replica_host(
+    design: DesignSpec, store: str, site: str
+) -> tuple[str, str, tuple[str, ...]]:
+    """Choose a host for a new replica of a store at a site: a witness, or else a new one.
+
+    Returns the host's name, a description of its location, and the settings that add the host.
+    """
+    busy_hosts = _find_busy_hosts(design)
+    witnesses = _list_witnesses(design, store, site)
     if witnesses:
         host = min(witnesses, key=lambda host: host in busy_hosts)
         return host, f"on {host}", ()

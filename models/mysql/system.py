@@ -4,14 +4,15 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import (
-    describe_location,
-    new_host,
+    choose_voters,
+    list_new_hosts,
     propose_replica,
     propose_supervisor,
     round_trip_ns,
 )
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
+from sengu.models.base.override import format_names
 from sengu.models.base.system import HALTED, ChangeKind, ProposedChange, System
 from sengu.models.mysql.versions import MAJOR_UPGRADE_WARNING, command_for_version
 
@@ -28,7 +29,11 @@ FAST_DETECTION: Final = (
 
 
 def propose_orchestrator(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose Orchestrator, with its recommended settings, for a store with manual failover."""
+    """Propose Orchestrator, with its recommended settings, for a store with manual failover.
+
+    A single node would fail over whenever it is cut off from the master. Its ``docs/raft.md``
+    describes a group of three or five, in which only a majority acts.
+    """
     monitored = (monitor.of for monitor in design.mysqlfailover.values())
     watched = {*design.orchestrator, *design.endpoint, *monitored}
 
@@ -36,22 +41,19 @@ def propose_orchestrator(design: DesignSpec, system: System) -> Iterator[Propose
         if not group.slaves or name in watched:
             continue
 
-        site = design.hosts[group.slaves[0]].site
-        host, host_setting = new_host(site)
-        location = describe_location(design, site)
-
-        options = "raft-enabled: no, recover-non-writeable-master: yes, restart: 100ms"
-        block = f"{{hosts: [{host}], {options}}}"
-        settings = [host_setting, f"orchestrator.{name}={block}"]
+        hosts, added = choose_voters(design, kept=list(group.hosts)[:3])
+        options = "raft-enabled: yes, recover-non-writeable-master: yes, restart: 100ms"
+        block = f"{{hosts: {format_names(hosts)}, {options}}}"
+        settings = [*added, f"orchestrator.{name}={block}"]
         for option in ("gtid-mode=yes", "read-only=yes", *FAST_DETECTION):
             settings.append(f"mysql.{name}.{option}")
 
         yield ProposedChange(
-            text=f"Add Orchestrator on a new host {location} to fail over {name}",
+            text=f"Fail {name} over with three Orchestrators in a Raft group ({', '.join(hosts)})",
             settings=tuple(settings),
             labels=("Orchestrator",),
             changes_topology=True,
-            new_hosts=(host,),
+            new_hosts=list_new_hosts(design, hosts),
             kind=ChangeKind.MOVE,
         )
 

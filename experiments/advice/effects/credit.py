@@ -7,10 +7,11 @@ Any other finding is judged by its trials.
 
 from collections import defaultdict
 from collections.abc import Sequence
-from itertools import pairwise
 from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.advice.effects.rises import select_causes
+from sengu.experiments.advice.steps.omission import omit_step, reapply_steps
+from sengu.experiments.advice.steps.step import PlanSteps, get_settings
 from sengu.experiments.assessment.causes.attribution import MIN_EFFECT
 from sengu.experiments.assessment.causes.finding_trials import reduces, replay_worst
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
@@ -30,7 +31,7 @@ from sengu.models.base.system import ProposedChange
 lazy from sengu.experiments.advice.search.sample import HarmSample
 
 _LARGE_SHARE: Final = 0.2
-"""Heuristic: a step is credited with a finding if it has this share of the gain of all steps."""
+"""Heuristic: a finding needs a step if this share of the gain of all steps is lost without it."""
 
 Trend = Literal["falls", "seems to fall", "persists", "unknown"]
 """The trend of a harm between two annual estimates; "seems to fall" is not significant."""
@@ -42,7 +43,7 @@ class Credit(NamedTuple):
     Attributes:
         is_reduced: they reduce its harm.
         persists: its harm is shown to remain.
-        steps: the numbers of the steps with a large gain, the largest first; empty if not known.
+        steps: the numbers of the steps that it needs, the largest gain first; empty if not known.
         reduces_other_harm: they reduce only a secondary harm, such as a split brain's lost writes.
     """
 
@@ -55,29 +56,50 @@ class Credit(NamedTuple):
 def credit_steps(
     finding: Finding,
     evaluator: FixEvaluator,
-    stages: Sequence[Settings],
+    steps: PlanSteps,
     effect: AnnualEffect | None,
     sample: HarmSample | None,
 ) -> Credit:
-    """Judge some steps by one finding. ``stages`` are the overrides after each step."""
+    """Judge some steps by one finding."""
     if finding.annual is None or effect is None:
-        return _credit_by_trials(finding, evaluator, stages)
+        return _credit_by_trials(finding, evaluator, steps)
 
     harm = finding.annual.group.harm
     groups = [group for group in finding.groups if group.harm == harm]
     trend = judge_groups(groups, effect)
-    if trend == "seems to fall" and finding.reason and reduces(finding, evaluator, stages[-1]):
+    if (
+        trend == "seems to fall"
+        and finding.reason
+        and reduces(finding, evaluator, get_settings(steps))
+    ):
         trend = "falls"
     if trend != "falls":
         others = [group for group in finding.groups if group.harm != harm]
         return Credit(persists=trend == "persists", reduces_other_harm=_any_falls(others, effect))
 
-    if len(stages) == 1:
+    if len(steps) == 1:
         return Credit(is_reduced=True, steps=(1,))
-    steps = select_steps(_measure_sample(groups, sample, stages)) if sample else ()
-    if not steps and finding.reason:
-        steps = select_steps(_measure_worst(finding, evaluator, stages))
-    return Credit(is_reduced=True, steps=steps)
+
+    # A step is credited only if the finding needs it, given all the others.
+    designs = [(), get_settings(steps), *list_plans_without_one(evaluator, steps)]
+    numbers = select_steps(*_measure_sample(groups, sample, designs)) if sample else ()
+    if not numbers and finding.reason:
+        numbers = select_steps(*_measure_worst(finding, evaluator, designs))
+    return Credit(is_reduced=True, steps=numbers)
+
+
+def list_plans_without_one(evaluator: FixEvaluator, steps: PlanSteps) -> list[Settings]:
+    """Return the overrides of a plan without each of its steps in turn."""
+    plans = []
+    for index in range(len(steps)):
+        remainder = omit_step(evaluator, steps, index)
+        others = (
+            remainder.settings
+            if remainder
+            else get_settings(reapply_steps(evaluator, steps, omitted=index))
+        )
+        plans.append(others)
+    return plans
 
 
 def sets_blamed_option(change: ProposedChange, finding: Finding) -> bool:
@@ -138,38 +160,29 @@ def _measure_remainder(groups: Sequence[HarmGroup], year: YearlyTotal) -> float:
     return remainder
 
 
-def select_steps(amounts: Sequence[float]) -> tuple[int, ...]:
-    """Return the numbers of the steps with a large gain, the largest first.
-
-    ``amounts`` has a harm before the first step, and after each step.
-    """
-    # A gain does not count if a later step takes it back, or if an earlier step added that harm.
-    levels = []
-    for index in range(len(amounts)):
-        highest_from_here = max(amounts[index:])
-        levels.append(min(amounts[0], highest_from_here))
-
-    total_gain = levels[0] - levels[-1]
-    if total_gain <= MIN_EFFECT * levels[0]:
+def select_steps(today: float, with_all: float, *without_each: float) -> tuple[int, ...]:
+    """Return the numbers of the steps without which much of a harm returns, the largest first."""
+    total_gain = today - with_all
+    if total_gain <= MIN_EFFECT * today:
         return ()
 
-    gains = {number: old - new for number, (old, new) in enumerate(pairwise(levels), 1)}
-    largest, *others = sorted(gains, key=lambda number: gains[number], reverse=True)
-    also_large = [number for number in others if gains[number] >= _LARGE_SHARE * total_gain]
-    return largest, *also_large
+    # A harm beyond today's is one that another step adds.
+    gains = {number: min(today, left) - with_all for number, left in enumerate(without_each, 1)}
+    needed = [number for number, gain in gains.items() if gain >= _LARGE_SHARE * total_gain]
+    return tuple(sorted(needed, key=lambda number: -gains[number]))
 
 
 def _measure_sample(
-    groups: Sequence[HarmGroup], sample: HarmSample, stages: Sequence[Settings]
+    groups: Sequence[HarmGroup], sample: HarmSample, designs: Sequence[Settings]
 ) -> list[float]:
-    """Return the harm of the sample's incidents of some groups, before and after each step."""
+    """Return the harm of the sample's incidents of some groups, with each of some overrides."""
     sources = {f"{group.source.cause} {target}" for group in groups for target in group.targets}
     numbers = [number for number, case in enumerate(sample.cases) if case.sources[0] in sources]
     column = list(WEIGHTS_S).index(METRIC_OF_HARM[groups[0].harm])
 
     amounts = []
     previous: Settings = ()
-    for settings in ((), *stages):
+    for settings in designs:
         harms_s = sample.measure(settings, previous, numbers)
         amounts.append(float(harms_s[:, column].sum()))
         previous = settings
@@ -177,13 +190,13 @@ def _measure_sample(
 
 
 def _measure_worst(
-    finding: Finding, evaluator: FixEvaluator, stages: Sequence[Settings]
+    finding: Finding, evaluator: FixEvaluator, designs: Sequence[Settings]
 ) -> list[float]:
-    """Return the harm of a finding's worst trial, before and after each step.
+    """Return the harm of a finding's worst trial, with each of some overrides.
 
     It is 0 if a step has removed the fault's target.
     """
-    outcomes = [replay_worst(finding, evaluator, settings) for settings in ((), *stages)]
+    outcomes = [replay_worst(finding, evaluator, settings) for settings in designs]
     simulated = {index: outcome for index, outcome in enumerate(outcomes) if outcome}
     measurements = measure_alike(finding.harm, *simulated.values())
 
@@ -193,15 +206,12 @@ def _measure_worst(
     return amounts
 
 
-def _credit_by_trials(
-    finding: Finding, evaluator: FixEvaluator, stages: Sequence[Settings]
-) -> Credit:
-    """Credit the step that reduces a finding's trials most."""
-    amounts = _measure_worst(finding, evaluator, stages)
-    if not reduces(finding, evaluator, stages[-1]):
-        return Credit(persists=amounts[-1] >= (1 - MIN_EFFECT) * amounts[0])
+def _credit_by_trials(finding: Finding, evaluator: FixEvaluator, steps: PlanSteps) -> Credit:
+    """Credit the steps without which a finding's trials do their harm again."""
+    settings = get_settings(steps)
+    if not reduces(finding, evaluator, settings):
+        today, with_all = _measure_worst(finding, evaluator, [(), settings])
+        return Credit(persists=with_all >= (1 - MIN_EFFECT) * today)
 
-    gains = {number: old - new for number, (old, new) in enumerate(pairwise(amounts), 1)}
-    by_gain = sorted(gains, key=lambda number: gains[number], reverse=True)
-    best = next(number for number in by_gain if reduces(finding, evaluator, stages[number - 1]))
-    return Credit(is_reduced=True, steps=(best,))
+    designs = [(), settings, *list_plans_without_one(evaluator, steps)]
+    return Credit(is_reduced=True, steps=select_steps(*_measure_worst(finding, evaluator, designs)))

@@ -62,6 +62,8 @@ def _cure_fatal_losses(search: StepSearch) -> PlanSteps:
     """
     evaluator = search.evaluator
     cures = find_first_failovers(evaluator, list_likely_fatal_losses(evaluator))
+    if any(map(search.history.is_rejected, cures)):
+        return ()
     if not cures or adds_constant_split(evaluator, merge_changes(cures)):
         return ()
 

@@ -43,7 +43,7 @@ def drop_doubtful_step(search: StepSearch, steps: PlanSteps) -> PlanSteps | None
         without = remainder.settings
         if fatal_losses:
             fatal_losses.difference_update(list_lasting_harms(search.evaluator, without))
-        if not fatal_losses and not _seems_harmful(search, without):
+        if not fatal_losses and not seems_harmful(search, without):
             continue
 
         objection = _find_objection(search, step, without)
@@ -56,7 +56,7 @@ def drop_doubtful_step(search: StepSearch, steps: PlanSteps) -> PlanSteps | None
     return None
 
 
-def _seems_harmful(search: StepSearch, without: Settings) -> bool:
+def seems_harmful(search: StepSearch, without: Settings) -> bool:
     """Return whether the sample has materially less harm ``without`` a step."""
     sample = search.sample
     with_step_s = float(sample.measure(sample.settings, sample.settings).sum())

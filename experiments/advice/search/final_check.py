@@ -2,10 +2,10 @@
 
 A *weakness* is a lasting split brain, a large loss of writes or a lasting outage, in a fault that
 had none. The first two get a safeguard if there is one. Otherwise the step that is to blame is
-dropped, unless it saves over a minute a year.
+dropped: always for a split brain, and else unless it saves over a minute a year.
 """
 
-from collections.abc import Iterator
+from functools import partial
 from typing import Final
 
 from sengu.experiments.advice.search.confirmation import estimate_effect
@@ -13,30 +13,26 @@ from sengu.experiments.advice.search.dropping import drop_steps, measure_margina
 from sengu.experiments.advice.search.forward_pass import StepSearch
 from sengu.experiments.advice.search.race import MIN_GAIN_S
 from sengu.experiments.advice.search.required_steps import add_required_steps
+from sengu.experiments.advice.search.safeguards import list_safeguards
 from sengu.experiments.advice.steps.costs import find_origin, removes_cost
 from sengu.experiments.advice.steps.final_table import list_worse_cases
-from sengu.experiments.advice.steps.omission import omit_step, remove_step
+from sengu.experiments.advice.steps.omission import omit_step, reapply_steps, remove_step
 from sengu.experiments.advice.steps.ordering import sort_steps
 from sengu.experiments.advice.steps.step import PlanStep, PlanSteps, get_settings, make_step
-from sengu.experiments.advice.steps.vetoes import Veto, adds_constant_split
-from sengu.experiments.assessment.candidates.changes import candidate_fixes, select_involved
-from sengu.experiments.assessment.candidates.redundancy import preserve_redundancy
+from sengu.experiments.advice.steps.vetoes import Veto
 from sengu.experiments.assessment.differences.annual_effect import HOST_GAIN_S, AnnualEffect
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.regressions import Regression
-from sengu.experiments.assessment.differences.variants import Scenario, Settings
+from sengu.experiments.assessment.differences.variants import Settings
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.outcomes.failure_modes import STOP_ALL
 from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.placements import INITIAL
 from sengu.experiments.results.margins import MANY_WRITES
-from sengu.models.base.system import ChangeKind, ProposedChange
 
 MAX_SAFEGUARDS: Final = 2
-"""Heuristic: the safeguards of one plan. Each needs another table and another annual estimate."""
-
-_PROTECTIVE_KINDS: Final = ChangeKind.PROTECTION, ChangeKind.WRITE_GUARD
+"""Heuristic: a plan's safeguards against lost writes. Each needs a table and an annual estimate."""
 
 
 def check_final_design(search: StepSearch, steps: PlanSteps) -> PlanSteps:
@@ -50,14 +46,14 @@ def check_final_design(search: StepSearch, steps: PlanSteps) -> PlanSteps:
 
 
 def is_weakness(cost: Regression) -> bool:
-    """Return whether a cost needs the check. Rare faults and planned restarts do not."""
-    if cost.is_rare or cost.is_planned or not cost.is_serious:
-        return False
-
+    """Return whether a cost needs the check. Of rare or planned faults, only split brains do."""
     before = fault_row(cost.before)
     after = fault_row(cost.outcome)
     if cost.harm == "split brain":
         return before.two_masters.is_brief and not after.two_masters.is_brief
+
+    if cost.is_rare or cost.is_planned or not cost.is_serious:
+        return False
     if cost.harm == "lost writes":
         return before.writes_lost < MANY_WRITES
 
@@ -81,12 +77,18 @@ def _remove_weakness(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
     for cost in _list_weaknesses(search.evaluator, get_settings(steps)):
         index = find_origin(search.evaluator, steps, cost)
         is_valuable = _saves_minute(search, steps, index)
+        is_split = cost.harm == "split brain"
 
-        if cost.harm != "outage" and search.history.safeguards < MAX_SAFEGUARDS:
+        if is_split or (cost.harm != "outage" and search.history.safeguards < MAX_SAFEGUARDS):
             safeguard = _find_safeguard(search, steps, index, cost, is_valuable=is_valuable)
             if safeguard:
-                search.history.safeguards += 1
+                if not is_split:
+                    search.history.safeguards += 1
                 return *steps, safeguard
+
+        if is_split:
+            search.history.reject(Veto(steps[index].remedy.change, cost=cost))
+            return _tidy(search, reapply_steps(search.evaluator, steps, omitted=index))
 
         fewer_steps = None if is_valuable else _drop_blamed_step(search, steps, index, cost)
         if fewer_steps is not None:
@@ -114,21 +116,26 @@ def _find_safeguard(
 ) -> PlanStep | None:
     """Return a further step that removes the cost of the one at ``index``, and adds little harm.
 
-    Only for a step that ``is_valuable`` may it add a minute a year, or buy a host against a split
-    brain.
+    Only for a step that ``is_valuable`` may it add a minute a year. Against a split brain, for
+    which that step would be dropped, it may add as much as the step saves, and buy a host.
     """
     limit_s = MIN_GAIN_S
     if is_valuable:
         limit_s = max(HOST_GAIN_S, ANNUAL_SHARE * search.measure_left_s(steps))
 
-    may_buy = is_valuable and cost.harm == "split brain"
+    saves_step = is_valuable and cost.harm == "split brain"
+    stores = set(cost.outcome.trial_of(cost.harm).stores_of(cost.harm))
+    removes = partial(removes_cost, search.evaluator, cost=cost)
 
-    for change in _list_safeguards(search, steps, cost):
+    for change in list_safeguards(search, steps, removes, stores):
         step = make_step(search.apply(steps), change)
-        added_s = search.measure_left_s((*steps, step)) - search.measure_left_s(steps)
-        if added_s > limit_s or (step.purchases and not may_buy):
+        if step.purchases and not saves_step:
             continue
-        if _is_harmful(search, get_settings(steps), step.settings, limit_s):
+
+        added_s = search.measure_left_s((*steps, step)) - search.measure_left_s(steps)
+        if added_s > limit_s and not (saves_step and _saves_over(search, steps, index, added_s)):
+            continue
+        if not saves_step and _is_harmful(search, get_settings(steps), step.settings, limit_s):
             continue
 
         if is_valuable:
@@ -153,33 +160,6 @@ def _may_cancel_gain(
     return added_s > limit_s and not _saves_over(search, steps, index, added_s)
 
 
-def _list_safeguards(
-    search: StepSearch, steps: PlanSteps, cost: Regression
-) -> Iterator[ProposedChange]:
-    """Yield the changes on the existing sites that remove a cost, with any replica they need."""
-    current = search.apply(steps)
-    design = current.design.spec
-
-    def helps(change: ProposedChange) -> bool:
-        if change.adds_site or current.is_undone_by(change):
-            return False
-        if current.variants.build(Scenario(change.settings)) is None:
-            return False
-
-        settings = current.add(change.settings)
-        is_removed = removes_cost(search.evaluator, settings, cost)
-        return is_removed and not adds_constant_split(search.evaluator, settings)
-
-    stores = set(cost.outcome.trial_of(cost.harm).stores_of(cost.harm))
-    changes = candidate_fixes(design, ("split brain", "lost writes"))
-    for change in select_involved(design, changes, stores):
-        protects = change.against != "outage" or change.kind in _PROTECTIVE_KINDS
-        if protects and not search.history.is_rejected(change) and helps(change):
-            redundant = preserve_redundancy(current, change, helps)
-            if redundant:
-                yield redundant
-
-
 def _drop_blamed_step(
     search: StepSearch, steps: PlanSteps, index: int, cost: Regression
 ) -> PlanSteps | None:
@@ -191,9 +171,11 @@ def _drop_blamed_step(
         return None  # The samples have missed its gain.
 
     search.history.reject(Veto(steps[index].remedy.change, cost=cost))
-    steps = remove_step(search.evaluator, steps, index, remainder)
+    return _tidy(search, remove_step(search.evaluator, steps, index, remainder))
 
-    # Another step may only have served it, and its error may have another fix.
+
+def _tidy(search: StepSearch, steps: PlanSteps) -> PlanSteps:
+    """Drop the steps that only served a dropped one, and look for another fix of its error."""
     return add_required_steps(search, drop_steps(search, steps))
 
 

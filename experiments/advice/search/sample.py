@@ -7,6 +7,7 @@ from typing import ClassVar, Protocol
 import numpy as np
 
 from sengu.experiments.estimate.annual.harm import WEIGHTS_S, Floats
+from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S, SPLIT_BRAIN
 lazy from sengu.experiments.assessment.differences.variants import Settings
 lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
 
@@ -74,6 +75,24 @@ class HarmSample(ABC):
         rates = self._per_year[list(numbers), np.newaxis]
         annual: Floats = rates * harms.reshape(-1, len(WEIGHTS_S))
         return annual
+
+    def list_long_splits(self) -> list[int]:
+        """Return the indices of the cases with a long split brain in the sample's own design."""
+        self.measure(self.settings, self.settings)
+        numbers = range(len(self.cases))
+        return [number for number in numbers if self._has_long_split(self.settings, number)]
+
+    def count_long_splits(
+        self, settings: Settings, base: Settings, numbers: Sequence[int]
+    ) -> float:
+        """Return the long split brains a year in some cases; the arguments are as for `measure`."""
+        self.measure(settings, base, numbers)
+        splits = [number for number in numbers if self._has_long_split(settings, number)]
+        return float(self._per_year[splits].sum())
+
+    def _has_long_split(self, settings: Settings, number: int) -> bool:
+        weighted_s = self._harms[self._spell(settings), number][list(WEIGHTS_S).index(SPLIT_BRAIN)]
+        return bool(weighted_s > WEIGHTS_S[SPLIT_BRAIN] * LONG_SPLIT_BRAIN_S)
 
     def replay(self, requests: Mapping[Settings, Iterable[int]], base: Settings) -> None:
         """Simulate some cases with each of some valid overrides, on all workers.

@@ -7,11 +7,12 @@ from typing import NamedTuple
 from sengu.experiments.advice.steps.step import PlanSteps, get_settings, restate_step
 from sengu.experiments.assessment.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.assessment.candidates.changes import measure_change, proposed_changes
+from sengu.experiments.assessment.candidates.redundancy import preserve_redundancy
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.changes import combine
-from sengu.models.base.system import ProposedChange
+from sengu.models.base.system import ChangeKind, ProposedChange
 
 
 class Remainder(NamedTuple):
@@ -49,6 +50,50 @@ def remove_step(
         current = ChangedEvaluator(evaluator, get_settings(kept))
         kept = (*kept, restate_step(current, step, change))
     return kept
+
+
+def reapply_steps(
+    evaluator: FixEvaluator, steps: PlanSteps, omitted: int | None = None
+) -> PlanSteps:
+    """Return what is still valid of some steps: without one, or under an evaluator's constraints.
+
+    A step loses the actions that have become invalid. A safeguard that has lost its replica gets
+    another, or is left out.
+    """
+    kept: PlanSteps = ()
+    for index, step in enumerate(steps):
+        if index == omitted:
+            continue
+
+        current = ChangedEvaluator(evaluator, get_settings(kept))
+        old_design = evaluator.variants.require(Scenario(get_settings(steps[:index])))
+        wanted = choose_hosts_again(step.remedy.change, old_design, current.design.spec)
+
+        change = _select_valid_actions(current, wanted)
+        if change and change != wanted and change.kind == ChangeKind.WRITE_GUARD:
+            change = preserve_redundancy(current, change)
+        if change:
+            kept = (*kept, restate_step(current, step, change))
+    return kept
+
+
+def _select_valid_actions(
+    evaluator: ChangedEvaluator, change: ProposedChange
+) -> ProposedChange | None:
+    """Return a change if it is valid, or else its valid actions; None if it has none."""
+
+    def is_valid(part: ProposedChange) -> bool:
+        return evaluator.variants.build(Scenario(part.settings)) is not None
+
+    if is_valid(change):
+        return change
+
+    valid = None
+    for action in change.actions:
+        extended = combine(valid, action) if valid else action
+        if is_valid(extended):
+            valid = extended
+    return valid
 
 
 def choose_hosts_again(

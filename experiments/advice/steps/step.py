@@ -71,6 +71,11 @@ def get_settings(steps: Sequence[PlanStep]) -> Settings:
     return steps[-1].settings if steps else ()
 
 
+def buys_anything(steps: PlanSteps) -> bool:
+    """Return whether any step needs a new host or site."""
+    return any(max(step.remedy.added_hosts, step.remedy.added_sites) > 0 for step in steps)
+
+
 def list_new_steps(steps: PlanSteps, *, earlier: PlanSteps) -> list[PlanStep]:
     """Return the steps whose changes an earlier plan lacks."""
     known = {step.remedy.change for step in earlier}

@@ -31,8 +31,11 @@ class _ChangedVariants(Variants):
         settings = merge_settings(*self._settings, *scenario.settings, identify=read_path)
         return scenario._replace(settings=settings)
 
-    def build(self, scenario: Scenario) -> DesignSpec | None:
-        return self._original.build(self.translate(scenario))
+    def allows(self, settings: Settings) -> bool:
+        return self._original.allows(self.translate(Scenario(settings)).settings)
+
+    def build_any(self, scenario: Scenario) -> DesignSpec | None:
+        return self._original.build_any(self.translate(scenario))
 
     def preload(self, scenarios: Sequence[Scenario]) -> None:
         self._original.preload([self.translate(scenario) for scenario in scenarios])

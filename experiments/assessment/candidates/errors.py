@@ -12,8 +12,10 @@ from sengu.experiments.assessment.candidates.changes import (
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
 from sengu.experiments.assessment.differences.violations import list_violations, locate_violations
+from sengu.experiments.spec.catalogue import read_path
 from sengu.experiments.spec.loose_ends import find_unread_part
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.changes import merge_settings
 from sengu.models.base.spec.cache import cache_per_design
 from sengu.models.base.system import ProposedChange
 
@@ -52,6 +54,7 @@ class RemainingError(NamedTuple):
         is_new: the unchanged design does not have this error.
         advice: the fix that its rule states.
         is_abandoned: it concerns only a part that no client uses any more, so it gets no step.
+        constraint: the constraint of the design that forbids its fix, if one does.
     """
 
     error: CheckError
@@ -61,6 +64,7 @@ class RemainingError(NamedTuple):
     is_new: bool
     advice: str
     is_abandoned: bool = False
+    constraint: str = ""
 
 
 @cache_per_design
@@ -130,12 +134,26 @@ def list_error_fixes(evaluator: FixEvaluator, settings: Settings = ()) -> list[E
     return sorted(fixes, key=lambda fix: (fix.change.adds_site, len(fix.change.new_hosts)))
 
 
+def name_broken_constraint(
+    evaluator: FixEvaluator, settings: Settings, change: ProposedChange
+) -> str:
+    """Return the first constraint that a valid change breaks after some overrides; or empty."""
+    design = evaluator.design.spec
+    if design.constraints is None:
+        return ""
+
+    merged = merge_settings(*settings, *change.settings, identify=read_path)
+    changed = evaluator.variants.require(Scenario(merged))
+    return next(design.constraints.list_broken(design, changed), "")
+
+
 def list_remaining_errors(
     evaluator: FixEvaluator, settings: Settings
 ) -> tuple[RemainingError, ...]:
     """Return the errors of the design with some overrides, each with what it needs."""
     design = evaluator.variants.require(Scenario(settings))
-    fixes = list_error_fixes(evaluator, settings)
+    fixes = list_error_fixes(evaluator.constrain(None), settings)
+    fixes.sort(key=lambda fix: bool(name_broken_constraint(evaluator, settings, fix.change)))
     abandoned = count_abandoned_errors(evaluator.design.spec, design)
     advice = {each.rule.title: each.breach.instead for each in list_violations(design)}
 
@@ -151,6 +169,7 @@ def list_remaining_errors(
                 is_new=error not in count_errors(evaluator.design.spec),
                 advice=advice[error.title],
                 is_abandoned=abandoned[error] == count,
+                constraint=name_broken_constraint(evaluator, settings, fix.change) if fix else "",
             )
         )
     return tuple(remaining)

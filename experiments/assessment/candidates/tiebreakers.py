@@ -12,12 +12,13 @@ from sengu.experiments.assessment.differences.violations import count_violations
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.changes import (
     describe_location,
+    is_replica,
     is_voter,
     move_host,
     new_host,
     unused_site_name,
 )
-from sengu.models.base.system import ChangeKind, ProposedChange
+from sengu.models.base.system import ChangeKind, PlacedProgram, ProposedChange
 from sengu.models.mysqlfailover.registration_advice import list_missing_retry
 
 _MAJORITY_RULE: Final = "majority-at-one-site"
@@ -89,19 +90,24 @@ def _list_sites(design: DesignSpec, store: str) -> set[str]:
 
 
 def _move_monitor(design: DesignSpec, monitor: _Monitor) -> ProposedChange:
-    """Move a monitor away from its servers' sites, with its host if that only decides failovers."""
+    """Move a monitor away from its servers' sites, with its host if nothing else pins that."""
     server_sites = _list_sites(design, monitor.store)
     other_sites = [site for site in design.sites if site not in server_sites]
     site = other_sites[0] if other_sites else unused_site_name(design)
     location = describe_location(design, site)
     labels = (f"a moved {monitor.title}",)
 
-    only_decides_failovers = all(
-        not program.system.stores_data and (program.watches or is_voter(program.system))
+    def is_movable(program: PlacedProgram) -> bool:
+        if program.system.stores_data:
+            return is_replica(program) and program.group != monitor.store
+        return bool(program.watches) or is_voter(program.system)
+
+    can_move_host = all(
+        is_movable(program)
         for program in design.programs()
         if program.text and program.host == monitor.host
     )
-    if only_decides_failovers:
+    if can_move_host:
         return ProposedChange(
             text=f"Put {monitor.host} {location}",
             settings=(move_host(monitor.host, site), *monitor.needs),

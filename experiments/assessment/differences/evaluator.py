@@ -18,6 +18,7 @@ from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.reporter import SILENT, Reporter
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.spec.profile import ProfileSpec
+from sengu.models.assembly.design.constraints import ConstraintsSpec
 
 TRIALS = 8
 """Heuristic: the seeds of each fault, unless the caller's own table has another number."""
@@ -78,6 +79,14 @@ class FixEvaluator:
         """Return a cache key of all arguments that can change a result."""
         lasts_ns = self.variants.lasts_ns
         return self.design.cache_key, self.profile, self.seeds, lasts_ns, self.has_fixed_trials
+
+    def constrain(self, constraints: ConstraintsSpec | None) -> Self:
+        """Return a copy with the same trials, for which a change that breaks these is invalid."""
+        constrained = copy(self)
+        constrained.variants = self.variants.constrain(constraints)
+        constrained.trials = copy(self.trials)
+        constrained.trials.variants = constrained.variants
+        return constrained
 
     def fork(self) -> Self:
         """Return a copy whose further trials this evaluator does not see."""

@@ -56,6 +56,8 @@ class TrialCache:
 
     def _adapt(self, scenario: Scenario, mode: FailureMode) -> FailureMode | None:
         """Return a fault as a scenario has it; None if the scenario lacks its target."""
+        if not self.variants.allows(scenario.settings):
+            return None
         if (scenario, mode) not in self._adapted:
             self._adapted[scenario, mode] = self.variants.find_counterpart(scenario, mode)
         return self._adapted[scenario, mode]

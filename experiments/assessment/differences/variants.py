@@ -1,8 +1,9 @@
 """The variants of a design: with the overrides of a change, and with its masters moved."""
 
 from collections.abc import Sequence
+from copy import copy
 from functools import cached_property, partial
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, Self
 
 from sengu.experiments.assessment.differences.added_targets import extend_profile
 from sengu.experiments.assessment.differences.design_source import DesignSource
@@ -24,6 +25,7 @@ from sengu.experiments.spec.catalogue import load_profile
 from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.site_kinds import infer_site_kind
+from sengu.models.assembly.design.constraints import ConstraintsSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.remarks import warn_once
 from sengu.models.base.system import ProposedChange
@@ -66,6 +68,26 @@ class Variants:
         self._designs: dict[Scenario, DesignSpec | None] = {BASELINE: design.spec}
         self._applied: dict[Settings, DesignSource] = {}
         self._modes: dict[Scenario, dict[Fault, FailureMode]] = {}
+        self.constraints: ConstraintsSpec | None = None
+        self._is_allowed: dict[Settings, bool] = {}
+
+    def constrain(self, constraints: ConstraintsSpec | None) -> Self:
+        """Return these variants, of which those that break some constraints count as invalid."""
+        constrained = copy(self)
+        constrained.constraints = constraints
+        constrained._is_allowed = {}
+        return constrained
+
+    def allows(self, settings: Settings) -> bool:
+        """Return whether some overrides break no constraint."""
+        if self.constraints is None:
+            return True
+
+        if settings not in self._is_allowed:
+            design = self.build_any(Scenario(settings))
+            broken = self.constraints.list_broken(self.design.spec, design) if design else ()
+            self._is_allowed[settings] = not any(broken)
+        return self._is_allowed[settings]
 
     @cached_property
     def profile(self) -> ProfileSpec:
@@ -80,6 +102,10 @@ class Variants:
         return extend_profile(self.profile, self.design.spec, design)
 
     def build(self, scenario: Scenario) -> DesignSpec | None:
+        """Return the design of a scenario; None if it is invalid, or breaks a constraint."""
+        return self.build_any(scenario) if self.allows(scenario.settings) else None
+
+    def build_any(self, scenario: Scenario) -> DesignSpec | None:
         """Return the design of a scenario, or None if the settings or placement are invalid.
 
         The overrides of a placement keep a valid design valid. If they do not, a warning says so.
@@ -146,7 +172,7 @@ class Variants:
 
     def require(self, scenario: Scenario) -> DesignSpec:
         """Return the design of a scenario that is known to be valid."""
-        design = self.build(scenario)
+        design = self.build_any(scenario)
         assert design is not None
         return design
 
@@ -154,7 +180,7 @@ class Variants:
         """Return the overrides of a scenario; None if its placement is impossible."""
         settings = scenario.settings
         if scenario.placement != INITIAL:
-            unmoved = self.build(Scenario(settings))
+            unmoved = self.build_any(Scenario(settings))
             if unmoved is None:
                 return None
             move = scenario.placement.settings(unmoved)
@@ -165,6 +191,8 @@ class Variants:
 
     def faults(self, scenario: Scenario) -> dict[Fault, FailureMode]:
         """Return a scenario's single faults and variants of restarts; none if it is invalid."""
+        if not self.allows(scenario.settings):
+            return {}
         if scenario in self._modes:
             return self._modes[scenario]
 

@@ -147,8 +147,8 @@ def describe_source(
     # One entry may cut both single links and whole sites off.
     faults_by_kind = defaultdict[str, list[Fault]](list)
     for name in names:
-        kind = entry.select_part(name, design.sites).fault
-        faults_by_kind[kind].append(Fault.resolve(kind, name, list_targets(design)))
+        spec = entry.select_part(name, design.sites)
+        faults_by_kind[spec.fault].append(Fault.resolve(spec.fault, name, list_targets(design)))
 
     clauses = []
     for kind, faults in sorted(faults_by_kind.items(), reverse=True):

@@ -19,6 +19,7 @@ from sengu.experiments.assessment.verdict.verdict import DesignVerdict
 from sengu.experiments.commands.assess.export import (
     export_error,
     export_finding,
+    export_free_plan,
     export_outlook,
     export_step,
 )
@@ -108,14 +109,25 @@ class Assessment(Answer):
         return [export_step(step) for step in describe_steps(self.plan)]
 
     @property
+    def without_purchases(self) -> dict[str, Any] | None:
+        """The plan that buys nothing; None if the steps buy nothing, or only purchases help.
+
+        It has its ``changes`` in words, the overrides that ``set`` them, and annual ``metrics``.
+        """
+        free = self.plan.free
+        if free is None:
+            return None
+        return export_free_plan(free, self.evaluator.years.confirm(free.settings).after)
+
+    @property
     def improved(self) -> Design:
         """The design with all steps, for `sengu.compare` or its ``short_yaml``."""
         settings = list_saved_settings(self.plan, self.design)
-        return Design.of(self.design, settings).named(f"{self.design.name}-improved")
+        return self.design.apply_change(settings).named(f"{self.design.name}-improved")
 
     @cached_property
     def scorecard(self) -> Scorecard:
-        """Today's design beside the steps that need no purchase, and beside all steps.
+        """Today's design beside the plan without purchases, and beside all steps.
 
         Its annual figures are those of `sengu.run`, where the screen has a quick estimate.
         """
@@ -187,6 +199,7 @@ class Assessment(Answer):
             "outcomes": self.outcomes.rows,
             "steps": self.steps,
             "with_steps": export_outlook(self.plan),
+            "without_purchases": self.without_purchases,
         }
         if self.request.slo:
             document["scorecard"] = self.scorecard.json()

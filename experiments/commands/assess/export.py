@@ -6,9 +6,11 @@ from typing import Any
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.text.estimates.estimate_json import interval_to_json
 from sengu.experiments.text.outcomes.replay_commands import finding_command
+lazy from sengu.experiments.advice.effects.free_plan import FreePlan
 lazy from sengu.experiments.advice.plan import AdvicePlan
 lazy from sengu.experiments.assessment.findings.finding import Finding
 lazy from sengu.experiments.config_files.base.findings import Violation
+lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
 lazy from sengu.experiments.text.advice.proposals import Proposal
 
 
@@ -63,13 +65,24 @@ def export_outlook(plan: AdvicePlan) -> dict[str, Any] | None:
     if plan.effect is None or plan.residual is None:
         return None
 
-    year = plan.effect.after
+    return {"metrics": _export_year(plan.effect.after), "remaining": plan.residual.to_json()}
+
+
+def export_free_plan(plan: FreePlan, year: YearlyTotal) -> dict[str, Any]:
+    """Return the plan without purchases, and its annual figures."""
+    return {
+        "changes": [step.remedy.change.text for step in plan.steps],
+        "omitted_steps": list(plan.omitted),
+        "needs": {"hosts": 0, "sites": 0, "power_control": plan.needs_power_control},
+        "set": list(plan.settings),
+        "metrics": _export_year(year),
+    }
+
+
+def _export_year(year: YearlyTotal) -> dict[str, Any]:
     metrics = {
         "downtime_min_per_year": year.interval_of(DOWNTIME).scaled(1 / 60),
         "split_brain_risk": year.risk(),
         "writes_lost_per_year": year.interval_of(WRITES_LOST),
     }
-    return {
-        "metrics": {name: interval_to_json(interval) for name, interval in metrics.items()},
-        "remaining": plan.residual.to_json(),
-    }
+    return {name: interval_to_json(interval) for name, interval in metrics.items()}

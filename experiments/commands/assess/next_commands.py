@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.designs import list_profile_arguments
 from sengu.experiments.commands.assess.introduction import list_lesser_violations
@@ -12,9 +12,12 @@ from sengu.experiments.commands.base.saving import choose_file
 from sengu.experiments.display.rendering import Verbatim, width
 from sengu.experiments.phrases import pluralise
 from sengu.models.base.local_shell import join
+lazy from sengu.experiments.advice.steps.step import buys_anything
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.assess.assessment import Assessment
+
+NO_PURCHASES: Final = "--set constraints.new-hosts=0 --set constraints.new-sites=0"
 
 
 def suggest_saving(assessment: Assessment, sources: Sequence[str] = ()) -> str:
@@ -34,6 +37,9 @@ def format_next_commands(assessment: Assessment, saving: str) -> Iterator[str]:
 
     faults = f"Every fault: {name_command('faults', request)}"
     yield from _share_line(faults, f"{details}: --all", gap="   ")
+
+    if buys_anything(assessment.plan.steps):
+        yield Verbatim(f"To buy nothing: {NO_PURCHASES}")
 
     review = name_command("review", request)
     if saving:

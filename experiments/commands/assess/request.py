@@ -42,13 +42,20 @@ class AssessmentRequest:
     slo: SloRequest | None = None
 
     @classmethod
-    def of(cls, design: Design, profile: ProfileLike | None, workers: int, **options: Any) -> Self:
+    def of(
+        cls,
+        design: Design,
+        profile: ProfileLike | None,
+        workers: int,
+        for_profile: Sequence[str] = (),
+        **options: Any,
+    ) -> Self:
         """Load a profile, by default the one that fits the design's sites; raises SpecError."""
         refuse_large_design(design.name, design.spec)
         fallback = [design.word or design.name, *format_script_args(available_files())]
         return cls(
             design=design.require_service(),
-            profile=choose_profile(design, profile),
+            profile=choose_profile(design, profile, for_profile),
             is_profile_guessed=profile is None,
             arguments=design.command_arguments() or fallback,
             workers=read_workers(workers),

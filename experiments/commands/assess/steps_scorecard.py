@@ -1,4 +1,4 @@
-"""The scorecard of a plan: today's design, the steps that need no purchase, and all steps."""
+"""The scorecard of a plan: today's design, the plan without purchases, and all steps."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
@@ -6,9 +6,7 @@ from itertools import product
 from typing import NamedTuple
 
 from sengu.experiments.advice.advise import estimate_full_year
-from sengu.experiments.advice.effects.before_purchase import count_free_steps
 from sengu.experiments.advice.plan import AdvicePlan
-from sengu.experiments.advice.steps.step import get_settings
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
 from sengu.experiments.commands.base.fault_trials import try_faults
@@ -19,7 +17,7 @@ from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.context import StudyContext
 from sengu.experiments.estimate.result import StudyResult
-from sengu.experiments.phrases import capitalise_first, name_steps, pluralise
+from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S, Metric
 from sengu.experiments.results.summary import Point
 from sengu.experiments.scorecard.building import ScorecardBuilder
@@ -42,12 +40,9 @@ def _list_changed_columns(name: str, plan: AdvicePlan) -> list[_Column]:
     title = f"All {count} steps" if count > 1 else "With the step"
     final = _Column(f"{name}-improved", title, plan.settings)
 
-    free = count_free_steps(plan.steps)
-    if free in (0, count):
+    if plan.free is None:
         return [final]
-
-    title = capitalise_first(name_steps(range(1, free + 1)))
-    return [_Column(f"{name}-free-steps", title, get_settings(plan.steps[:free])), final]
+    return [_Column(f"{name}-free-steps", "No purchase", plan.free.settings), final]
 
 
 def compare_steps(

@@ -12,11 +12,22 @@ lazy from sengu.experiments.api.designs import Design
 
 
 def list_saved_settings(plan: AdvicePlan, design: Design) -> Settings:
-    """Return the overrides of all steps, and any that keeps the same profile the default."""
-    kind = infer_site_kind(design.spec).kind
-    if infer_site_kind(design.apply_change(plan.settings).spec).kind == kind:
-        return plan.settings
-    return *plan.settings, f"network.sites={kind}"
+    """Return the overrides of all steps, and those that keep the profile and the constraints."""
+    before = design.spec
+    after = design.apply_change(plan.settings).spec
+    settings = list(plan.settings)
+
+    kind = infer_site_kind(before).kind
+    if infer_site_kind(after).kind != kind:
+        settings.append(f"network.sites={kind}")
+
+    # What the steps buy cannot be bought again.
+    if before.constraints is not None:
+        limits = before.constraints.count_left(before, before)
+        for key, left in before.constraints.count_left(before, after).items():
+            if left != limits[key]:
+                settings.append(f"constraints.{key}={left}")
+    return tuple(settings)
 
 
 def format_command(plan: AdvicePlan, design: Design, arguments: Sequence[str]) -> str:
@@ -33,11 +44,12 @@ def format_command(plan: AdvicePlan, design: Design, arguments: Sequence[str]) -
         drafting = f"sengu design {inputs} > {local_shell.quote(draft)} && "
         source = draft
 
+    settings = list_saved_settings(plan, design)
     words = ["sengu", "show", source, "--short"]
     for flag, value in zip(options[::2], options[1::2], strict=True):
-        if flag == "--set" and not is_replaced(value, plan.settings, design.model):
+        if flag == "--set" and not is_replaced(value, settings, design.model):
             words += [flag, value]
-    for setting in list_saved_settings(plan, design):
+    for setting in settings:
         words += ["--set", setting]
     improved = choose_file("improved", design.draft_arguments)
     return f"{drafting}{local_shell.join(words)} > {local_shell.quote(improved)}"

@@ -19,7 +19,7 @@ from sengu.experiments.spec.rewriting.editing import (
     edit_tree,
     locate_in_tree,
 )
-from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.design.design import DESCRIPTIVE, DesignSpec
 from sengu.models.base.spec.host_ranges import expand_range
 from sengu.models.base.spec.quantities import read_name
 from sengu.models.base.system import PlacedProgram
@@ -33,7 +33,7 @@ NEW_STORES: Final = {
 }
 """The data stores that the user can add, each with the settings that create it."""
 
-_FIXED_BLOCKS: Final = ("hosts", "network", "applications", "title", "description", "provenance")
+_FIXED_BLOCKS: Final = ("hosts", "network", "applications", *DESCRIPTIVE)
 """The top-level blocks whose host references are never updated when a program moves."""
 
 

@@ -24,7 +24,7 @@ from sengu.experiments.workers.pool import (
     WorkStopped,
     count_processors,
 )
-from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.design.design import DESCRIPTIVE, DesignSpec
 from sengu.sim.process_lock import PROCESS_LOCK, suspend_lock
 
 Pool = WorkerPool | InlineExecutor
@@ -39,7 +39,7 @@ class OutdatedError(Exception):
 
 def make_fingerprint(design: DesignSpec) -> str:
     """Return the parts of a design that affect a simulation, as JSON."""
-    text_fields = dict.fromkeys(("title", "description", "provenance"), True)
+    text_fields = dict.fromkeys(DESCRIPTIVE, True)
     return design.model_dump_json(exclude={**text_fields, "network": {"sites": True}})
 
 

@@ -9,6 +9,7 @@ from sengu.experiments.text.advice.brief_outlook import list_outlook
 from sengu.experiments.text.advice.proposals import (
     Proposal,
     describe_steps,
+    list_free_steps,
 )
 from sengu.experiments.text.outcomes.annual_rows import list_annual_rows
 lazy from sengu.experiments.advice.plan import AdvicePlan
@@ -31,8 +32,10 @@ def serialise_plan(plan: AdvicePlan, outlook: Outlook | None = None) -> dict[str
     ]
 
     remarks = []
-    if plan.before_purchase:
-        remarks.append(plan.before_purchase.text)
+    if plan.free:
+        remarks.append(plan.free.text)
+        if not plan.free.omitted:
+            remarks += [f"Its step {number}: {text}" for number, text in list_free_steps(plan.free)]
     if plan.residual:
         remarks += describe_open_findings(plan)
     if outlook:

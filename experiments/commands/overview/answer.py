@@ -24,6 +24,7 @@ from sengu.experiments.commands.overview.files import read_all, write_draft
 from sengu.experiments.commands.overview.saving import require_one_result
 from sengu.experiments.display.progress import emit, print_status
 from sengu.experiments.estimate.size_limit import refuse_large_design
+from sengu.experiments.spec.catalogue import split_overrides
 from sengu.models.base.local_shell import quote
 lazy from sengu.experiments.commands.assess.assessment import Assessment
 lazy from sengu.experiments.commands.assess.request import AssessmentRequest
@@ -47,6 +48,7 @@ def report_on(
     figure: Path | None,
     slo: SloRequest | None,
     as_json: bool,
+    settings: Sequence[str],
 ) -> Assessment | None:
     """Check the files, draft a design from them if necessary, and simulate each design.
 
@@ -60,7 +62,12 @@ def report_on(
         raise ArgumentError("out", "applies to configuration files, not to a design")
 
     documents = {path: load_document(path) for path in file_set.designs}
-    designs = {path: each for path, each in documents.items() if isinstance(each, Design)}
+    for_design, for_profile = split_overrides(settings)
+    designs = {
+        path: Design.of(each, for_design)
+        for path, each in documents.items()
+        if isinstance(each, Design)
+    }
     profiles = {path: each for path, each in documents.items() if isinstance(each, Profile)}
     design_count = len(designs) + bool(configs)
 
@@ -71,6 +78,8 @@ def report_on(
     for flag, value in (("--slo", slo), ("--json", as_json), ("--figure", figure)):
         if value and not has_one_result:
             raise ArgumentError("files", f"{flag} needs one design and one profile")
+    if settings and not design_count:
+        raise ArgumentError("settings", "needs a design or configuration files")
     if save is not None:
         require_one_result(
             designs=design_count, profiles=len(simulated_profiles), no_fixes=no_fixes
@@ -90,13 +99,13 @@ def report_on(
         for line in deployment.notes:
             print_status(line)
         draft_path, draft = write_draft(deployment, out, paths, save)
-        designs[draft_path] = draft
+        designs[draft_path] = Design.of(draft, for_design)
         sources[draft_path] = [path for path in paths if path not in documents]
 
     assessment = None
     for (path, design), rates in product(designs.items(), simulated_profiles):
         request = AssessmentRequest.of(
-            design, rates, workers, no_fixes=no_fixes, everything=everything, slo=slo
+            design, rates, workers, for_profile, no_fixes=no_fixes, everything=everything, slo=slo
         )
         outputs = Outputs(sources[path], save, figure, can_save=has_one_result)
         assessment = show_assessment(request, outputs)

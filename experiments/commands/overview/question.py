@@ -13,6 +13,7 @@ lazy from sengu.experiments.commands.assess.request import AssessmentRequest
 lazy from sengu.experiments.commands.base.design_input import DesignInput
 lazy from sengu.experiments.commands.overview.answer import report_on
 lazy from sengu.experiments.commands.run.promises import read_slo
+lazy from sengu.experiments.spec.catalogue import split_overrides
 lazy from sengu.experiments.spec.draft_location import DRAFT_NAME
 
 
@@ -21,6 +22,7 @@ lazy from sengu.experiments.spec.draft_location import DRAFT_NAME
         "sengu my-design.yaml",
         "sengu my-design.yaml my-profile.yaml",
         "sengu my-design.yaml --save improved.yaml --figure plan.png",
+        "sengu my-design.yaml --set constraints.new-sites=0",
         "sengu my-design.yaml --slo 99.99% --json",
         "sengu patroni.yml haproxy.cfg",
     ),
@@ -50,6 +52,7 @@ def look(
     at_most: Share = 0.01,
     per: str = "month",
     as_json: bool = False,
+    settings: Sequence[str] = (),
 ) -> Assessment | None:
     """Check and simulate a design or configuration files, on one screen.
 
@@ -67,8 +70,9 @@ def look(
         no_fixes: skip the search for changes, which takes most of the time.
         save: write the design with the recommended changes, and their warnings as comments.
             An existing file is replaced.
-        figure: draw the scorecard of the design, the steps that need no purchase, and all steps:
+        figure: draw the scorecard of the design, a plan without purchases, and all steps:
             .png, .svg or .pdf.
+        settings: overrides, each as ``path=value``; those of the profile start with ``profile.``
     """
     return report_on(
         files,
@@ -85,6 +89,7 @@ def look(
         figure=figure,
         slo=None if slo is None else read_slo(slo, at_most, per),
         as_json=as_json,
+        settings=settings,
     )
 
 
@@ -102,6 +107,7 @@ def assess(
     slo: Share | None = None,
     at_most: Share = 0.01,
     per: str = "month",
+    settings: Sequence[str] = (),
 ) -> Assessment:
     """Return what ``sengu FILE`` prints: errors, annual figures, findings, faults and steps.
 
@@ -112,11 +118,15 @@ def assess(
         workers: the number of processes; 0 means one per processor.
         no_fixes: skip the search for steps, which takes most of the time.
         slo, at_most, per: as for :func:`run`; the scorecard then shows which steps meet it.
+        settings: overrides, each as ``path=value``; those of the profile start with ``profile.``
 
     Raises SpecError for an invalid design, and ValueError for any other invalid argument.
     """
     target = read_slo(slo, at_most, per)
-    loaded = DesignInput.of(as_list(design), sites, versions, (), clients, places=places)
+    for_design, for_profile = split_overrides(settings)
+    loaded = DesignInput.of(as_list(design), sites, versions, for_design, clients, places=places)
     subject = loaded.design if loaded.deployment is None else loaded.design.named(DRAFT_NAME)
-    request = AssessmentRequest.of(subject, profile, workers, no_fixes=no_fixes, slo=target)
+    request = AssessmentRequest.of(
+        subject, profile, workers, for_profile, no_fixes=no_fixes, slo=target
+    )
     return assess_design(request)

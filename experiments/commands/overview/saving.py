@@ -39,7 +39,7 @@ def save_steps(plan: AdvicePlan, design: Design, path: Path) -> str:
         return f"There is no step to apply, so {path} was not written."
 
     with report_write_errors("save", path):
-        is_replaced = save_design(design, settings, path, comments)
+        is_replaced = save_design(design, design.apply_change(settings).overrides, path, comments)
 
     text = f"Saved {path}" + (" (replaced the existing file)" if is_replaced else "")
     return f"{text}; read the warnings at its end." if comments else f"{text}."

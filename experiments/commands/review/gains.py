@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
-from sengu.experiments.advice.effects.before_purchase import SHOWN_HARMS, format_harm, judge_change
+from sengu.experiments.advice.effects.free_plan import SHOWN_HARMS, format_harm, judge_change
 from sengu.experiments.advice.steps.step import needs_later_step
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.incidents.harm_groups import count_total_losses
@@ -30,10 +30,7 @@ class AnnualChange(NamedTuple):
 
 
 def select_milestones(plan: AdvicePlan) -> list[int]:
-    """Return the numbers of the steps after which a year is estimated, in their order.
-
-    They include the last step, and the last one before a purchase.
-    """
+    """Return the numbers of the steps after which a year is estimated, including the last."""
     numbers = range(1, len(plan.steps) + 1)
     reducing = [number for number in numbers if plan.list_reduced_findings(number)]
 
@@ -43,11 +40,6 @@ def select_milestones(plan: AdvicePlan) -> list[int]:
         for finding in plan.list_reduced_findings(number):
             last_for_finding[finding] = number
     candidates = [last_for_finding[finding] for finding in sorted(last_for_finding)] + reducing
-
-    if plan.before_purchase:
-        last_free = plan.before_purchase.step_count
-        replaced = max((number for number in reducing if number <= last_free), default=0)
-        candidates = [last_free, *(number for number in candidates if number != replaced)]
 
     complete = [number for number in candidates if not needs_later_step(plan.steps, number)]
     chosen = list(dict.fromkeys([*numbers[-1:], *complete]))

@@ -162,8 +162,8 @@ def _parse_bounds(at_most: Bounds | None) -> Iterator[tuple[Metric, float]]:
 class _DesignBuilder:
     """A factory for copies of a design with other timeout values.
 
-    Values are invalid if a program rejects or adjusts them, or if they cause a new finding in
-    `sengu check`.
+    Values are invalid if a program rejects or adjusts them, if they break a constraint of the
+    design, or if they cause a new finding in `sengu check`.
     """
 
     def __init__(self, design: Design, timeouts: Sequence[TunableOption]) -> None:
@@ -178,6 +178,10 @@ class _DesignBuilder:
                 warnings.simplefilter("error")
                 candidate = Design.of(self.design, settings)
         except SpecError, UserWarning:
+            return None
+
+        constraints = self.design.spec.constraints
+        if constraints and any(constraints.list_broken(self.design.spec, candidate.spec)):
             return None
         return candidate.spec if self._list_findings(candidate) <= self.baseline_findings else None
 
@@ -246,7 +250,20 @@ def _select_timeouts(
     varied = [timeout for timeout in selected or available if not fixed & {*timeout.names}]
     if not varied:
         raise ArgumentError("", "there is no timeout to tune")
-    return varied
+
+    free = [timeout for timeout in varied if not _is_kept(design_input.design.spec, timeout)]
+    if not free or (selected and free != varied):
+        kept = next(timeout for timeout in varied if timeout not in free)
+        raise ArgumentError("", f"the design's constraints keep {kept.names[0]} as it is")
+    return free
+
+
+def _is_kept(design: DesignSpec, timeout: TunableOption) -> bool:
+    """Return whether a constraint forbids every other value of a timeout."""
+    constraints = design.constraints
+    return constraints is not None and any(
+        constraints.keeps(design, path) for path in timeout.paths
+    )
 
 
 def _parse_values(text: str) -> tuple[str, ...]:

@@ -42,8 +42,8 @@ def format_advice(plan: AdvicePlan, verdict: DesignVerdict) -> Iterator[str]:
         for step in describe_steps(plan):
             mark = MAIN_MARK if step.is_main and len(plan.steps) > 1 else ""
             yield from _format_proposal(step, mark, give_reason(step, plan), plan.settings)
-        if plan.before_purchase:
-            yield plan.before_purchase.text
+        if plan.free:
+            yield plan.free.text if plan.free.omitted else f"{plan.free.text} --all lists it."
     elif plan.findings or plan.errors:
         yield ""
         yield f"No {'further change' if verdict.errors else 'change'} is recommended."

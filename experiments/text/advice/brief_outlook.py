@@ -27,6 +27,7 @@ from sengu.experiments.text.advice.before_after import (
     group_by_store,
 )
 from sengu.experiments.text.advice.error_line import count_error_needs
+from sengu.experiments.text.advice.remaining import describe_missing_failover
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.host_ranges import compress_names
 lazy from sengu.experiments.advice.plan import AdvicePlan
@@ -46,6 +47,7 @@ def list_outlook(
     """Return what gets worse, and then what remains. A field may have no value."""
     errors = list(count_error_needs(plan.residual.errors if plan.residual else plan.errors))
     losses, other_faults = _describe_fatal_faults(outlook, has_errors=bool(errors))
+    losses += describe_missing_failover(plan.missing_failover)
     unexplained = [each for each in coverage if each.is_mostly_unexplained]
     gaps = [_describe_gap(each, is_past=bool(plan.steps)) for each in unexplained]
 

@@ -7,6 +7,7 @@ from typing import Final
 from sengu.experiments.assessment.candidates.errors import RemainingError
 from sengu.experiments.config_files.assembly.rules.majorities import majority_at_one_site
 from sengu.experiments.phrases import join_words, pluralise
+from sengu.models.base.system import ProposedChange
 
 _NEXT_SITE: Final = {1: "a second site", 2: "a third site"}
 
@@ -56,10 +57,26 @@ def _describe_need(remaining: RemainingError) -> str:
         return f"a fix that sengu has not simulated ({remaining.advice})"
 
     change = remaining.fix.change
-    if change.adds_site:
-        return _NEXT_SITE.get(remaining.sites, "another site")
-    if change.new_hosts:
-        return pluralise(len(change.new_hosts), "more host")
+    if remaining.constraint:
+        return describe_forbidden(change, remaining.constraint, remaining.sites)
+    if purchase := _name_purchase(change, remaining.sites):
+        return purchase
 
     drawback = "would undo a step" if remaining.undoes_step else "is not recommended"
     return f"“{change.text}”, which {drawback}"
+
+
+def describe_forbidden(change: ProposedChange, constraint: str, sites: int) -> str:
+    """Name what a change needs, and the constraint that forbids it, in a design with some sites."""
+    need = f"“{change.brief or change.text}”"
+    if constraint.startswith("new-sites"):
+        need = _NEXT_SITE.get(sites, "another site")
+    elif constraint.startswith("new-hosts"):
+        need = pluralise(len(change.new_hosts), "more host")
+    return f"{need}, which “{constraint}” forbids"
+
+
+def _name_purchase(change: ProposedChange, sites: int) -> str:
+    if change.adds_site:
+        return _NEXT_SITE.get(sites, "another site")
+    return pluralise(len(change.new_hosts), "more host") if change.new_hosts else ""

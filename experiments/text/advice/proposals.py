@@ -10,6 +10,7 @@ from sengu.experiments.assessment.differences.variants import Settings
 from sengu.experiments.estimate.annual.amounts import write_downtime
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.text.advice.error_line import describe_errors
+lazy from sengu.experiments.advice.effects.free_plan import FreePlan
 lazy from sengu.experiments.advice.plan import AdvicePlan
 lazy from sengu.experiments.advice.steps.alternative import Alternative
 lazy from sengu.experiments.advice.steps.step import PlanStep
@@ -238,3 +239,8 @@ def describe_unchanged_errors(plan: AdvicePlan) -> Iterator[str]:
     """Yield a sentence on what the errors of a design need, if it has some and gets no step."""
     if plan.errors:
         yield describe_errors(plan.errors)
+
+
+def list_free_steps(plan: FreePlan) -> list[tuple[int, str]]:
+    """Return the number and the sentence of each step of a plan without purchases."""
+    return [(number, f"{step.remedy.change.text}.") for number, step in enumerate(plan.steps, 1)]

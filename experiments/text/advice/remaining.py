@@ -2,13 +2,14 @@
 
 from collections.abc import Iterator
 
+from sengu.experiments.advice.effects.missing_failover import MissingFailover
 from sengu.experiments.advice.effects.residual import Residual, ShownCosts
 from sengu.experiments.assessment.verdict.survival_wording import (
     describe_fatal_faults,
     describe_survival,
 )
 from sengu.experiments.phrases import pluralise
-from sengu.experiments.text.advice.error_line import describe_errors
+from sengu.experiments.text.advice.error_line import describe_errors, describe_forbidden
 
 
 def describe_residual(
@@ -37,3 +38,16 @@ def describe_residual(
         yield f"Remaining cost of step {cost.step}: {cost.text}."
     if shown.hidden:
         yield f"The steps make {pluralise(shown.hidden, 'more fault')} worse; see {details}."
+
+
+def describe_missing_failover(missing: MissingFailover | None) -> Iterator[str]:
+    """Yield why the failover stays manual, if it does."""
+    if missing is None:
+        return
+
+    if missing.split is None:
+        need = describe_forbidden(missing.change, missing.constraint, missing.sites)
+        yield f"An automatic failover needs {need}."
+    else:
+        when = missing.split.when + missing.split.placement.condition
+        yield f"The failover stays manual: an automatic one would give two masters when {when}."

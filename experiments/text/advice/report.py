@@ -19,8 +19,9 @@ from sengu.experiments.text.advice.proposals import (
     describe_unchanged_errors,
     describe_unfixed,
     describe_vetoes,
+    list_free_steps,
 )
-from sengu.experiments.text.advice.remaining import describe_residual
+from sengu.experiments.text.advice.remaining import describe_missing_failover, describe_residual
 from sengu.experiments.text.outcomes.annual_rows import ANNUAL_HEADING, list_annual_rows
 from sengu.experiments.text.outcomes.findings_text import count_columns, wrap_item
 from sengu.experiments.text.outcomes.outcome_table import NOW
@@ -46,8 +47,12 @@ def format_changes(
         steps = describe_steps(plan)
         yield from _format_proposals(steps, everything=everything, with_lines=with_lines)
 
-        if plan.before_purchase:
-            yield wrap_item(plan.before_purchase.text)
+        if plan.free:
+            yield wrap_item(plan.free.text)
+            if not plan.free.omitted:
+                yield from (
+                    wrap_item(f"   {number}  {text}") for number, text in list_free_steps(plan.free)
+                )
 
         if plan.effect is None:
             yield "No annual estimate has confirmed these changes."
@@ -65,6 +70,8 @@ def format_changes(
     if everything and plan.alternative:
         yield from _format_alternative(plan.alternative)
 
+    for sentence in describe_missing_failover(plan.missing_failover):
+        yield wrap_item(sentence)
     for sentence in describe_unfixed(plan):
         yield wrap_item(sentence)
     for sentence in describe_unchanged_errors(plan):

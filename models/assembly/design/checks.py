@@ -27,6 +27,8 @@ def check_design(design: DesignSpec) -> None:
     _check_processes(design)
     _check_operator(design)
     _check_durations(design)
+    if design.constraints is not None:
+        design.constraints.check_paths(design)
 
 
 def _check_hosts(design: DesignSpec) -> None:

@@ -2,13 +2,14 @@
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from typing import Any, ClassVar
+from typing import Any, ClassVar, Final
 
 from pydantic import Field, model_validator
 
 from sengu.models.application.block import ApplicationGroupSpec
 from sengu.models.assembly.design.blocks import HostSpec, NetworkSpec
 from sengu.models.assembly.design.checks import check_design
+from sengu.models.assembly.design.constraints import ConstraintsSpec
 from sengu.models.assembly.design.provenance import ProvenanceSpec
 from sengu.models.base.people.operator import OperatorSpec
 from sengu.models.base.spec.base import Name, StrictModel
@@ -37,6 +38,9 @@ from sengu.models.resolver.spec import HostsFileSpec
 from sengu.models.script.blocks import AddressSpec, Scripts
 from sengu.models.sentinel.spec import SentinelSpec
 from sengu.models.vip_manager.spec import VipManagerSpec
+
+DESCRIPTIVE: Final = frozenset({"title", "description", "provenance", "constraints"})
+"""The keys of a design that no simulation reads."""
 
 
 class DesignSpec(StrictModel):  # noqa: PLW1641 - its tables are not hashable
@@ -143,6 +147,8 @@ class DesignSpec(StrictModel):  # noqa: PLW1641 - its tables are not hashable
     """The manual actions of operators. Without this block, an operator is still paged during an
     outage.
     """
+    constraints: ConstraintsSpec | None = None
+    """What the recommended changes may buy, and what they must leave as it is."""
 
     def __eq__(self, other: object) -> bool:
         """Return whether two designs are equal. The order of keys counts only in `line_order`."""

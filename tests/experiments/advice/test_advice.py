@@ -273,7 +273,7 @@ def test_a_rare_partition_does_not_lead():
     first, *others = analyse_under(API, Profile.of("evidence-2026").spec)[0].findings
     assert "instance of web" in first.cause
     assert all(first.annual.weighted_s > each.annual.weighted_s for each in others if each.annual)
-    assert any(each.is_rare and each.outcome.fault == "cut east-west" for each in others)
+    assert any(each.is_rare and each.outcome.fault == "partition east" for each in others)
 
 
 def test_json_has_the_steps():

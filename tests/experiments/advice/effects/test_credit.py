@@ -82,18 +82,21 @@ def test_a_finding_is_judged_by_its_own_fault(monkeypatch, after, groups_after, 
 @pytest.mark.parametrize(
     ("amounts", "expected"),
     [
-        ([1200, 400, 400, 0], (1, 3)),
-        ([1200, 800, 800, 0], (3, 1)),
-        ([1200, 1100, 60, 60], (2,)),
-        ([600, 1000, 2], (2,)),
-        ([100, 10, 100, 10], (3,)),
-        ([100, 300, 100], ()),
-        ([0, 0, 0], ()),
+        ([1200, 0, 800, 0, 400], (1, 3)),
+        ([1200, 0, 400, 0, 800], (3, 1)),
+        ([1200, 60, 160, 1100, 60], (2,)),
+        ([1200, 0, 0, 0], ()),
+        ([600, 2, 2, 1000], (2,)),
+        ([100, 100, 100, 300], ()),
+        ([0, 0, 0, 0], ()),
     ],
 )
-def test_every_step_with_a_lasting_large_gain_is_credited(amounts, expected):
-    """A user would skip one of two steps that a finding needs, or take one that gains nothing."""
-    assert select_steps(amounts) == expected
+def test_only_a_step_that_a_finding_needs_is_credited(amounts, expected):
+    """A user would skip one of two steps that a finding needs, or buy a site that it does not.
+
+    The amounts are today's harm, that with all steps, and that without each step in turn.
+    """
+    assert select_steps(*amounts) == expected
 
 
 def test_a_finding_has_one_step_in_json():

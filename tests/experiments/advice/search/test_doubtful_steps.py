@@ -1,4 +1,4 @@
-"""Some steps must show their gain in annual estimates, and one estimate judges the free steps."""
+"""Some steps must show their gain in annual estimates."""
 
 from pathlib import Path
 from types import SimpleNamespace
@@ -8,11 +8,6 @@ import pytest
 
 import sengu
 from sengu.experiments.advice.advise import plan_changes
-from sengu.experiments.advice.effects.before_purchase import (
-    count_free_steps,
-    describe_effect,
-    estimate_before_purchase,
-)
 from sengu.experiments.advice.search.doubtful_steps import drop_doubtful_step
 from sengu.experiments.advice.search.forward_pass import SearchHistory, StepSearch
 from sengu.experiments.advice.search.required_steps import add_required_steps
@@ -104,61 +99,6 @@ def test_a_dropped_timer_does_not_return_as_a_required_step():
 
     search.sample.measure = lambda *_: np.zeros((1, 3))
     assert TIMER.settings[0] not in get_settings(add_required_steps(search, ()))
-
-
-@pytest.mark.parametrize(
-    ("after", "count", "text"),
-    [
-        (
-            {"total_downtime_s": 63, "writes_lost": 15_000},
-            2,
-            "Steps 1 and 2 need no purchase, and cut the downtime to about 63 s.",
-        ),
-        (
-            {"total_downtime_s": 63, "writes_lost": 22_000},
-            3,
-            "Steps 1 to 3 need no purchase, and cut the downtime to about 63 s, "
-            "but raise the lost writes to about 22,000.",
-        ),
-        (
-            {"total_downtime_s": 720, "writes_lost": 500},
-            1,
-            "Step 1 needs no purchase, and cuts the lost writes to about 500.",
-        ),
-        ({"total_downtime_s": 900, "writes_lost": 15_000}, 1, None),
-    ],
-)
-def test_the_free_steps_name_each_harm_that_clearly_changes(after, count, text):
-    """The line would hide a rise, print noise, or praise steps that gain nothing."""
-    effect = AnnualEffect(year_with(total_downtime_s=720, writes_lost=15_000), year_with(**after))
-    described = describe_effect(effect, count)
-    assert (described and described.text) == text
-
-
-@pytest.mark.parametrize("changes", [(PERSIST, TIMER), (SITE, TIMER)], ids=["no", "first"])
-def test_only_steps_before_a_purchase_get_an_estimate(changes):
-    """A plan would wait for a year that says nothing new."""
-    evaluator = FixEvaluator(SHOP, map)
-    evaluator.years.confirm = lambda *_: pytest.fail("estimated")
-    assert estimate_before_purchase(evaluator, make_steps(evaluator, changes)) is None
-
-
-@pytest.mark.parametrize(
-    ("marks", "count"),
-    [
-        ({}, 2),
-        ({0: {"completed_by": 2}}, 2),
-        ({1: {"completed_by": 3}}, 1),
-        ({0: {"completed_by": 2}, 1: {"completed_by": 3}}, 0),
-        ({1: {"joint_fix": TIMER.settings}, 2: {"joint_fix": TIMER.settings}}, 1),
-    ],
-    ids=["none waits", "for a free step", "for the purchase", "in a chain", "for a companion"],
-)
-def test_the_free_steps_end_where_none_waits(marks, count):
-    """A user would stop between a step and the later one without which it does harm."""
-    steps = make_steps(FixEvaluator(SHOP, map), (PERSIST, TIMER, SITE))
-    marked = tuple(step._replace(**marks.get(index, {})) for index, step in enumerate(steps))
-    assert count_free_steps(marked) == count
 
 
 def advise(design, profile):

@@ -75,34 +75,36 @@ def test_a_new_split_brain_gets_a_safeguard(gain_s):
     assert not list_split_brains(search, steps)
 
 
-@pytest.mark.parametrize(("gain_s", "is_kept"), [(50, False), (70, True)])
-def test_without_a_safeguard_a_step_must_save_a_minute(gain_s, is_kept, monkeypatch):
-    """A split brain would be the price of a few seconds, or would veto a large gain."""
-    monkeypatch.setattr(final_check, "MAX_SAFEGUARDS", 0)
+@pytest.mark.parametrize("gain_s", [50, 70, 3000])
+def test_without_a_safeguard_a_step_that_adds_a_split_brain_is_dropped(gain_s, monkeypatch):
+    """A lasting split brain would be the price of less downtime."""
+    monkeypatch.setattr(final_check, "list_safeguards", lambda *_: [])
     steps, search = check(CAUTIOUS, {QUORUM: gain_s}, QUORUM)
-    assert (QUORUM in get_settings(steps)) == is_kept
-    assert bool(list_split_brains(search, steps)) == is_kept
-    assert [veto.cost.harm for veto in search.history.vetoes] == ["split brain"] * (not is_kept)
+    assert QUORUM not in get_settings(steps)
+    assert not list_split_brains(search, steps)
+    assert [veto.cost.harm for veto in search.history.vetoes] == ["split brain"]
 
 
-@pytest.mark.parametrize(
-    ("gains_s", "years_s"),
-    [({QUORUM: 3000, GUARD: -2000}, None), ({QUORUM: 3000}, {QUORUM: 3000, GUARD: -2000})],
-    ids=["in the sample", "only in the annual estimate"],
-)
-def test_a_safeguard_that_adds_much_harm_is_left_out(gains_s, years_s):
-    """A fault without a rate would cost half an hour of downtime in every year."""
-    steps, _ = check(CAUTIOUS, gains_s, QUORUM, years_s=years_s)
-    assert get_settings(steps) == (QUORUM,)
+@pytest.mark.parametrize(("cost_s", "is_kept"), [(2000, True), (4000, False)])
+@pytest.mark.parametrize("is_sampled", [True, False], ids=["sampled", "only in the estimate"])
+def test_a_step_and_its_costly_safeguard_stay_or_go_together(cost_s, is_kept, is_sampled):
+    """The plan would keep the split brain, or a pair of steps that is worse than neither."""
+    both_s = {QUORUM: 3000, GUARD: -cost_s}
+    gains_s, years_s = (both_s, None) if is_sampled else ({QUORUM: 3000}, both_s)
+
+    steps, search = check(CAUTIOUS, gains_s, QUORUM, years_s=years_s)
+    assert (QUORUM in get_settings(steps), GUARD in get_settings(steps)) == (is_kept, is_kept)
+    assert not list_split_brains(search, steps)
 
 
 @pytest.mark.parametrize(("harm", "is_bought"), [("split brain", True), ("lost writes", False)])
 def test_a_safeguard_buys_a_host_only_against_a_split_brain(harm, is_bought, monkeypatch):
     """A user would buy a host because one trial happened to lose a thousand writes."""
     replica = ProposedChange("replica", ("hosts.d={}", "redis.kv.replicas=[b, c, d]"))
-    monkeypatch.setattr(final_check, "_list_safeguards", lambda *_: [replica])
+    monkeypatch.setattr(final_check, "list_safeguards", lambda *_: [replica])
     _, search = check(CAUTIOUS, {})
-    cost = SimpleNamespace(harm=harm)
+    trial = SimpleNamespace(stores_of=lambda harm: ["kv"])
+    cost = SimpleNamespace(harm=harm, outcome=SimpleNamespace(trial_of=lambda harm: trial))
     assert bool(final_check._find_safeguard(search, (), 0, cost, is_valuable=True)) == is_bought
 
 
@@ -151,7 +153,9 @@ def test_a_split_brain_is_found_with_the_master_on_a_new_replica():
     [
         (QUICK, SPLIT, {}, True),
         (DOWN, SPLIT, {}, True),
-        (QUICK, SPLIT, {"is_rare": True}, False),
+        (QUICK, SPLIT, {"is_rare": True}, True),
+        (QUICK, DOWN, {"is_rare": True}, False),
+        (QUICK, outage(20, lost=9000), {"is_rare": True}, False),
         (QUICK, DOWN, {}, True),
         (SPLIT, DOWN, {}, False),
         (QUICK, outage(200), {}, False),

@@ -78,7 +78,7 @@ def crowd(review: Review, count: int, main_count: int) -> Review:
         steps.append(last._replace(remedy=remedy, completed_by=0, reduced_harm="downtime"))
 
     credits = {1: Credit(is_reduced=True, steps=tuple(range(1, main_count + 1)))}
-    plan = replace(review.changes, steps=tuple(steps), credits=credits, before_purchase=None)
+    plan = replace(review.changes, steps=tuple(steps), credits=credits, free=None)
     milestones = dict.fromkeys(select_milestones(plan), plan.effect.after)
 
     effects = [
@@ -209,15 +209,15 @@ def test_the_status_counts_the_estimates(review: Review, monkeypatch: pytest.Mon
     assert texts == ["1 of 3", "2 of 3", "3 of 3"]
 
 
-@pytest.mark.parametrize(("findings", "needs", "last_free", "expected"), [
-    ([[], [], []], {}, 0, [3]),
-    ([[1], [1], [2], [2], [3], []], {}, 0, [2, 4, 6]),
-    ([[1], [1], []], {}, 0, [1, 2, 3]),
-    ([[1], [], [], [2]], {1: 3}, 0, [4]),
-    ([[2], [], [1, 3], [1], []], {}, 2, [2, 4, 5]),
-    ([], {}, 0, []),
+@pytest.mark.parametrize(("findings", "needs", "expected"), [
+    ([[], [], []], {}, [3]),
+    ([[1], [1], [2], [2], [3], []], {}, [2, 4, 6]),
+    ([[1], [1], []], {}, [1, 2, 3]),
+    ([[1], [], [], [2]], {1: 3}, [4]),
+    ([[2], [], [1, 3], [1], []], {}, [1, 4, 5]),
+    ([], {}, []),
 ])  # fmt: skip
-def test_at_most_three_years_are_estimated(findings, needs, last_free, expected) -> None:
+def test_at_most_three_years_are_estimated(findings, needs, expected) -> None:
     """If this fails, a review repeats a known estimate, or shows a step that is harmful alone."""
     numbers = range(1, len(findings) + 1)
     plan = SimpleNamespace(
@@ -225,6 +225,5 @@ def test_at_most_three_years_are_estimated(findings, needs, last_free, expected)
             SimpleNamespace(completed_by=needs.get(number, 0), joint_fix=()) for number in numbers
         ],
         list_reduced_findings=lambda number: findings[number - 1],
-        before_purchase=SimpleNamespace(step_count=last_free) if last_free else None,
     )
     assert select_milestones(plan) == expected

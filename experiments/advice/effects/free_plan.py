@@ -1,16 +1,16 @@
-"""The annual effect of the steps before the first purchase."""
+"""The plan without purchases, and its annual effect."""
 
-from itertools import takewhile
 from typing import Final, NamedTuple
 
 from sengu.experiments.advice.search.confirmation import estimate_effect
-from sengu.experiments.advice.steps.step import PlanSteps, get_settings, needs_later_step
+from sengu.experiments.advice.steps.step import PlanSteps, get_settings
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.differences.variants import Settings
 from sengu.experiments.estimate.annual.amounts import format_mean, write_downtime
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.decisions.materiality import judge_harm
-from sengu.experiments.phrases import capitalise_first, join_words, name_steps
+from sengu.experiments.phrases import join_words, name_steps, pluralise
 from sengu.experiments.results.estimate_text import is_unseen, write_probability
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import (
@@ -25,51 +25,73 @@ SHOWN_HARMS: Final = (DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST)
 """The annual rows of the outcome table, which have the present figures."""
 
 
-class BeforePurchase(NamedTuple):
-    """The harms that the steps before the first purchase clearly change.
+class FreePlan(NamedTuple):
+    """Steps that buy nothing, and the harms that they clearly change.
 
     Attributes:
-        step_count: the number of those steps.
+        steps: in their order, without costs and without lines for the real programs.
+        omitted: the numbers of the whole plan's steps that it lacks, if it has all the others as
+            they are, and no further one; otherwise empty.
         falls, rises: each harm with its new figure, such as "the downtime to about 63 s".
     """
 
-    step_count: int
+    steps: PlanSteps
+    omitted: tuple[int, ...]
     falls: tuple[str, ...]
     rises: tuple[str, ...] = ()
 
     @property
+    def settings(self) -> Settings:
+        """The overrides of all its steps."""
+        return get_settings(self.steps)
+
+    @property
+    def needs_power_control(self) -> bool:
+        """Whether a step needs a way to power hosts off, which counts as free."""
+        return any(step.remedy.change.needs_power_control for step in self.steps)
+
+    @property
     def text(self) -> str:
         """The steps and their effect, as a sentence."""
-        steps = capitalise_first(name_steps(range(1, self.step_count + 1)))
-        ending = "s" if self.step_count == 1 else ""
+        subject = f"Another plan of {pluralise(len(self.steps), 'step')}"
+        if self.omitted:
+            subject = f"Without {name_steps(self.omitted)}, the plan"
 
-        text = f"{steps} need{ending} no purchase, and cut{ending} {join_words(self.falls)}"
+        need = " but power control" if self.needs_power_control else ""
+        text = f"{subject} needs no purchase{need}, and cuts {join_words(self.falls)}"
         if self.rises:
-            text += f", but raise{ending} {join_words(self.rises)}"
+            text += f", but raises {join_words(self.rises)}"
         return f"{text}."
 
 
-def estimate_before_purchase(evaluator: FixEvaluator, steps: PlanSteps) -> BeforePurchase | None:
-    """Estimate a year with the steps that need no purchase; None if no harm clearly falls."""
-    count = count_free_steps(steps)
-    if count in (0, len(steps)):
+def describe_free_plan(
+    evaluator: FixEvaluator, free: PlanSteps, whole: PlanSteps
+) -> FreePlan | None:
+    """Return the clear changes that some steps without purchases make; None if no harm falls."""
+    if not free:
         return None
 
-    # A rough estimate saves little time, and with several stores it hides even a large gain.
-    effect = estimate_effect(evaluator, get_settings(steps[:count]))
-    return describe_effect(effect, count)
+    falls, rises = describe_effect(estimate_effect(evaluator, get_settings(free)))
+    if not falls:
+        return None
+
+    steps = tuple(step._replace(remedy=step.remedy._replace(steps=())) for step in free)
+    return FreePlan(steps=steps, omitted=list_omitted_steps(free, whole), falls=falls, rises=rises)
 
 
-def count_free_steps(steps: PlanSteps) -> int:
-    """Count the first steps that buy nothing, up to where none of them waits for a later one."""
-    count = len(list(takewhile(lambda step: step.purchases <= 0, steps)))
-    while needs_later_step(steps, count):
-        count -= 1
-    return count
+def list_omitted_steps(free: PlanSteps, whole: PlanSteps) -> tuple[int, ...]:
+    """Return the numbers of the steps without which a plan becomes another; empty if none do."""
+    kept = {frozenset(step.remedy.change.settings) for step in free}
+    numbers = {
+        frozenset(step.remedy.change.settings): number for number, step in enumerate(whole, 1)
+    }
+    if not kept <= numbers.keys():
+        return ()
+    return tuple(number for settings, number in numbers.items() if settings not in kept)
 
 
-def describe_effect(effect: AnnualEffect, step_count: int) -> BeforePurchase | None:
-    """Return the clear changes that ``step_count`` steps make; None if no harm falls."""
+def describe_effect(effect: AnnualEffect) -> tuple[tuple[str, ...], tuple[str, ...]]:
+    """Return the harms that clearly fall, and those that clearly rise, each with its new figure."""
     falls = []
     rises = []
     for harm in SHOWN_HARMS:
@@ -79,10 +101,7 @@ def describe_effect(effect: AnnualEffect, step_count: int) -> BeforePurchase | N
             falls.append(figure)
         elif judgement == "worse":
             rises.append(figure)
-
-    if not falls:
-        return None
-    return BeforePurchase(step_count=step_count, falls=tuple(falls), rises=tuple(rises))
+    return tuple(falls), tuple(rises)
 
 
 def _format_roughly(year: YearlyTotal, harm: Metric) -> str:

@@ -1,0 +1,135 @@
+"""The plan without purchases, and the safeguard that wins a close call."""
+
+from pathlib import Path
+from types import SimpleNamespace
+
+import numpy as np
+import pytest
+
+from sengu.experiments.advice.effects.free_plan import describe_free_plan, list_omitted_steps
+from sengu.experiments.advice.search import close_calls
+from sengu.experiments.advice.search.forward_pass import SearchHistory, StepSearch
+from sengu.experiments.advice.search.free_steps import forbid_purchases, is_worth_buying
+from sengu.experiments.advice.steps.omission import reapply_steps
+from sengu.experiments.advice.steps.step import get_settings, make_steps
+from sengu.experiments.api.designs import Design
+from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.models.base.changes import combine
+from sengu.models.base.system import ChangeKind, ProposedChange
+from tests.support.single_faults import year_with
+
+SHOP = Design.of(Path(__file__).parents[1] / "designs" / "my-design.yaml")
+
+PERSIST = ProposedChange("Persist", ("redis.shop.appendonly=yes",), kind=ChangeKind.PROTECTION)
+SITE = ProposedChange("Move c", ("hosts.c.site=third-site",), kind=ChangeKind.MOVE)
+TIMER = ProposedChange("Hurry", ("sentinel.shop.down-after-milliseconds=5s",))
+GUARD = ProposedChange(
+    "Guard", ("redis.shop.min-replicas-to-write=1",), "split brain", kind=ChangeKind.WRITE_GUARD
+)
+OLD_HOST = ProposedChange("Replica on c", ("redis.shop.replicas=[b, c]",))
+NEW_HOST = ProposedChange("Replica on d", ("hosts.d={site: west}", "redis.shop.replicas=[b, d]"))
+
+TODAY = {"total_downtime_s": 720, "writes_lost": 15_000}
+
+
+def make_evaluator(years=None):
+    """Return an evaluator of the shop, whose estimates are ``years``, by the number of settings."""
+    evaluator = FixEvaluator(SHOP, map)
+    evaluator.trials.seeds = range(1)
+    if years:
+        evaluator.years.confirm = lambda settings, _: AnnualEffect(
+            year_with(**TODAY), year_with(**years[len(settings)])
+        )
+    return evaluator
+
+
+def test_the_free_plan_keeps_the_steps_after_a_purchase():
+    """The slide would imply that ending the split brain needs a third site."""
+    evaluator = make_evaluator()
+    whole = make_steps(evaluator, [PERSIST, SITE, combine(GUARD, OLD_HOST), TIMER])
+
+    free = reapply_steps(forbid_purchases(evaluator), whole)
+    assert set(get_settings(free)) == set(get_settings(whole)) - set(SITE.settings)
+    assert list_omitted_steps(free, whole) == (2,)
+
+
+def test_a_safeguard_whose_replica_was_bought_gets_another():
+    """The free plan would refuse writes whenever its only replica is down."""
+    evaluator = make_evaluator()
+    whole = make_steps(evaluator, [PERSIST, combine(GUARD, NEW_HOST)])
+
+    free = reapply_steps(forbid_purchases(evaluator), whole)
+    assert get_settings(free) == (*PERSIST.settings, *GUARD.settings, *OLD_HOST.settings)
+    assert list_omitted_steps(free, whole) == ()
+
+
+@pytest.mark.parametrize(
+    ("after", "ending"),
+    [
+        ({"total_downtime_s": 63, "writes_lost": 15_000}, "cuts the downtime to about 63 s."),
+        (
+            {"total_downtime_s": 63, "writes_lost": 22_000},
+            "cuts the downtime to about 63 s, but raises the lost writes to about 22,000.",
+        ),
+        ({"total_downtime_s": 720, "writes_lost": 500}, "cuts the lost writes to about 500."),
+        ({"total_downtime_s": 900, "writes_lost": 15_000}, None),
+    ],
+)
+def test_the_free_plan_names_each_harm_that_clearly_changes(after, ending):
+    """The line would hide a rise, print noise, or praise steps that gain nothing."""
+    evaluator = make_evaluator({1: after})
+    whole = make_steps(evaluator, [PERSIST, SITE])
+
+    plan = describe_free_plan(evaluator, whole[:1], whole)
+    expected = ending and f"Without step 2, the plan needs no purchase, and {ending}"
+    assert (plan and plan.text) == expected
+
+
+@pytest.mark.parametrize(("downtime_s", "is_bought"), [(30, True), (299, False), (400, False)])
+def test_a_purchase_must_gain_clearly_over_the_free_plan(downtime_s, is_bought):
+    """A team would buy a site that only the comparison with today justifies."""
+    evaluator = make_evaluator({1: {"total_downtime_s": 300}, 2: {"total_downtime_s": downtime_s}})
+    whole = make_steps(evaluator, [PERSIST, SITE])
+
+    first = SimpleNamespace(evaluator=evaluator)
+    assert is_worth_buying(first, whole, free=whole[:1]) == is_bought
+
+
+@pytest.mark.parametrize(
+    ("change", "harm_s", "added_s", "risk", "is_added"),
+    [
+        (GUARD, 300, 50, 0.01, True),
+        (GUARD, 300, 70, 0.01, False),
+        (GUARD, 3000, 250, 0.01, True),
+        (GUARD, 3000, 350, 0.01, False),
+        (GUARD, 300, 0, 0.08, False),
+        (combine(GUARD, NEW_HOST), 300, 0, 0.01, False),
+    ],
+)
+def test_ending_a_split_brain_wins_a_close_call(
+    change, harm_s, added_s, risk, is_added, monkeypatch
+):
+    """A risk of 14 % would stay, because its split brains weigh less than a minute of downtime."""
+
+    def year(downtime_s, p_split):
+        estimate = year_with(total_downtime_s=downtime_s)
+        return SimpleNamespace(
+            risk=lambda: SimpleNamespace(estimate=p_split),
+            mean_of=estimate.mean_of,
+            reduction=lambda harm, other: estimate.reduction(harm, other.estimate),
+            estimate=estimate,
+        )
+
+    evaluator = make_evaluator()
+    evaluator.years.confirm = lambda *_: SimpleNamespace(after=year(harm_s + added_s, risk))
+    sample = SimpleNamespace(
+        settings=(),
+        year=year(harm_s, 0.14),
+        list_long_splits=lambda: [0],
+        measure=lambda *_: np.zeros((1, 3)),
+    )
+    monkeypatch.setattr(close_calls, "list_safeguards", lambda *_: [change])
+
+    search = StepSearch(evaluator, sample, SearchHistory(original_s=harm_s, samples=[sample]))
+    assert bool(close_calls.add_close_safeguard(search, ())) == is_added
