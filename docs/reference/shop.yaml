@@ -148,3 +148,4 @@ endpoint:
   orders: {provider: kubernetes}
 address:
   jobs-address: {hosts: [web01, web02]}
+constraints: {new-hosts: 1, new-sites: 0, keep: [network]}

@@ -22,7 +22,11 @@ from sengu.experiments.advice.search.dropping import find_reduced_harm
 from sengu.experiments.advice.search.fault_sample import FaultSample, draw_sample
 from sengu.experiments.advice.search.final_check import check_final_design
 from sengu.experiments.advice.search.forward_pass import SearchHistory, StepSearch
-from sengu.experiments.advice.search.free_steps import find_free_steps, is_worth_buying
+from sengu.experiments.advice.search.free_steps import (
+    find_free_steps,
+    forbid_purchases,
+    is_worth_buying,
+)
 from sengu.experiments.advice.search.recipe import (
     build_recipe,
 )
@@ -185,9 +189,13 @@ def search_plan(
 
     with evaluator.reporter.stage(CLOSING):
         free = find_free_steps(first, steps) if buys_anything(steps) else ()
-        if free and not is_worth_buying(first, steps, free=free):
-            steps, free = free, ()
 
+    if free and not is_worth_buying(first, steps, free=free):
+        first = StepSearch(forbid_purchases(evaluator), sample, history)
+        search, steps = _finish(first, free, on_plan)
+        free = ()
+
+    with evaluator.reporter.stage(CLOSING):
         plan = _make_plan(evaluator, steps)
         return replace(
             plan,

@@ -3,7 +3,9 @@
 It is derived from that plan, since a second search would double the time.
 """
 
+from collections.abc import Container
 from dataclasses import replace
+from itertools import takewhile
 
 from sengu.experiments.advice.search.confirmation import estimate_effect, is_worth_making
 from sengu.experiments.advice.search.doubtful_steps import seems_harmful
@@ -11,12 +13,15 @@ from sengu.experiments.advice.search.dropping import find_shortfall_s
 from sengu.experiments.advice.search.fault_sample import draw_sample
 from sengu.experiments.advice.search.final_check import check_final_design
 from sengu.experiments.advice.search.forward_pass import StepSearch
+from sengu.experiments.advice.steps.final_table import name_fatal_harms, screen_faults
 from sengu.experiments.advice.steps.omission import omit_step, reapply_steps, remove_step
 from sengu.experiments.advice.steps.ordering import sort_steps
-from sengu.experiments.advice.steps.step import PlanSteps, get_settings
+from sengu.experiments.advice.steps.step import PlanSteps, buys_anything, get_settings
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.differences.variants import Settings
 from sengu.models.assembly.design.constraints import ConstraintsSpec
+from sengu.models.base.system import ProposedChange
 
 
 def forbid_purchases(evaluator: FixEvaluator) -> FixEvaluator:
@@ -41,29 +46,51 @@ def find_free_steps(first: StepSearch, steps: PlanSteps) -> PlanSteps:
     history = replace(first.history.copy(), samples=[first.sample, sample], safeguards=0)
     search = StepSearch(evaluator, sample, history)
 
-    free = check_final_design(search, _drop_harmful_steps(search, free))
+    free = _drop_harmful_steps(search, free, independent=_list_independent_changes(steps))
+    if _may_split(evaluator, get_settings(free)):
+        free = check_final_design(search, free)
+
     effect = estimate_effect(evaluator, get_settings(free))
     return free if free and is_worth_making(free, effect, history.original_s) else ()
 
 
-def is_worth_buying(first: StepSearch, steps: PlanSteps, *, free: PlanSteps) -> bool:
-    """Return whether the purchases of some steps gain clearly over the steps without any."""
-    free_year = estimate_effect(first.evaluator, get_settings(free)).after
-    year = estimate_effect(first.evaluator, get_settings(steps)).after
-
+def is_worth_buying(search: StepSearch, steps: PlanSteps, *, free: PlanSteps) -> bool:
+    """Return whether some steps gain their price, and clearly, over the steps without purchases."""
+    free_year = estimate_effect(search.evaluator, get_settings(free)).after
+    year = estimate_effect(search.evaluator, get_settings(steps)).after
     effect = AnnualEffect(before=free_year, after=year)
-    return bool(effect.better) and effect.net_gain_s > 0
+
+    price_s = sum(step.purchases for step in steps) * search.history.host_price_s
+    return bool(effect.better) and effect.net_gain_s >= price_s
 
 
-def _drop_harmful_steps(search: StepSearch, steps: PlanSteps) -> PlanSteps:
+def _list_independent_changes(steps: PlanSteps) -> list[ProposedChange]:
+    """Return the changes that come before the first purchase, and wait for no later step."""
+    earlier = takewhile(lambda step: not buys_anything((step,)), steps)
+    return [step.remedy.change for step in earlier if not (step.completed_by or step.joint_fix)]
+
+
+def _drop_harmful_steps(
+    search: StepSearch, steps: PlanSteps, independent: Container[ProposedChange]
+) -> PlanSteps:
     """Return the steps without those that paid only together with a purchase."""
     for index, step in enumerate(steps):
-        remainder = None if step.is_required else omit_step(search.evaluator, steps, index)
+        if step.is_required or step.remedy.change in independent:
+            continue
+
+        remainder = omit_step(search.evaluator, steps, index)
         if remainder is None or not seems_harmful(search, remainder.settings):
             continue
 
         settings = get_settings(steps)
         if find_shortfall_s(search, settings, without=remainder.settings, purchases=0) is not None:
             fewer_steps = remove_step(search.evaluator, steps, index, remainder)
-            return _drop_harmful_steps(search, fewer_steps)
+            return _drop_harmful_steps(search, fewer_steps, independent)
     return steps
+
+
+def _may_split(evaluator: FixEvaluator, settings: Settings) -> bool:
+    """Return whether any single fault has a lasting split brain, be it new or not."""
+    tables = screen_faults(evaluator, settings, is_for_verdict=False).values()
+    outcomes = [*table.values() for table in tables]
+    return any("split brain" in name_fatal_harms(outcome) for outcome in outcomes)

@@ -17,7 +17,7 @@ from sengu.experiments.advice.search.recipe_pruning import (
 from sengu.experiments.advice.search.required_steps import add_required_steps
 from sengu.experiments.advice.search.sample import HarmSample
 from sengu.experiments.advice.steps.ordering import sort_steps
-from sengu.experiments.advice.steps.step import PlanSteps, get_settings, make_steps
+from sengu.experiments.advice.steps.step import PlanSteps, count_purchases, get_settings, make_steps
 from sengu.experiments.advice.steps.vetoes import adds_constant_split
 from sengu.experiments.assessment.differences.annual_effect import weigh_year
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
@@ -66,7 +66,11 @@ def choose_site(search: StepSearch, recipe: Recipe) -> PlanSteps:
         return _complete_steps(search, recipe)
 
     evaluator = search.evaluator
-    smaller = prune_recipe(search, omit_parts(evaluator, recipe, NEW_SITE))
+    smaller = omit_parts(evaluator, recipe, NEW_SITE)
+
+    # The site must later beat the plan without purchases, so only another purchase is pruned now.
+    if count_purchases(evaluator, smaller.settings).hosts > 0:
+        smaller = prune_recipe(search, smaller)
     price_s = count_added(evaluator, recipe, smaller=smaller) * search.history.host_price_s
 
     # Only the recipe's own year has the faults of the site. They cost at most all that is left.

@@ -31,7 +31,7 @@ FinalTable = defaultdict[Placement, dict[FailureMode, FaultOutcome]]
 def list_worse_cases(evaluator: FixEvaluator, settings: Settings) -> list[Regression]:
     """Return the faults that some overrides make worse, in each placement; the worst first."""
     costs: list[Regression] = []
-    for placement, table in screen_faults(evaluator, settings).items():
+    for placement, table in screen_faults(evaluator, settings, is_for_verdict=False).items():
         changed = Scenario(settings, placement)
         unchanged = Scenario((), placement)
         if evaluator.variants.build(unchanged):
@@ -54,14 +54,21 @@ def _list_new_splits(evaluator: FixEvaluator, changed: Scenario) -> list[Regress
     return splits
 
 
-def screen_faults(evaluator: FixEvaluator, settings: Settings) -> FinalTable:
-    """Simulate each fault, with the masters as designed and where failovers leave them."""
+def screen_faults(
+    evaluator: FixEvaluator, settings: Settings, *, is_for_verdict: bool = True
+) -> FinalTable:
+    """Simulate each fault, with the masters as designed and where failovers leave them.
+
+    If it ``is_for_verdict``, the faults that a verdict would name get all seeds.
+    """
     tables: FinalTable = defaultdict(dict)
 
     # A breadth-first search: the loop also visits the placements that it appends.
     placements = [INITIAL]
     for placement in islice(placements, 1 + MAX_PLACEMENTS):
-        table = _screen_placement(evaluator, Scenario(settings, placement))
+        table = _screen_placement(
+            evaluator, Scenario(settings, placement), is_for_verdict=is_for_verdict
+        )
         tables[placement] = table
 
         losses = [outcome for mode, outcome in table.items() if mode.fault.is_loss]
@@ -70,7 +77,7 @@ def screen_faults(evaluator: FixEvaluator, settings: Settings) -> FinalTable:
 
 
 def _screen_placement(
-    evaluator: FixEvaluator, scenario: Scenario
+    evaluator: FixEvaluator, scenario: Scenario, *, is_for_verdict: bool
 ) -> dict[FailureMode, FaultOutcome]:
     """Simulate the faults that a verdict tries in a placement."""
     design = evaluator.variants.build(scenario)
@@ -89,7 +96,7 @@ def _screen_placement(
     for mode, outcome in table.items():
         is_slow_loss = mode.fault.is_loss and fault_row(outcome).is_slow
         is_named = is_slow_loss or bool(name_fatal_harms(outcome))
-        if is_named or (is_initial and _may_race(outcome, design)):
+        if (is_named and is_for_verdict) or (is_initial and _may_race(outcome, design)):
             suspects.append(mode)
     return table | evaluator.trials.replay(scenario, suspects)
 

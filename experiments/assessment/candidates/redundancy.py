@@ -25,6 +25,9 @@ from sengu.models.base.system import ProposedChange
 MAX_RESTORERS: Final = 3
 """Heuristic: the changes that are tried to restore the redundancy that another change gives up."""
 
+_USUAL_TRIALS: Final = 5
+"""Heuristic: the trials whose median says whether a design usually survives a loss."""
+
 
 def preserve_redundancy(
     evaluator: FixEvaluator,
@@ -86,7 +89,7 @@ def find_new_fatal_losses(
     after = evaluator.trials.replay(Scenario(change.settings), losses, evaluator.seeds[:1])
     fatal = [mode for mode, outcome in after.items() if not fault_row(outcome).worst.is_brief]
 
-    before = evaluator.trials.replay(BASELINE, fatal)
+    before = evaluator.trials.replay(BASELINE, fatal, evaluator.seeds[:_USUAL_TRIALS])
     return [mode.fault for mode, outcome in before.items() if fault_row(outcome).down.is_brief]
 
 

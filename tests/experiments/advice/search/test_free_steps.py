@@ -86,14 +86,16 @@ def test_the_free_plan_names_each_harm_that_clearly_changes(after, ending):
     assert (plan and plan.text) == expected
 
 
-@pytest.mark.parametrize(("downtime_s", "is_bought"), [(30, True), (299, False), (400, False)])
+@pytest.mark.parametrize(
+    ("downtime_s", "is_bought"), [(30, True), (250, False), (299, False), (400, False)]
+)
 def test_a_purchase_must_gain_clearly_over_the_free_plan(downtime_s, is_bought):
     """A team would buy a site that only the comparison with today justifies."""
     evaluator = make_evaluator({1: {"total_downtime_s": 300}, 2: {"total_downtime_s": downtime_s}})
     whole = make_steps(evaluator, [PERSIST, SITE])
 
-    first = SimpleNamespace(evaluator=evaluator)
-    assert is_worth_buying(first, whole, free=whole[:1]) == is_bought
+    search = SimpleNamespace(evaluator=evaluator, history=SearchHistory(720, samples=[]))
+    assert is_worth_buying(search, whole, free=whole[:1]) == is_bought
 
 
 @pytest.mark.parametrize(
