@@ -52,6 +52,7 @@ DESIGNS = {
     "implied-dns": CALLER % "[api]" + "names: {dnsmasq: {version: '2.85'}}",
     "template": CALLER % "{api: consul-template}",
     "implied-template": CALLER % "[api]" + "names: {hosts: [web]}",
+    "constraints": HOSTS + "redis: [a, b]\nconstraints: {new-sites: 0}\n" + WEB,
     "script": HOSTS + "redis: [a, b]\nscripts: {watch: {hosts: [c]}}\n" + WEB,
 }
 
@@ -68,6 +69,7 @@ BLOCKS_THAT_EXIST = {
     "operator.restore-redundancy": "a duty",
     "operator.swaps": "a duty",
     "provenance": "the record of a draft",
+    "constraints": "limits of the advice",
 }
 """The optional blocks outside tables, each with what its presence says to exist.
 
