@@ -11,7 +11,9 @@ host_records.py        crashes and reboots from `last`, journald and Prometheus
 observation_period.py  the period that the records cover
 causes.py              classifies the free-text cause of an outage
 fault_effects.py       the number of outages that each fault causes in a design
-yearly_counts.py       corrects that number by simulating whole years, in which masters move
+outage_thresholds.py   the least downtime that counts as an outage
+yearly_counts.py       corrects the number of outages by simulating whole years, as masters move
+gamma_poisson.py       how far the absence of a cause lowers its rate
 rates.py               estimates of rates and durations
 profile.py             combines these into a profile
 significance.py        tests whether a year was unusual

@@ -9,6 +9,7 @@ import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from math import log
+from statistics import median
 from typing import Final, NamedTuple
 
 from sengu.experiments.outcomes.consequences import Consequences
@@ -28,6 +29,9 @@ LENGTHS_S: Final = (10.0, 30.0, 60.0, 300.0, 1800.0)
 """The fault durations that are tried; they span most timeouts. Longer faults are assumed to behave
 like the longest.
 """
+
+SHORT_LENGTHS_S: Final = (0.1, 3.0)
+"""Further durations for a fault that is usually shorter than all of `LENGTHS_S`."""
 
 TRIALS: Final = 4
 TRIALS_WITH_SHARE: Final = 24
@@ -72,13 +76,25 @@ class InjectionResult:
             / _BINS
         )
 
+    def find_typical_outage_s(self, record: str) -> float | None:
+        """Return the median outage of the longest fault, or None if it causes none.
+
+        If ``record`` mentions a host or site where the fault causes outages, only those count.
+        """
+        at_places = [*self.by_place[place] for place in self._list_places(record)]
+        anywhere = self.by_duration[max(self.by_duration)]
+        for trials in (at_places, anywhere):
+            if outages_s := [trial.total_downtime_s for trial in trials if trial.total_downtime_s]:
+                return median(outages_s)
+        return None
+
     def find_failover_time_s(self, record: str) -> float | None:
         """Return the longest failover time, or None if users must wait for the repair.
 
         If ``record`` mentions a host or site, every simulated outage there must end in a failover.
         Otherwise, it is enough that most simulated outages do.
         """
-        places = [place for place in self.by_place if _mentions(record.lower(), place)]
+        places = self._list_places(record)
         groups = [self.by_place[place] for place in places] or self.by_duration.values()
         outages = [trial for trials in groups for trial in trials if trial.total_downtime_s > 0]
         recovered_s = [trial.total_downtime_s for trial in outages if trial.serving == "by itself"]
@@ -88,7 +104,7 @@ class InjectionResult:
 
     def is_harmless_at(self, record: str) -> bool:
         """Return whether ``record`` names only places where this fault never affects users."""
-        places = [place for place in self.by_place if _mentions(record.lower(), place)]
+        places = self._list_places(record)
         if self.data_places.intersection(places):
             return False
         trials = [*self.by_place[place] for place in places]
@@ -103,6 +119,9 @@ class InjectionResult:
         ]
         waiting = sum(trial.serving == "after repair" for trial in down)
         return waiting > len(down) / 2
+
+    def _list_places(self, record: str) -> list[str]:
+        return [place for place in self.by_place if _mentions(record.lower(), place)]
 
     def _find_nearest_duration_s(self, length_s: float) -> float:
         return min(
@@ -208,7 +227,11 @@ def _mentions(text: str, name: str) -> bool:
 def _choose_durations_s(fault: FaultSpec) -> tuple[float, ...]:
     if FAULT_KINDS[fault.fault].duration == "at once":
         return (0.0,)
-    return LENGTHS_S[-1:] if fault.share is not None else LENGTHS_S
+    if fault.share is not None:
+        return LENGTHS_S[-1:]
+    if fault.lasts is not None and fault.lasts.median_s < LENGTHS_S[0]:
+        return SHORT_LENGTHS_S + LENGTHS_S
+    return LENGTHS_S
 
 
 def _list_injections(

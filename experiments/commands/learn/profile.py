@@ -14,6 +14,7 @@ from typing import Final
 
 from sengu.experiments.commands.learn.causes import NO_FAULT, CauseClassifier, quote_examples
 from sengu.experiments.commands.learn.fault_effects import InjectionResult
+from sengu.experiments.commands.learn.gamma_poisson import Prior, apportion_unclassified
 from sengu.experiments.commands.learn.observation_period import (
     YEAR,
     ObservationPeriod,
@@ -22,9 +23,10 @@ from sengu.experiments.commands.learn.observation_period import (
 )
 from sengu.experiments.commands.learn.outage import ObservedSpan, Outage, Records
 from sengu.experiments.commands.learn.outage_tables import LOW_SEVERITY_MARK
+from sengu.experiments.commands.learn.outage_thresholds import OutageThresholds, choose_thresholds
 from sengu.experiments.commands.learn.rates import (
     Exposure,
-    apportion_unclassified,
+    build_prior,
     compute_rate_per_year,
     estimate_duration,
     estimate_observed,
@@ -38,12 +40,7 @@ from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.models.base.local_shell import quote
 from sengu.models.base.spec.remarks import user_stacklevel
-
-_MIN_OUTAGE_S: Final = 30.0
-"""Simulated outages shorter than this are ignored, as nobody would have recorded them.
-
-The threshold is lowered to half the shortest recorded outage if that is less.
-"""
+from sengu.sim.distributions import Distribution
 
 _FAILED_FAILOVER_FACTOR: Final = 2.0
 """An outage longer than this multiple of the failover time, plus 60 s, is a failed failover."""
@@ -52,7 +49,7 @@ _MIN_UNNOTICED: Final = 2
 """Heuristic: one harmless fault in the records may have met another fault; this many have not."""
 
 Effects = Callable[[Mapping[str, FaultSpec]], Mapping[str, InjectionResult]]
-YearlyCounter = Callable[[ProfileSpec, float], Mapping[str, CauseCount]]
+YearlyCounter = Callable[[ProfileSpec, OutageThresholds], Mapping[str, CauseCount]]
 
 
 @dataclass(frozen=True)
@@ -70,7 +67,7 @@ class LearningContext:
         design: the name of the design, if there is one.
         effects: measures the effect of faults on the design in its initial state.
         count_in_years: simulates whole years under a profile. For each cause, it counts the faults,
-            and the outages of at least the given length.
+            and the outages.
     """
 
     base: str
@@ -82,7 +79,7 @@ class LearningContext:
     counts: Mapping[str, int] = field(default_factory=dict)
     design: str = ""
     effects: Effects | None = None
-    count_in_years: YearlyCounter = lambda profile, min_outage_s: {}
+    count_in_years: YearlyCounter = lambda profile, thresholds: {}
 
 
 @dataclass
@@ -311,20 +308,19 @@ def _calibrate_to_design(
 ) -> tuple[list[str], dict[str, FaultSpec]]:
     """Choose fault rates with which the design has as many outages as were recorded."""
     assert context.effects is not None
-    lengths_s = (outage.lasted_s for outage in recorded.fault_outages if outage.lasted_s)
-    min_outage_s = min(_MIN_OUTAGE_S, min(lengths_s, default=2 * _MIN_OUTAGE_S) / 2)
     effects = context.effects(causes.faults)
+    thresholds = choose_thresholds(recorded.fault_outages, recorded.known, effects)
     expected = {
         cause: rate * period.years
         for cause, effect in effects.items()
-        if (rate := _compute_outage_rate(causes.faults[cause], effect, min_outage_s)) > 0
+        if (rate := _compute_outage_rate(causes.faults[cause], effect, thresholds.get_s(cause))) > 0
     }
     base_rate = sum(expected.values()) / period.years
     summary = [
+        *thresholds.describe(context.design),
         f"Outages of {context.design} with the rates of {context.base}: "
-        f"{short_number(base_rate)} a year."
+        f"{short_number(base_rate)} a year.",
     ]
-    observed = {cause: len(group) for cause, group in recorded.known.items()}
     summary += _describe_unexplained(recorded, expected, context.design)
     summary.append(
         "Assumed: users noticed every recorded outage. If the records list every fault, "
@@ -345,43 +341,61 @@ def _calibrate_to_design(
     else:
         summary += _describe_missed_failovers(recorded, effects, context.design)
 
-    scale = apportion_unclassified(observed, expected, len(recorded.unclassified))
     lasts = {
         cause: estimate_duration(causes.faults[cause], outages, effects.get(cause))
         for cause, outages in recorded.known.items()
     }
     initial = {
         cause: effects[cause].expected_outages(
-            lasts.get(cause) or causes.faults[cause].lasts, min_outage_s
+            lasts.get(cause) or causes.faults[cause].lasts, thresholds.get_s(cause)
         )
-        for cause in {**observed, **expected}
+        for cause in {**recorded.known, **expected}
         if cause in effects
     }
 
-    def estimate_rates(outages_per_round: Mapping[str, float]) -> Iterator[tuple[str, FaultSpec]]:
-        """Yield each fault with its rate, given its outages if it hits each target once."""
-        for cause in {**observed, **expected}:
-            fault, effect = causes.faults[cause], effects.get(cause)
-            exposure = _compute_exposure(
-                effect, outages_per_round.get(cause, 0.0), period, context.design
+    def estimate_rates(outages_per_round: Mapping[str, float]) -> dict[str, FaultSpec]:
+        """Return each fault with its rate, given its outages if it hits each target once."""
+        exposures = {
+            cause: _compute_exposure(
+                effects.get(cause), outages_per_round.get(cause, 0.0), period, context.design
             )
-            if cause in observed:
-                count, factor = observed[cause], scale.observed
-                yield cause, estimate_observed(fault, count, exposure, lasts[cause], factor)
-            else:
-                factor = scale.unobserved * initial[cause] / outages_per_round[cause]
-                count = len(recorded.unclassified)
-                yield cause, estimate_unobserved(fault, exposure, factor, count, context.base)
+            for cause in {**recorded.known, **expected}
+        }
+        priors = {cause: build_prior(causes.faults[cause], exposures[cause]) for cause in expected}
+        return _estimate_faults(recorded, causes.faults, exposures, priors, lasts, context.base)
 
-    profile = context.profile.model_copy(
-        update={"faults": causes.faults | dict(estimate_rates(initial))}
-    )
+    profile = context.profile.model_copy(update={"faults": causes.faults | estimate_rates(initial)})
     corrected = {
         cause: count.share * effects[cause].targets
-        for cause, count in context.count_in_years(profile, min_outage_s).items()
+        for cause, count in context.count_in_years(profile, thresholds).items()
         if initial.get(cause) and count.differs_from(initial[cause] / effects[cause].targets)
     }
-    return summary, dict(estimate_rates(initial | corrected))
+    return summary, estimate_rates(initial | corrected)
+
+
+def _estimate_faults(
+    recorded: _ClassifiedOutages,
+    faults: Mapping[str, FaultSpec],
+    exposures: Mapping[str, Exposure],
+    priors: Mapping[str, Prior],
+    lasts: Mapping[str, Distribution | None],
+    base: str,
+) -> dict[str, FaultSpec]:
+    """Estimate each cause that has an exposure: from its records, or else from its prior."""
+    observed = {cause: len(group) for cause, group in recorded.known.items()}
+    unclassified = len(recorded.unclassified)
+    parts = apportion_unclassified(observed, priors, unclassified)
+
+    estimates = {}
+    for cause, exposure in exposures.items():
+        fault = faults[cause]
+        part = parts.get(cause, 0.0)
+        if cause in observed:
+            estimate = estimate_observed(fault, observed[cause], exposure, lasts[cause], part)
+        else:
+            estimate = estimate_unobserved(fault, exposure, base, part, unclassified)
+        estimates[cause] = estimate
+    return estimates
 
 
 def _list_unnoticed(
@@ -461,14 +475,14 @@ def _estimate_without_design(
             "or add --design my-design.yaml if users noticed every recorded outage",
         )
 
-    factor = 1 + len(recorded.unclassified) / max(known, 1)
     for cause, outages in recorded.known.items():
         fault = causes.faults[cause]
         targets = _count_targets(fault, outages, context)
         description = f"of {targets} {fault.on if isinstance(fault.on, str) else 'targets'}"
         exposure = Exposure(period.years, targets, description)
         lasts = estimate_duration(fault, outages, None)
-        yield cause, estimate_observed(fault, len(outages), exposure, lasts, factor)
+        attributed = len(recorded.unclassified) * len(outages) / known
+        yield cause, estimate_observed(fault, len(outages), exposure, lasts, attributed)
 
 
 def _count_targets(fault: FaultSpec, outages: Sequence[Outage], context: LearningContext) -> int:
@@ -512,9 +526,8 @@ def _estimate_from_hosts(
     if not years:
         raise SpecError("records", 0, 0, "the host records cover no time")
     crash = causes.classify("host crash") or ""
-    classified.known.setdefault(crash, [])
     hosts = _format_count(len(hostnames), "host")
-    crashes = _format_count(len(classified.known[crash]), "crash", "es")
+    crashes = _format_count(len(classified.known.get(crash, ())), "crash", "es")
     summary = [f"{crashes} in {years:.3g} years of {hosts}."]
     exposure = Exposure(years, 1.0, f"of {hosts}{' together' * (len(hostnames) > 1)}")
     faults = {
@@ -526,6 +539,8 @@ def _estimate_from_hosts(
         )
         for cause, outages in classified.known.items()
     }
+    if crash not in faults and causes.faults[crash].every is not None:
+        faults[crash] = estimate_unobserved(causes.faults[crash], exposure, context.base)
     return summary, faults
 
 

@@ -4,25 +4,31 @@ A rate is written as an event count over a number of years. Users do not notice 
 years are multiplied by the expected number of outages if the fault occurs once on each target. A
 simulation then has as many outages as were recorded.
 
-A cause that was never observed can still occur. The usual estimate for such a cause is half an
-event, but with many such causes, that would add several outages a year. All unobserved causes
-therefore share half an event, in proportion to their rates in the base profile.
+A cause that was never observed starts from its rate in the base profile; see `gamma_poisson.py`.
 """
 
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from statistics import fmean, median, stdev
 from typing import Final, NamedTuple
 
 from sengu.experiments.commands.learn.fault_effects import InjectionResult
+from sengu.experiments.commands.learn.gamma_poisson import Prior, fit_shape
 from sengu.experiments.commands.learn.outage import Outage
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.statistics.rates import poisson_rate
 from sengu.experiments.spec.profile import FaultSpec
 from sengu.sim.clock import YEAR_S
-from sengu.sim.distributions import Counted, Distribution, Empirical, Exponential, Lognormal, Ranged
-from sengu.sim.distributions.counted import ZERO_EVENTS_COUNT
+from sengu.sim.distributions import (
+    Counted,
+    Distribution,
+    Empirical,
+    Exponential,
+    Lognormal,
+    Ranged,
+    divide_durations,
+)
 
 _MIN_SAMPLES_TO_FIT: Final = 5
 """The minimum number of durations for a lognormal fit; fewer form an empirical distribution."""
@@ -47,31 +53,17 @@ class Exposure(NamedTuple):
     outages_per_round: float
     description: str
 
-
-class RateFactors(NamedTuple):
-    """Rate corrections for unclassified outages, and for causes that were never observed.
-
-    ``observed`` multiplies the event count of each observed cause. ``unobserved`` multiplies the
-    base profile's rate of the other causes.
-    """
-
-    observed: float
-    unobserved: float
+    @property
+    def target_years(self) -> float:
+        """The years of one target that would give as many outages if each fault caused one."""
+        return self.years * self.outages_per_round
 
 
-def apportion_unclassified(
-    observed: Mapping[str, int], expected: Mapping[str, float], unclassified: int
-) -> RateFactors:
-    """Apportion the unclassified outages among all causes, by their likelihood.
-
-    ``observed`` has the recorded outages of each cause, and ``expected`` the number that the base
-    profile predicts for the same period.
-    """
-    unobserved = sum(number for cause, number in expected.items() if not observed.get(cause))
-    part = ZERO_EVENTS_COUNT / (ZERO_EVENTS_COUNT + unobserved)
-    total = sum(observed.get(cause, 0) or number * part for cause, number in expected.items())
-    factor = 1 + unclassified / total if total else 1.0
-    return RateFactors(factor, part * factor)
+def build_prior(fault: FaultSpec, exposure: Exposure) -> Prior:
+    """Return the prior of a recurring fault's outages, from its rate in the base profile."""
+    assert fault.every is not None
+    outages = compute_rate_per_year(fault) * exposure.target_years
+    return Prior(mean=outages, shape=fit_shape(fault.every))
 
 
 def estimate_observed(
@@ -79,12 +71,14 @@ def estimate_observed(
     outages: int,
     exposure: Exposure,
     lasts: Distribution | None,
-    factor: float = 1.0,
+    attributed: float = 0.0,
 ) -> FaultSpec:
-    """Return the fault with duration ``lasts``, and ``factor`` times its observed rate."""
+    """Return the fault with its observed rate, and with the duration ``lasts``.
+
+    ``attributed`` is its part of the unclassified outages.
+    """
     counted = Counted.from_event_count(
-        _round_significant(outages * factor),
-        _round_significant(exposure.years * exposure.outages_per_round, 3),
+        _round_significant(outages + attributed), _round_significant(exposure.target_years, 3)
     )
     changes: dict[str, object] = {
         "every": counted,
@@ -96,55 +90,63 @@ def estimate_observed(
 
 
 def estimate_unobserved(
-    fault: FaultSpec, exposure: Exposure, factor: float, unclassified: int, base: str
+    fault: FaultSpec, exposure: Exposure, base: str, attributed: float = 0.0, unclassified: int = 0
 ) -> FaultSpec:
-    """Return the fault at ``factor`` times the base rate, capped by the records' upper bound."""
+    """Return a fault that no record names, with the posterior of its rate.
+
+    ``attributed`` is its part of the ``unclassified`` outages.
+    """
     assert fault.every is not None
-    max_per_year = (
-        _compute_rate_interval(unclassified, exposure.years)[1] / exposure.outages_per_round
-    )
-    evidence = _describe_evidence(0, exposure)
+    prior = build_prior(fault, exposure)
+    factor = prior.estimate_outages(attributed) / prior.mean
+    max_events = math.ceil(prior.shape) + unclassified
+    _, max_per_year = _compute_rate_interval(max_events, exposure.target_years)
+    every = _scale_rate(fault.every, factor, max_per_year)
+
+    evidence = f"none in {exposure.years:.3g} years"
     if unclassified:
         outages = pluralise(unclassified, "unclassified outage")
-        evidence = f"scaled to account for {outages}; {exposure.description}"
-    source = f"your records: {evidence}; {short_number(factor)} times the rate in {base}"
-    source += f": {fault.source}"
-    every = _scale_rate(fault.every, factor, max_per_year)
+        evidence = f"{short_number(attributed)} of {outages}"
+    source = (
+        f"your records: {evidence}, with {short_number(prior.mean)} expected; "
+        f"{exposure.description}; {short_number(factor)} times the rate in {base}: {fault.source}"
+    )
     return fault.model_copy(update={"every": every, "source": source})
 
 
 def _scale_rate(every: Distribution, factor: float, max_per_year: float) -> Distribution:
     """Multiply the rate of a distribution by ``factor``, scaling its uncertainty as well."""
-    mean_s = every.mean_s / factor
+    mean_s = _round_duration_s(every.mean_s / factor)
     match every:
+        case Counted() if factor <= 1:
+            years = _round_significant(every.years / factor, 3)
+            return Counted.from_event_count(every.events, years)
         case Counted():
             low, high = _compute_rate_interval(round(every.events), every.years)
         case Ranged():
             low, high = YEAR_S / every.high_s, YEAR_S / every.low_s
+        case Exponential():
+            return Exponential(mean_s)
         case _:
-            return Exponential(_round_duration_s(mean_s))
-    fastest = min(high * max(factor, 1.0), max_per_year)
-    slowest_s = YEAR_S / (low * factor) if low else mean_s * _MAX_MTBF_FACTOR
-    mean_s = _round_duration_s(mean_s)
-    return Ranged(
-        mean_s,
-        min(_round_duration_s(YEAR_S / fastest), mean_s),
-        max(_round_duration_s(slowest_s), mean_s),
-    )
+            return divide_durations(every, every.mean_s / mean_s)
+
+    fastest_s = _round_duration_s(YEAR_S / min(high * factor, max_per_year))
+    slowest_s = _round_duration_s(YEAR_S / (low * factor) if low else mean_s * _MAX_MTBF_FACTOR)
+    if fastest_s < mean_s < slowest_s:
+        return Ranged(mean_s, fastest_s, slowest_s)
+    return Exponential(mean_s)  # The range is narrower than the rounding.
 
 
 def _round_duration_s(seconds: float) -> float:
-    """Round a duration to two significant digits, in days or hours."""
+    """Round a duration to three significant digits, in days or hours."""
     unit_s = 86_400 if seconds > 10 * 86_400 else 3600
-    return max(1.0, float(f"{seconds / unit_s:.2g}")) * unit_s
+    return max(1.0, round(float(f"{seconds / unit_s:.3g}") * unit_s))
 
 
 def _describe_evidence(outages: int, exposure: Exposure) -> str:
     low, high = _compute_rate_interval(outages, exposure.years)
-    upper = _format_rate(high)
-    between = f"between {_format_rate(low)} and {upper}" if outages else f"{upper} at most"
-    observed = f"{outages or 'none'} in {exposure.years:.3g} years"
-    return f"{observed}, so {between} (95 %); {exposure.description}"
+    between = f"between {_format_rate(low)} and {_format_rate(high)}"
+    return f"{outages} in {exposure.years:.3g} years, so {between} (95 %); {exposure.description}"
 
 
 def _compute_rate_interval(events: int, years: float) -> tuple[float, float]:

@@ -12,6 +12,7 @@ from functools import partial
 from typing import Final, NamedTuple
 
 from sengu.experiments.commands.learn.fault_effects import TrialSettings
+from sengu.experiments.commands.learn.outage_thresholds import OutageThresholds
 from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.recording.simulation import simulate
@@ -44,9 +45,9 @@ class CauseCount(NamedTuple):
 
 
 def count_in_years(
-    settings: TrialSettings, profile: ProfileSpec, min_outage_s: float
+    settings: TrialSettings, profile: ProfileSpec, thresholds: OutageThresholds
 ) -> Mapping[str, CauseCount]:
-    """Simulate years, and count each cause's faults and outages of at least ``min_outage_s``."""
+    """Simulate years, and count each cause's faults and outages."""
     on_finished = settings.make_counter(YEARS)
     all_faults, all_outages = Counter[str](), Counter[str]()
     configs = (
@@ -54,14 +55,16 @@ def count_in_years(
         for number in range(YEARS)
     )
     with worker_map(settings.workers) as map_over:
-        for faults, outages in map_over(partial(_count_in_year, min_outage_s), configs):
+        for faults, outages in map_over(partial(_count_in_year, thresholds), configs):
             all_faults += faults
             all_outages += outages
             on_finished(1)
     return {cause: CauseCount(number, all_outages[cause]) for cause, number in all_faults.items()}
 
 
-def _count_in_year(min_outage_s: float, config: RunConfig) -> tuple[Counter[str], Counter[str]]:
+def _count_in_year(
+    thresholds: OutageThresholds, config: RunConfig
+) -> tuple[Counter[str], Counter[str]]:
     """Simulate one year, and count its faults and outages by cause."""
     incidents = simulate(config).rows["incidents"]
     collect_after_run()
@@ -70,6 +73,6 @@ def _count_in_year(min_outage_s: float, config: RunConfig) -> tuple[Counter[str]
         Counter(
             incident["cause"]
             for incident in incidents
-            if incident["total_downtime_s"] >= min_outage_s
+            if incident["total_downtime_s"] >= thresholds.get_s(incident["cause"])
         ),
     )

@@ -27,7 +27,6 @@ from sengu.experiments.commands.learn.profile import (
     estimate_profile,
     merge_overlapping,
 )
-from sengu.experiments.commands.learn.rates import apportion_unclassified
 from sengu.experiments.commands.learn.significance import (
     compute_compound_poisson_tail,
     compute_poisson_tail,
@@ -42,7 +41,7 @@ from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.experiments.spec.catalogue import load_profile
 from sengu.experiments.spec.profile import FaultSpec
 from sengu.sim.clock import YEAR_NS, to_seconds
-from sengu.sim.distributions import Counted, Ranged
+from sengu.sim.distributions import Counted, Distribution, Fixed, Ranged, Weibull
 
 YEAR_S = to_seconds(YEAR_NS)
 EVIDENCE = load_profile("evidence-2026")[1]
@@ -135,9 +134,10 @@ def test_simulated_outages_match_the_records() -> None:
     faults = estimate_profile([Records(tuple(cuts))], _context(effects)).faults
     per_year = {cause: _outages_a_year(faults[cause], effects[cause]) for cause in effects}
     assert per_year["zone-cut"] == pytest.approx(4, rel=0.02)
-    # Unobserved causes share half an outage over the whole period, however many there are.
-    assert 0 < per_year["host-crash"] + per_year["zone-outage"] < 0.5 / 2.9
-    assert "none in 2.96 years, so 1.2 a year at most" in faults["zone-outage"].source
+    # The base rate predicts 0.3 crashes, so their absence is weak evidence.
+    assert per_year["host-crash"] == pytest.approx(0.1 * 1.2 / (1.2 + 0.3), rel=0.03)
+    assert faults["zone-outage"].every == Counted.from_event_count(27, 1046 + 3)
+    assert "none in 2.96 years, with 0.076 expected" in faults["zone-outage"].source
 
 
 @pytest.mark.parametrize(("outages", "one_in"), [(300, 2), (205, 3)])
@@ -150,7 +150,7 @@ def test_moving_masters_add_no_extra_outages(outages: int, one_in: int) -> None:
     cuts = [Outage(start, start + timedelta(minutes=9), "cut between zones") for start in starts]
     known = replace(
         _context(effects),
-        count_in_years=lambda profile, min_outage_s: {"zone-cut": CauseCount(600, outages)},
+        count_in_years=lambda profile, thresholds: {"zone-cut": CauseCount(600, outages)},
     )
     (fault,) = (estimate_profile([Records(tuple(cuts))], known).faults[cause] for cause in effects)
     assert fault.every is not None
@@ -237,11 +237,141 @@ def test_outages_without_a_cause_are_apportioned() -> None:
     """If this fails, a vague record such as "elevated error rates" would have no effect on the
     rates.
     """
-    expected = {"common": 0.9, "rare": 0.1}
-    share = apportion_unclassified({}, expected, unclassified=5)
-    assert share.unobserved * sum(expected.values()) == pytest.approx(5, rel=0.1)
-    share = apportion_unclassified({"common": 3}, expected, unclassified=3)
-    assert share.observed == pytest.approx(2, rel=0.05)
+    effects = {"host-crash": _effect(1800, *[1800] * 8), "zone-outage": _effect(1800)}
+    known = replace(_context(effects), span=ObservedSpan(NOW - YEAR, NOW))
+
+    def count_outages(*descriptions: str) -> dict[str, float]:
+        outages = [
+            Outage(NOW - timedelta(days=day), None, description)
+            for day, description in enumerate(descriptions, start=1)
+        ]
+        faults = estimate_profile([Records(tuple(outages))], known).faults
+        return {cause: _outages_a_year(faults[cause], effects[cause]) for cause in effects}
+
+    vague = count_outages(*["elevated error rates"] * 5)
+    assert sum(vague.values()) == pytest.approx(5, rel=0.01)
+    mixed = count_outages(*["elevated error rates", "host crash"] * 3)
+    assert mixed["host-crash"] == pytest.approx(6, rel=0.05)
+
+
+def _learn_from_no_outages(every: object, years: float) -> Distribution:
+    """Return the uptime of a fault that always causes an outage, after years without one."""
+    fault = {"fault": "down", "on": "hosts", "every": every, "lasts": "5min"}
+    base = sengu.profile({"faults": {"crash": fault}}).spec
+    known = replace(
+        _context({"crash": _effect(300)}), profile=base, span=ObservedSpan(NOW - years * YEAR, NOW)
+    )
+    learned = estimate_profile([Records(())], known).faults["crash"].every
+    assert learned is not None
+    return learned
+
+
+@pytest.mark.parametrize(
+    ("every", "years", "mtbf_years"),
+    [
+        # A count gains the years of the records.
+        ({"distribution": "exponential", "events": 2, "years": 40}, 1, 41 / 2),
+        ({"distribution": "exponential", "events": 2, "years": 1}, 9, 10 / 2),
+        ({"distribution": "exponential", "events": 0, "years": 10}, 5, 15 / 0.5),
+        # A rate without a range counts as one event.
+        ({"distribution": "exponential", "mean": "20y"}, 1, 21),
+        ({"distribution": "exponential", "mean": "0.1y"}, 3, 3.1),
+        ({"distribution": "weibull", "shape": 3, "mean": "2y"}, 2, 4),
+        # The 95 % interval of a gamma distribution with shape 4 spans a factor of 8.04.
+        ({"distribution": "exponential", "mean": "1y", "low": "0.5y", "high": "4.02y"}, 4, 2),
+        ({"distribution": "exponential", "mean": "1y", "low": "365d", "high": "366d"}, 4, 1),
+    ],
+)
+def test_an_unseen_cause_gets_the_gamma_poisson_posterior(
+    every: dict[str, object], years: float, mtbf_years: float
+) -> None:
+    """If this fails, a rate would fall by more, or less, than the absence of its fault shows."""
+    learned = _learn_from_no_outages(every, years)
+    assert learned.mean_s / YEAR_S == pytest.approx(mtbf_years, rel=0.01)
+    assert isinstance(learned, Weibull) == (every["distribution"] == "weibull")
+
+
+@pytest.mark.parametrize("years", [1, 5])
+def test_known_rates_are_recovered_and_rare_ones_stay(years: int) -> None:
+    """If this fails, a year without a zone's outage would make it ten times rarer, or the base
+    profile would override what the records show.
+    """
+    words = {
+        "host-crash": "host crash",
+        "zone-cut": "cut between zones",
+        "zone-outage": "zone lost",
+        "zone-network": "zone unreachable",
+    }
+    # One of two targets is critical. Pauses predict many outages that the records never have.
+    effects = dict.fromkeys(words, _effect(1800, 0)) | {"pause": _effect(1800, 1800)}
+    base = {cause: _outages_a_year(EVIDENCE.faults[cause], effects[cause]) for cause in words}
+    truth = base | {"host-crash": 8.0, "zone-cut": 5.0}
+    known = replace(_context(effects), span=ObservedSpan(NOW - years * YEAR, NOW))
+
+    draws = np.random.default_rng(years)
+    ratios = {cause: list[float]() for cause in words}
+    for _ in range(200):
+        counts = {cause: draws.poisson(rate * years) for cause, rate in truth.items()}
+        outages = [
+            Outage(NOW - at * years * YEAR, None, words[cause])
+            for cause, count in counts.items()
+            for at in draws.random(count)
+        ]
+        faults = estimate_profile([Records(tuple(outages))], known).faults
+        for cause, count in counts.items():
+            learned = _outages_a_year(faults[cause], effects[cause])
+            ratios[cause].append(learned / truth[cause])
+            expected = count / years if count else base[cause]
+            if count or cause in ("zone-outage", "zone-network"):
+                assert learned == pytest.approx(expected, rel=0.01)
+
+    # The standard error of the mean ratio is at most 3.2 %.
+    assert np.mean(ratios["host-crash"]) == pytest.approx(1, abs=0.07)
+    assert np.mean(ratios["zone-cut"]) == pytest.approx(1, abs=0.07)
+
+
+SUPERVISED = """\
+hosts: [a, b, ops]
+redis: {shop: {master: a, replicas: [b], restart: 5s}}
+sentinel: {shop: {processes: [a, b, ops]}}
+applications: {web: [ops]}
+"""
+
+
+def _measure(design: str, *causes: str) -> dict[str, InjectionResult]:
+    spec = sengu.parse_design(design).spec
+    settings = TrialSettings(spec, 0, 1, lambda total: lambda finished: None)
+    return measure_effects(settings, {cause: EVIDENCE.faults[cause] for cause in causes})
+
+
+@pytest.mark.parametrize("where", ["a", "b", ""])
+def test_a_recorded_crash_counts_although_the_simulated_one_is_short(where: str) -> None:
+    """If this fails, two crashes of a master would become dozens a year, because the simulated
+    restart is too quick to count as an outage.
+    """
+    crashes = [
+        Outage(datetime(2026, month, 1), datetime(2026, month, 1, 0, 3), "redis crashed", where)
+        for month in (3, 9)
+    ]
+    known = _context(_measure(SUPERVISED, "data-store-crash"))
+    known = replace(known, span=ObservedSpan(NOW - YEAR, NOW))
+
+    profile = estimate_profile([Records(tuple(crashes))], known)
+
+    crash = profile.faults["data-store-crash"]
+    assert crash.every == Counted.from_event_count(2, 1)
+    assert "one in 2 such faults causes an outage" in crash.source
+    assert "Simulated downtime counts as an outage from 30 s." in profile.description
+    assert "For data-store-crash it counts from 3 s, because" in profile.description
+
+
+def test_pauses_of_milliseconds_predict_no_outages() -> None:
+    """If this fails, pauses of 50 ms would count like those of 10 s, and become rarer because
+    nobody recorded them.
+    """
+    effect = _measure(SUPERVISED, "live-migration")["live-migration"]
+    assert effect.expected_outages(Fixed(10), 5) > 0
+    assert effect.expected_outages(EVIDENCE.faults["live-migration"].lasts, 5) == 0
 
 
 @pytest.mark.parametrize("years", [1, 3, 10])
@@ -299,7 +429,9 @@ def test_host_records_count_faults_directly(tmp_path: Path) -> None:
         (tmp_path / f"{host}.txt").write_text(boot, encoding="utf-8")
     learned = sengu.learn(*tmp_path.iterdir())
     assert learned.spec.description == "0 crashes in 6 years of 2 hosts."
-    assert learned.spec.faults["host-crash"].every == Counted.from_event_count(0, 6)
+    # The base rate of 0.1 a year rests on about 1.2 events, and predicts 0.6.
+    every = learned.spec.faults["host-crash"].every
+    assert YEAR_S / every.mean_s == pytest.approx(0.1 * 1.2 / (1.2 + 0.6), rel=0.03)
 
 
 def test_files_of_the_same_machine_may_overlap() -> None:
