@@ -74,8 +74,13 @@ class StudyContext:
         return replace(self, long_split_brain_s=long_split_brain_s)
 
 
-def save_context(directory: Path, context: StudyContext) -> None:
-    """Save the context beside ``spec.json``; raises StudyError if that fails."""
+def save_context(
+    directory: Path, context: StudyContext, document: Mapping[str, Any] | None = None
+) -> None:
+    """Save the context beside ``spec.json``; raises StudyError if that fails.
+
+    ``document`` has the contents of that file, if it is still to be written.
+    """
     with skip_if_read_only(directory):
         if context == StudyContext():
             (directory / CONTEXT).unlink(missing_ok=True)
@@ -86,7 +91,8 @@ def save_context(directory: Path, context: StudyContext) -> None:
         for key in ("losses", "incidents", "titles"):
             if not values[key]:
                 del values[key]
-        values["checksum"] = _compute_checksum(directory, values)
+        document = document or read_json_object(directory / SPEC)
+        values["checksum"] = _compute_checksum(document, values)
         with atomic_replace(directory / CONTEXT, synced=True) as path:
             path.write_text(json.dumps(values) + "\n")
 
@@ -97,7 +103,7 @@ def read_context(directory: Path) -> StudyContext:
     try:
         values = read_json_object(path)
         checksum = values.pop("checksum", None)
-        if checksum != _compute_checksum(directory, values):
+        if checksum != _compute_checksum(read_json_object(directory / SPEC), values):
             raise StudyRefused(f"{path} was edited, or belongs to another study")
     except FileNotFoundError:
         return StudyContext()
@@ -159,8 +165,7 @@ def _read_balance(stored: Mapping[str, Any]) -> Balance:
     return Balance(**{**stored, **intervals})
 
 
-def _compute_checksum(directory: Path, values: Mapping[str, Any]) -> str:
+def _compute_checksum(document: Mapping[str, Any], values: Mapping[str, Any]) -> str:
     """Hash the values with the study's inputs, except those that change when it is extended."""
-    document = read_json_object(directory / SPEC)
     inputs = [document.get(key) for key in ("seed", "points", "designs", "profiles")]
     return digest(json.dumps([inputs, values]).encode())

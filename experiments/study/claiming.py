@@ -15,6 +15,7 @@ from sengu.experiments.study.plan import Study
 from sengu.experiments.study.spec_json import SPEC, describe_changes, is_utf_8
 from sengu.experiments.study.storage import (
     ANNUAL,
+    CONTEXT,
     FILES,
     LOCK,
     TABLE_FILES,
@@ -98,10 +99,10 @@ def claim_directory(directory: Path, *, force: bool = False, study: Study | None
 
 
 def _is_remnant(path: Path) -> bool:
-    """Return whether a study may have left this entry when it failed to write its first file."""
+    """Return whether a study may have left this entry before it wrote ``spec.json``."""
     if path.name in (CHUNKS, ANNUAL):
         return path.is_dir() and not any(path.iterdir())
-    return path.name == LOCK or path.match(f".{SPEC}.*.tmp")
+    return path.name in (LOCK, CONTEXT) or path.match(f".{SPEC}.*.tmp")
 
 
 def contains_unfinished(directory: Path, study: Study) -> bool:

@@ -48,6 +48,7 @@ from sengu.experiments.study.saved_years import SavedYears
 from sengu.experiments.study.spec_json import has_same_source, study_from_document
 from sengu.experiments.study.stopping import Stopping
 from sengu.experiments.study.storage import (
+    Preparer,
     add_tables,
     begin_study,
     count_failed_runs,
@@ -227,8 +228,12 @@ def begin_model_study(study: Study, directory: Path, context: StudyContext, *, f
     if not force and count_failed_runs(directory) is not None:
         _report_complete(directory)
     elif force or not is_unfinished(directory):
-        begin_study(directory, study)
-        save_context(directory, context)
+        begin_study(directory, study, _make_context_saver(context))
+
+
+def _make_context_saver(context: StudyContext) -> Preparer:
+    """Return a callback that saves the context, so that a study resumes without its command."""
+    return lambda directory, document: save_context(directory, context, document)
 
 
 def _report_complete(directory: Path) -> None:
@@ -384,8 +389,7 @@ def _simulate_years(
                 f"{directory}: continuing with the stored design and profile; the shipped ones "
                 f"have changed since ({difference}). To use the new ones, choose another directory"
             )
-    # Saved at the start, so that an interrupted study can be resumed without its command.
-    execution = replace(execution, opened=partial(save_context, context=context))
+    execution = replace(execution, prepare=_make_context_saver(context))
     with _track_progress(study, execution, directory) as (tracked, begun):
         years = finish_study(study, tracked, directory, force=force, begun=begun)
     if years.failed and (first := years.first_failure()):
