@@ -2,13 +2,15 @@
 
 from abc import abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any, Final
 
 lazy import pandas as pd
 
 from sengu.experiments.api.answer import Answer
-from sengu.experiments.api.arguments import ArgumentTypeError
+from sengu.experiments.api.arguments import ArgumentError, ArgumentTypeError
+from sengu.experiments.api.designs import format_yaml_value
 from sengu.experiments.estimate.analysis.sweep.grid import (
     list_swept_columns,
 )
@@ -50,8 +52,19 @@ _OPTIONAL: Final = (DETECTION_TIME, FAILOVER_OUTAGE, *REPORTED_COUNTERS, *LOAD_M
 class Estimates(NamedValues[Any, Interval]):
     """An `Interval` for each design; under several profiles, for each ``(design, profile)``.
 
-    ``estimate``, ``low`` and ``high`` are pandas series with the same keys.
+    After a sweep, the swept value is a key too: ``[3]``, or ``[3, "5s"]`` for two settings.
+    ``estimate``, ``low`` and ``high`` are pandas series, indexed by name.
     """
+
+    _names_by_values: Mapping[tuple[str, ...], Any] = frozendict()
+
+    def __missing__(self, key: Any) -> Interval:
+        values = key if isinstance(key, tuple) else (key,)
+        with suppress(KeyError, ArgumentError):
+            name = self._names_by_values[tuple(map(format_yaml_value, values))]
+            if name in self:
+                return self[name]
+        return super().__missing__(key)
 
     @property
     def unit(self) -> str:
@@ -151,6 +164,9 @@ class AnnualResults(Answer):
             for point in points
             if (value := point.numbers.get(name))
         )
+        estimates._names_by_values = {
+            tuple(point.swept_values.values()): point.design for point in points
+        }
         return next(iter(estimates.values())) if len(points) == len(estimates) == 1 else estimates
 
     def _tabulate(

@@ -1,7 +1,6 @@
 """Mappings whose error for a wrong key lists the valid ones."""
 
 from collections.abc import Callable, Iterator, Mapping
-from typing import NoReturn
 
 from sengu.models.base.spec.quantities import printable
 
@@ -9,7 +8,7 @@ from sengu.models.base.spec.quantities import printable
 class NamedValues[K, V](dict[K, V]):
     """Values by the name of a metric or a design."""
 
-    def __missing__(self, key: K) -> NoReturn:
+    def __missing__(self, key: K) -> V:
         raise KeyError(f"no {printable(repr(key)[:60])}; choose from {', '.join(map(repr, self))}")
 
 

@@ -1,6 +1,7 @@
-"""Reopen a stored study; a sweep prints its tables and its conclusion again."""
+"""Reopen a stored study; a sweep or a comparison prints its scorecard again."""
 
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 
 from sengu.experiments.api.answer import ExitStatus
@@ -19,7 +20,7 @@ from sengu.experiments.commands.base.studies import (
     load_estimates,
     open_years,
 )
-from sengu.experiments.commands.run.answer import Results
+from sengu.experiments.commands.run.answer import Comparison, Results
 from sengu.experiments.commands.run.promises import (
     SloRequest,
     derive_slo_exit_code,
@@ -116,6 +117,18 @@ def _load_result(
 
 
 def _wrap(source: StudyResult | StoredYears | PlannedYears, slo: SloRequest | None) -> Results:
-    """Return the results of a sweep, or those of any other study."""
-    kind = Sweep if read_swept_values(source.document) else Results
-    return kind(source, slo=slo)
+    """Return the kind of results that the study's command returned."""
+    if read_swept_values(source.document):
+        return Sweep(source, slo=slo)
+
+    if _has_single_faults(source):
+        with suppress(ValueError):  # A study that ended early may lack a design.
+            return Comparison(source, slo=slo)
+    return Results(source, slo=slo)
+
+
+def _has_single_faults(source: StudyResult | StoredYears | PlannedYears) -> bool:
+    """Return whether a study stores trials of single faults, which `run` does not."""
+    if isinstance(source, StudyResult):
+        return source.context.outages is not None
+    return source.saved_in is not None and read_context(source.saved_in).outages is not None

@@ -17,6 +17,7 @@ lazy from sengu.experiments.commands.compare.single_faults import contrast_fault
 lazy from sengu.experiments.commands.run.answer import Comparison, Results
 lazy from sengu.experiments.commands.run.promises import read_slo
 lazy from sengu.experiments.commands.run.running import run_designs
+lazy from sengu.experiments.commands.run.site_losses import describe_site_losses
 
 
 @question(
@@ -127,6 +128,9 @@ def compare(
     force: bool = False,
     long_split_brain: str = "60s",
     fresh_start: bool = False,
+    slo: Share | None = None,
+    at_most: Share = 0.01,
+    per: str = "month",
 ) -> Comparison:
     """Compare designs by fault tolerance and annual downtime.
 
@@ -145,6 +149,7 @@ def compare(
     if len(as_list(designs)) < 2:
         raise ArgumentError("", "a comparison needs two designs; use sengu run for a single one")
 
+    target = read_slo(slo, at_most, per)
     is_guessed = profile is None
     if profile is None:
         profile = choose_profile_name(designs, settings)
@@ -175,4 +180,7 @@ def compare(
         force=force,
         before_start=partial(contrast_faults, faults, loaded),
     )
-    return Comparison(result, notes, faults, is_profile_guessed=is_guessed)
+    site_losses = [*describe_site_losses(target, result.study, execution)]
+    return Comparison(
+        result, notes, faults, slo=target, site_losses=site_losses, is_profile_guessed=is_guessed
+    )

@@ -1,5 +1,6 @@
 """The losses of a site that break an SLO, however rare they are."""
 
+from collections import defaultdict
 from collections.abc import Iterator
 
 from sengu.experiments.assessment.findings.finding_builder import build_finding
@@ -13,10 +14,16 @@ lazy from sengu.experiments.study.execution import Execution
 lazy from sengu.experiments.study.plan import Study
 
 
-def describe_site_losses(slo: SloRequest, study: Study, execution: Execution) -> Iterator[str]:
-    """Yield a warning for each site loss that causes a lasting outage, however rare it is."""
+def describe_site_losses(
+    slo: SloRequest | None, study: Study | None, execution: Execution
+) -> Iterator[str]:
+    """With an SLO, yield a warning for each site loss that causes a lasting outage."""
+    if slo is None or study is None:
+        return
+
     budget = format_elapsed(error_budget_s(slo.per, slo.share))
     designs = {point.design_name: point.design for point in study.points}
+    names_by_loss = defaultdict[str, list[str]](list)
     for name, design in designs.items():
         site_losses = [
             mode
@@ -27,9 +34,12 @@ def describe_site_losses(slo: SloRequest, study: Study, execution: Execution) ->
             design, site_losses, trials=1, seed=study.seed, workers=execution.workers
         )
 
-        prefix = f"With {name}: " if len(designs) > 1 else ""
         for outcome in outcomes:
             if not fault_row(outcome).is_lasting:
                 continue
             if finding := build_finding(outcome, design):
-                yield f"{prefix}{finding.when}, {finding.effect}; the SLO allows {budget}."
+                names_by_loss[f"{finding.when}, {finding.effect}"].append(name)
+
+    for loss, names in names_by_loss.items():
+        prefix = f"With {' or '.join(names)}: " if len(names) < len(designs) else ""
+        yield f"{prefix}{loss}; the SLO allows {budget}."

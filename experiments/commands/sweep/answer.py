@@ -22,14 +22,16 @@ from sengu.experiments.commands.run.metric_names import (
     require_stores,
     split_metrics,
 )
+from sengu.experiments.commands.run.promises import SloRequest
 from sengu.experiments.commands.run.running import guess_profile
+from sengu.experiments.commands.run.site_losses import describe_site_losses
 from sengu.experiments.commands.sweep.tables import (
     choose_columns,
     render_differences,
     render_levels,
 )
 from sengu.experiments.display.progress import Notes
-from sengu.experiments.display.rendering import format_notes, format_paragraph
+from sengu.experiments.display.rendering import format_notes
 from sengu.experiments.estimate.analysis.loads import (
     has_uneven_loads,
     is_load_notable,
@@ -69,6 +71,7 @@ def run_sweep(
     *,
     force: bool,
     metric: str | None = None,
+    slo: SloRequest | None = None,
 ) -> Sweep:
     """Run every combination of the varied values."""
     design = Design.of(base)
@@ -115,7 +118,8 @@ def run_sweep(
 
     for warning in describe_missing_operators(study, result):
         notes.add(warning)
-    return Sweep(result, notes, profile_notes=profile_notes)
+    site_losses = [*describe_site_losses(slo, study, execution)]
+    return Sweep(result, notes, slo, site_losses, profile_notes=profile_notes)
 
 
 def _read_metrics(argument: str | None) -> list[Metric]:
@@ -174,7 +178,7 @@ class Sweep(Results):
         has_effect = len(ineffective) < len(paths)
 
         yield from self._profile_notes
-        yield from format_paragraph([verdict.text for verdict in self.slo_results])
+        yield from self._describe_verdicts()
         if complete:
             yield from self._render_all_tables(has_effect=has_effect)
         else:

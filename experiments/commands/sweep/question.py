@@ -9,6 +9,7 @@ lazy from sengu.experiments.api.arguments import ArgumentError
 lazy from sengu.experiments.api.design_types import DesignLike, ProfileLike
 lazy from sengu.experiments.commands.base.planning import StudyRequest
 lazy from sengu.experiments.commands.base.studies import build_execution
+lazy from sengu.experiments.commands.run.promises import read_slo
 lazy from sengu.experiments.commands.sweep.answer import Sweep, run_sweep
 
 
@@ -46,6 +47,9 @@ def sweep(
     precision: Share | None = None,
     max_years: int | None = 10_000,
     max_time: str | None = None,
+    slo: Share | None = None,
+    at_most: Share = 0.01,
+    per: str = "month",
 ) -> Sweep:
     """Simulate several values of a setting, all with the same fault sequence.
 
@@ -69,6 +73,7 @@ def sweep(
     if not vary and isinstance(profile, Mapping):
         raise ArgumentError("vary", "there is nothing to vary; without a profile, write vary={...}")
 
+    target = read_slo(slo, at_most, per)
     request = StudyRequest(
         years=years,
         seed=seed,
@@ -81,4 +86,6 @@ def sweep(
     )
     execution = build_execution(workers, dask, max_time)
     request = request.choose_method()
-    return run_sweep(design, profile, vary, request, execution, out, force=force, metric=metric)
+    return run_sweep(
+        design, profile, vary, request, execution, out, force=force, metric=metric, slo=target
+    )
