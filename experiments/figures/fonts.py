@@ -16,7 +16,7 @@ lazy from matplotlib.figure import Figure
 lazy from matplotlib.font_manager import FontEntry, findfont, findSystemFonts, fontManager, get_font
 lazy from matplotlib.text import Text
 
-from sengu.experiments.figures.style import FONT
+from sengu.experiments.figures.style import FONT, list_font_families
 
 Weight = str | int
 """A font weight, such as "bold" or 700."""
@@ -38,7 +38,7 @@ def use_system_fonts(figure: Figure) -> None:
         fallbacks, left = _find_covering_fonts(frozenset(letters), weight)
         uncovered |= left
         for text in texts:
-            text.set_fontfamily([FONT, *fallbacks])
+            text.set_fontfamily(list(dict.fromkeys([*text.get_fontfamily(), FONT, *fallbacks])))
 
     if uncovered:
         warnings.warn(
@@ -49,13 +49,13 @@ def use_system_fonts(figure: Figure) -> None:
 
 
 def choose_fonts(text: str, weight: Weight = "normal") -> list[str]:
-    """Return the font families in which a text is drawn: `FONT`, then its fallbacks."""
+    """Return the font families in which a text is drawn: the usual ones, then fallbacks."""
     letters = frozenset(_missing_characters(text))
     if not letters:
-        return [FONT]
+        return list_font_families()
 
     fallbacks, _ = _find_covering_fonts(letters, weight)
-    return [FONT, *fallbacks]
+    return list(dict.fromkeys([*list_font_families(), *fallbacks]))
 
 
 def _all_texts(figure: Figure) -> Iterable[Text]:

@@ -9,7 +9,7 @@ from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from io import BytesIO
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, cast
+from typing import TYPE_CHECKING, Any, Final, cast
 
 lazy from matplotlib.backends.backend_agg import FigureCanvasAgg
 lazy from matplotlib.figure import Figure
@@ -108,13 +108,13 @@ class PlotTarget:
         return attach_captions(self.ax, self.captions)
 
 
-def save(fig: Figure, path: Path | str) -> Path:
+def save(fig: Figure, path: Path | str, **options: Any) -> Path:
     """Save the figure as PNG, SVG or PDF, depending on the suffix of ``path``.
 
-    The write is atomic, and equal figures produce identical files.
+    The write is atomic, and equal figures produce identical files. ``options`` go to ``savefig``.
 
     Raises:
-        ValueError: for any other suffix.
+        ValueError: for any other suffix, or a ``format`` that differs from it.
     """
     target = Path(path)
     suffix = target.suffix.lower().lstrip(".")
@@ -127,12 +127,15 @@ def save(fig: Figure, path: Path | str) -> Path:
     }
     if suffix not in metadata:
         raise NotDrawable(f"{target}: figures are saved as .png, .svg or .pdf")
+    if options.setdefault("format", suffix) != suffix:
+        raise NotDrawable(f"{target}: the suffix decides the format, so omit format=")
+    options["metadata"] = metadata[suffix] | (options.get("metadata") or {})
 
     target.parent.mkdir(parents=True, exist_ok=True)
     use_system_fonts(fig)
     picture = BytesIO()
     with _style_context(fig):
-        fig.savefig(picture, format=suffix, metadata=metadata[suffix])
+        fig.savefig(picture, **options)
 
     content = picture.getvalue()
     with atomic_write(target) as temporary:
@@ -164,7 +167,7 @@ def make_target(
 @hint_attributes(
     "pictures",
     {
-        "savefig write_image": "save('slide.png') saves it; figure.savefig takes options like dpi",
+        "savefig write_image": "save('slide.png') saves it, and takes savefig's options, like dpi",
         "ax axes gca get_axes": "figure.axes has the matplotlib axes",
         "fig get_figure tight_layout": "figure is the matplotlib figure",
         "title set_title suptitle": "pass title= to the call that draws it",
@@ -183,9 +186,12 @@ class Picture(Exclusive):
         self.figure = figure
         self.about = about
 
-    def save(self, path: Path | str) -> Path:
-        """Save the figure as .png, .svg or .pdf; raise ValueError for any other suffix."""
-        return save(self.figure, path)
+    def save(self, path: Path | str, **options: Any) -> Path:
+        """Save the figure as .png, .svg or .pdf; raise ValueError for any other suffix.
+
+        ``options``, such as ``dpi=300`` or ``transparent=True``, go to matplotlib's ``savefig``.
+        """
+        return save(self.figure, path, **options)
 
     def png(self, dpi: float = 80) -> bytes:
         """Return the figure as a reproducible PNG with a reduced palette."""

@@ -6,11 +6,12 @@ and figures for print add a hatch.
 
 import warnings
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from typing import Final
 
 lazy import matplotlib
+lazy from matplotlib.font_manager import FontProperties, findfont, get_font
 
 from sengu.experiments.figures import palette
 from sengu.experiments.figures.size import SLIDE_POINTS
@@ -18,11 +19,10 @@ from sengu.experiments.simulation.timeline.states import STATES
 from sengu.models.base.system import Look
 
 FONT: Final = "DejaVu Sans"
-"""This font ships with matplotlib, so figures look the same on every machine."""
+"""This font ships with matplotlib, so by default figures look the same on every machine."""
 
 RC: dict[str, object] = {
     # All other sizes are relative to "font.size", which `figure_style` sets.
-    "font.family": FONT,
     # Do not treat dollar signs in a name as TeX.
     "text.parse_math": False,
     "axes.titlesize": "large",
@@ -39,6 +39,8 @@ RC: dict[str, object] = {
     "grid.color": "#DDE1E4",
     "grid.linewidth": 0.6,
     "hatch.linewidth": 1.1,
+    # Embed TrueType fonts; publishers refuse those of Type 3.
+    "pdf.fonttype": 42,
     "svg.fonttype": "none",
     # A fixed salt makes the element ids in an SVG reproducible.
     "svg.hashsalt": "sengu",
@@ -122,13 +124,24 @@ def state_style(kind: str, state: str) -> Style:
     return STATE_STYLES.get(kind, {}).get(state, UNKNOWN)
 
 
+def list_font_families() -> list[str]:
+    """Return the installed fonts that the user's ``rcParams`` name, followed by `FONT`."""
+    names = []
+    for family in matplotlib.rcParams["font.family"]:
+        with suppress(ValueError):
+            path = findfont(FontProperties(family=[family]), fallback_to_default=False)
+            names.append(get_font(path).family_name)
+    return list(dict.fromkeys([*names, FONT]))
+
+
 @contextmanager
 def figure_style(points: float = SLIDE_POINTS) -> Iterator[None]:
     """Apply sengu's matplotlib style inside the ``with`` block, then restore the caller's style.
 
     ``points`` is the font size, as returned by `size.em`.
     """
-    with matplotlib.rc_context(RC | {"font.size": points}), warnings.catch_warnings():  # type: ignore[arg-type]
+    fonts = {"font.family": list_font_families(), "font.size": points}
+    with matplotlib.rc_context(RC | fonts), warnings.catch_warnings():  # type: ignore[arg-type]
         # `fonts.use_system_fonts` warns once, when the figure is saved.
         warnings.filterwarnings("ignore", r"Glyph .* missing from")
         yield

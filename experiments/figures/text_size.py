@@ -15,7 +15,7 @@ lazy from matplotlib.textpath import TextPath
 from sengu.experiments.display.wrapping import wrap
 from sengu.experiments.figures.fonts import choose_fonts
 from sengu.experiments.figures.size import SMALL, em, figure_dpi, is_narrow
-from sengu.experiments.figures.style import figure_style
+from sengu.experiments.figures.style import figure_style, list_font_families
 
 FILL_SHARE = 0.98
 """The share of the available width that a line of text may fill."""
@@ -92,9 +92,14 @@ def fit_xlim_to_labels(starts: Sequence[float], widths_px: Sequence[float], ax: 
     return max(ends)
 
 
-@lru_cache(maxsize=1024)
 def _width_ems(text: str, weight: str) -> float:
-    """Return the width of one line of text, measured from the outlines of its glyphs."""
+    """Return the width of one line of text in the current fonts."""
+    return _measure_ems(text, weight, tuple(list_font_families()))
+
+
+@lru_cache(maxsize=1024)
+def _measure_ems(text: str, weight: str, families: tuple[str, ...]) -> float:
+    """Measure a line from the outlines of its glyphs; ``families`` is part of the cache's key."""
     if not text.strip():
         return 0.0
 

@@ -5,13 +5,15 @@ from pathlib import Path
 import matplotlib
 import pytest
 from matplotlib.font_manager import findSystemFonts, fontManager
+from PIL import Image
 
+import sengu
 from sengu.experiments.figures.fonts import choose_fonts
 from sengu.experiments.figures.labels import set_heading
 from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.figures.size import DOCUMENT
 from sengu.experiments.figures.style import FONT, figure_style
-from tests.support.figure_texts import require_readable
+from tests.support.figure_texts import list_texts, require_readable
 
 ONLY_IN_STIX = "\N{MATHEMATICAL BOLD SCRIPT CAPITAL M}"
 """A wide letter that the default font lacks, and that STIX has, but not in bold."""
@@ -54,3 +56,43 @@ def test_a_title_fits_in_any_script(letter, words):
         ax.set_axis_off()
         set_heading(ax, f"{letter * 4} " * words + "raises the downtime")
     require_readable(figure, "document")
+
+
+@pytest.mark.parametrize(
+    ("settings", "family"),
+    [
+        ({}, FONT),
+        ({"font.family": "serif"}, "DejaVu Serif"),
+        ({"font.family": ["No Such Font", "DejaVu Sans Mono"]}, "DejaVu Sans Mono"),
+        ({"font.sans-serif": ["STIXGeneral"]}, "STIXGeneral"),  # As seaborn sets a font.
+        ({"font.family": "No Such Font"}, FONT),
+    ],
+)
+def test_a_figure_has_the_font_of_the_user(settings, family):
+    """A slide would not match the user's other plots, or its title be measured in another font."""
+    with matplotlib.rc_context(settings):
+        figure = sengu.profile("two-regions").figure(title="little ills " * 12).figure
+
+    assert {text.get_fontfamily()[0] for text in list_texts(figure)} == {family}
+    require_readable(figure)
+
+
+def test_a_pdf_embeds_truetype_fonts(tmp_path):
+    """A publisher would refuse the figure for its Type 3 fonts."""
+    profile = sengu.profile("two-regions")
+    first, second = (profile.figure().save(tmp_path / "a.pdf").read_bytes() for _ in range(2))
+
+    assert b"/Type3" not in first and b"/FontFile2" in first
+    assert first == second
+
+
+def test_save_passes_its_options_to_savefig(tmp_path):
+    """A user could not choose the resolution, or a transparent background."""
+    picture = sengu.profile("two-regions").figure(size=(8, 6))
+    path = picture.save(tmp_path / "a.png", dpi=50, transparent=True, metadata={"Author": "me"})
+
+    with Image.open(path) as image:
+        assert image.width == 400 and image.getpixel((0, 0))[3] == 0
+        assert image.info["Author"] == "me" and "Software" not in image.info
+    with pytest.raises(ValueError, match="the suffix decides the format"):
+        picture.save(tmp_path / "b.png", format="pdf")
