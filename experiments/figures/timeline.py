@@ -41,11 +41,13 @@ from sengu.experiments.results.formatting import format_elapsed
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.simulation.timeline.timeline import Timeline, record_timeline
 from sengu.experiments.simulation.trials.harm import harm_of
-from sengu.experiments.simulation.trials.trial import TrialConfig
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig
 from sengu.experiments.simulation.trials.unserved import name_share, name_users
 from sengu.sim.clock import format_duration, to_seconds
 
 MAX_ROWS: Final = 8
+
+_NO_IMPACT: Final = "no impact on users"
 
 _MAX_FAULTS: Final = 4
 """The number of faults that a footnote has room for."""
@@ -88,6 +90,7 @@ def plot_timeline(
     grow: bool = False,
     shorten: bool = False,
     named: Sequence[str] = (),
+    is_cut_short: bool = False,
     source: str = "",
 ) -> Axes:
     """Draw the lanes, with the users on top and the length of each outage on its bar.
@@ -103,6 +106,7 @@ def plot_timeline(
         grow: enlarge the figure if the lanes need it.
         shorten: omit long intervals without events if they would dwarf the outages.
         named: the lanes to prefer, such as those of the programs that caused the harm.
+        is_cut_short: a harm that reaches the end continues, so it is not given a length.
         source: the design and the incident, for the footnote.
 
     Raises NotDrawable if there are no intervals, or if a mark is on a lane that has no intervals.
@@ -121,7 +125,9 @@ def plot_timeline(
 
     marks = merge_repeats(classify_marks(marks))
     lanes = [
-        _build_lane(name, intervals, marks, origin_s, unit.seconds)
+        _build_lane(name, intervals, marks, origin_s, unit.seconds)._replace(
+            is_cut_short=is_cut_short
+        )
         for name in select_lanes(intervals, marks, rows, named)
     ]
     names = ["users" if lane.kind == USERS_KIND else abbreviate(lane.name) for lane in lanes]
@@ -308,6 +314,7 @@ def draw_timeline(
         grow=target.is_resizable,
         shorten=shorten,
         named=timeline.named,
+        is_cut_short=timeline.is_cut_short,
         source=source,
     )
 
@@ -345,7 +352,7 @@ def harm_title(
     if loses_writes:
         # The count is exact, like the labels in the masters' lanes.
         harms.append(f"{pluralise(round(writes_lost), 'write')} lost")
-    return join_words(harms) or "no impact on users"
+    return join_words(harms) or _NO_IMPACT
 
 
 def draw_trial(
@@ -358,18 +365,7 @@ def draw_trial(
     """Run a trial and draw its timeline, titled with its impact, its faults and ``which`` it is."""
     trial, timeline = record_timeline(config)
 
-    split_brain_s = trial.class_seconds().get("split-brain", 0.0)
-    writes_lost = sum(harm.lost for harm in harm_of(trial))
-    amounts = (trial.total_downtime_s, split_brain_s, writes_lost, trial.downtime_by_share_s)
-    ending = ""
-    if trial.world.service.failing_applications:
-        ending = "; not recovered when the trial ends"
-    elif trial.world.service.availability_class == "split-brain":
-        ending = "; two masters remain"
-    brief = harm_title(*amounts, brief=True)
-    brief_ending = ending.removesuffix(" when the trial ends")
-    title = choose_title(harm_title(*amounts) + ending, brief + brief_ending, brief)
-
+    title = _write_trial_title(trial)
     source = f"{abbreviate(design_title)}: {_describe_faults(config)}"
     if which:
         source += f" ({which})"
@@ -379,6 +375,30 @@ def draw_trial(
         from_fault, target, title=capitalise_first(title), rows=rows, shorten=True, source=source
     )
     return to_picture(ax, source)
+
+
+def _write_trial_title(trial: Trial) -> str:
+    """Describe the impact of a trial. A split brain that outlasts it has no duration."""
+    service = trial.world.service
+    downtime_s = trial.total_downtime_s
+    split_brain_s = trial.class_seconds().get("split-brain", 0.0)
+    writes_lost = sum(harm.lost for harm in harm_of(trial))
+
+    endings = []
+    if service.failing_applications:
+        endings.append("not recovered")
+    if service.availability_class == "split-brain":
+        split_brain_s = 0.0
+        endings.append("two masters remain")
+
+    titles = []
+    for brief in (False, True):
+        harms = harm_title(
+            downtime_s, split_brain_s, writes_lost, trial.downtime_by_share_s, brief=brief
+        )
+        ended = [] if endings and harms == _NO_IMPACT else [harms]
+        titles.append("; ".join([*ended, *endings]))
+    return choose_title(*titles)
 
 
 def _describe_faults(config: TrialConfig) -> str:

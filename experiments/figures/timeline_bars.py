@@ -41,7 +41,7 @@ def draw_lane_bars(
     """Draw a lane's bars, labelled with their state and, for a harmful one, its duration.
 
     Harmful bars that are too narrow for a label are summed up below the lane, so that the labels
-    add up to the total.
+    add up to the total. One that has not ended gets no duration.
 
     Args:
         ax: the axes, in their final layout.
@@ -52,6 +52,7 @@ def draw_lane_bars(
     """
     labelled_names = set()
     unlabelled_by_name: dict[str, list[StateBar]] = {}
+    last_notes = []
     for bar, length_s in zip(lane.bars, _round_lengths_s(lane.bars, unit_s), strict=True):
         left_px, right_px = _widest_part_px(ax, bar, bands)
         width_px = right_px - left_px
@@ -60,13 +61,15 @@ def draw_lane_bars(
         text = name = _name_state(bar)
         weight = "normal"
         if lane.is_harmful(bar):
-            text += f" {format_elapsed(length_s)}"
+            text += ", ongoing" if lane.is_ongoing(bar) else f" {format_elapsed(length_s)}"
             weight = "bold"
 
         if text_width_px(text, ax, weight=weight) + 2 * space_px(ax) <= width_px:
             centre = ax.transData.inverted().transform((left_px + width_px / 2, 0))[0]
             _label_bar(ax, lane, bar, (centre, middle), text, weight)
             labelled_names.add(name)
+        elif lane.is_ongoing(bar):
+            last_notes.append(_Note(bar.start, text, "", state_style(lane.kind, bar.state).face))
         elif lane.is_harmful(bar):
             unlabelled_by_name.setdefault(name, []).append(bar)
 
@@ -77,7 +80,7 @@ def draw_lane_bars(
         text = f"also {total}" if name in labelled_names else total
         detail = f" in {len(bars)} intervals" if len(bars) > 1 else ""
         notes.append(_Note(bars[0].start, text, detail, state_style(lane.kind, bars[0].state).face))
-    _draw_notes(ax, notes, middle + thickness / 2 + 0.15)
+    _draw_notes(ax, notes + last_notes, middle + thickness / 2 + 0.15)
 
 
 def _round_lengths_s(bars: Sequence[StateBar], unit_s: float) -> Iterator[float]:

@@ -54,11 +54,16 @@ class Lane(NamedTuple):
     kind: str
     bars: list[StateBar]
     marks: list[EventMark]
+    is_cut_short: bool = False
 
     @property
     def shows_impact(self) -> bool:
         """Whether this is the lane of the users or of the split brain."""
         return self.kind in HARM_KINDS
+
+    def is_ongoing(self, bar: StateBar) -> bool:
+        """Return whether a harm continues beyond the timeline, so that its length is unknown."""
+        return self.is_cut_short and self.is_harmful(bar) and bar is self.bars[-1]
 
     def is_harmful(self, bar: StateBar) -> bool:
         """Return whether one of its bars is an outage, degraded service or a split brain."""

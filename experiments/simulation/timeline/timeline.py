@@ -4,7 +4,7 @@ Their columns are those of :func:`sengu.experiments.figures.timeline.plot_timeli
 """
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 lazy import pandas as pd
 
@@ -31,6 +31,7 @@ class Timeline:
 
     ``named`` are the lanes of the programs that blocked users, and of scripts, by priority.
     ``downtime_by_share_s`` has the downtime of each share of the users, the longest first.
+    ``is_cut_short`` says that a harm was still going on when the trial ended.
     """
 
     intervals: pd.DataFrame
@@ -38,6 +39,7 @@ class Timeline:
     origin_s: float
     named: tuple[str, ...] = ()
     downtime_by_share_s: Mapping[float, float] = frozendict()
+    is_cut_short: bool = False
 
 
 def record_timeline(config: TrialConfig) -> tuple[Trial, Timeline]:
@@ -57,11 +59,12 @@ def record_timeline(config: TrialConfig) -> tuple[Trial, Timeline]:
     start_ns, end_ns = _find_eventful_span(trial, collector)
 
     last_marks = _build_final_marks(collector, start_ns)
-    if last_marks or trial.world.service.availability_class == "split-brain":
+    is_cut_short = bool(last_marks) or trial.world.service.availability_class == "split-brain"
+    if is_cut_short:
         end_ns = trial.end_ns
 
     timeline = build_timeline(collector, start_ns, end_ns, trial.start_ns, last_marks)
-    return trial, timeline
+    return trial, replace(timeline, is_cut_short=is_cut_short)
 
 
 def _find_eventful_span(trial: Trial, collector: Collector) -> tuple[int, int]:

@@ -1,5 +1,6 @@
 """The timeline figure: its lanes, bars and mark labels."""
 
+import re
 from typing import Any
 
 import numpy as np
@@ -11,6 +12,7 @@ from matplotlib.figure import Figure
 from matplotlib.patches import Rectangle
 from matplotlib.text import Annotation
 
+import sengu
 from sengu.experiments.figures import palette
 from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.figures.style import STATE_STYLES
@@ -18,6 +20,7 @@ from sengu.experiments.figures.timeline import plot_timeline
 from sengu.experiments.figures.timeline_layout import select_lanes
 from sengu.experiments.figures.timeline_marks import EventMark, merge_repeats, place_labels
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE
+from tests.support.figure_texts import read_texts, read_title
 
 NO_MARKS = pd.DataFrame({"lane": [], "time_s": [], "label": []})
 FAILOVER = (
@@ -279,3 +282,18 @@ def test_a_mark_of_lost_writes_has_their_colour(
     plot_timeline(incident(), table, ax)
     assert [drawn.get_color() for drawn in ax.texts if drawn.get_text() == text] == [colour]
     assert list(table.columns) == ["lane", "time_s", "label"]
+
+
+@pytest.mark.parametrize("until", ["100s", "10min"])
+def test_a_harm_that_outlasts_the_trial_has_no_duration(until):
+    """An endless split brain would be labelled with the time that was left of its trial."""
+    design = sengu.parse_design(
+        "hosts: {a: east, b: west, c: west}\nredis: {shop: [a, b]}\n"
+        "sentinel: {shop: {processes: [a, b, c]}}\napplications: {web: [a, b]}\n"
+    )
+    figure = sengu.inject(design, "cut east-west at 60s", until=until, workers=1).figure().figure
+    texts = read_texts(figure)
+
+    assert "split brain, ongoing" in texts
+    assert not [text for text in texts if re.search(r"(?i)split brain (for )?\d", text)]
+    assert read_title(figure).endswith("two masters remain")
