@@ -1,13 +1,13 @@
 """Distributions of durations as rows of shapes, above one axis of time."""
 
 from collections.abc import Mapping
-from typing import Final
+from typing import Any, Final
 
 import numpy as np
 lazy from matplotlib.axes import Axes
 lazy from matplotlib.ticker import MaxNLocator
 
-from sengu.experiments.figures.palette import BASELINE, INK, tint
+from sengu.experiments.figures.palette import BASELINE, DOWN, INK, tint
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.ticks import format_tick, set_log_ticks
 from sengu.sim.clock import YEAR_S
@@ -25,6 +25,10 @@ _CEILING: Final = 1.5
 
 BASE: Final = 0.4
 """The distance from the middle of a row to the base of its shape. A row is 1 high."""
+
+PLAIN_LABEL: Final = frozendict(color=INK, fontsize="small")
+BOLD_LABEL: Final = frozendict(color=DOWN, fontsize="large", weight="bold")
+"""The text style of a value, and that of one which the title quotes."""
 
 _UNITS_S: Final = {"years": YEAR_S, "days": 86_400, "hours": 3600, "minutes": 60, "seconds": 1}
 
@@ -78,21 +82,24 @@ def _set_linear_ticks(ax: Axes, longest_s: float) -> None:
     ax.set_xlabel(unit)
 
 
-def mark_means(ax: Axes, means: Mapping[int, tuple[float, str]]) -> None:
+def mark_means(
+    ax: Axes, means: Mapping[int, tuple[float, str]], *, style: Mapping[str, Any] = PLAIN_LABEL
+) -> None:
     """Mark the mean of each row with its label; a mean that all rows share gets a single line."""
+    colour = style["color"]
     labels = {label for _, label in means.values()}
     if len(labels) == 1 and len(means) > 1:
         x = float(np.mean([mean for mean, _ in means.values()]))
-        ax.axvline(x, color=INK, linestyle="--", linewidth=1, gid="mean")
-        _label_mean(ax, labels.pop(), x, y=min(means) - 0.5, va="bottom")
+        ax.axvline(x, color=colour, linestyle="--", linewidth=1, gid="mean")
+        _label_mean(ax, labels.pop(), x, y=min(means) - 0.5, va="bottom", **style)
         return
 
     for row, (mean, label) in means.items():
-        ax.plot([mean, mean], [row - BASE, row + BASE], color=INK, linewidth=1.5, gid="mean")
-        _label_mean(ax, label, mean, y=row - BASE, va="top")
+        ax.plot([mean, mean], [row - BASE, row + BASE], color=colour, linewidth=1.5, gid="mean")
+        _label_mean(ax, label, mean, y=row - BASE, va="top", **style)
 
 
-def _label_mean(ax: Axes, label: str, x: float, y: float, va: str) -> None:
+def _label_mean(ax: Axes, label: str, x: float, y: float, **style: Any) -> None:
     """Write a label beside the line of a mean, on the side that has more room."""
     share, _ = ax.transAxes.inverted().transform(ax.transData.transform((x, y)))
     direction = 1 if share <= 0.55 else -1
@@ -102,8 +109,6 @@ def _label_mean(ax: Axes, label: str, x: float, y: float, va: str) -> None:
         xytext=(0.35 * direction * em(ax), 0),
         textcoords="offset points",
         ha="left" if direction > 0 else "right",
-        va=va,
-        color=INK,
-        fontsize="small",
         in_layout=False,
+        **style,
     )

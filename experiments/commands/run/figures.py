@@ -285,10 +285,12 @@ def _draw_distributions(study: StoredStudy, target: PlotTarget) -> Axes:
         minutes = study.result.estimates.sample_downtime(summary.point)
         rows.append(DistributionRow(point, own, minutes))
 
+    is_about_means = shown.title == shown.builder.write_title([DOWNTIME])
     return plot_distributions(
         rows,
         target.axes(),
         title=shown.title,
+        emphasised=DOWNTIME if is_about_means else WORST_YEAR,
         source=shown.footnote,
         grow=target.is_resizable,
     )

@@ -1,5 +1,7 @@
 """Named distributions in a sweep, their figure, and that of a profile."""
 
+import re
+
 import numpy as np
 import pytest
 from scipy import stats
@@ -10,7 +12,13 @@ from sengu.experiments.figures.densities import BASE, draw_densities
 from sengu.experiments.figures.picture import NotDrawable, new_figure
 from sengu.sim.distributions import Exponential, Fixed, Weibull
 from tests.experiments.estimate.annual.small_cases import ALONE, fault, profile
-from tests.support.figure_texts import read_headings, read_texts, require_readable, require_slide
+from tests.support.figure_texts import (
+    read_headings,
+    read_texts,
+    read_title,
+    require_readable,
+    require_slide,
+)
 
 MTBF = "profile.faults.crash.mtbf"
 CRASHES = profile(crash=fault("down", ["db"], "90d", "20min"))
@@ -106,3 +114,34 @@ def test_a_profile_is_drawn_at_its_scale():
     )
     with pytest.raises(NotDrawable, match="no faults"):
         sengu.profile("no-faults").figure()
+
+
+def _read_bold_values(figure):
+    texts = figure.axes[-1].texts
+    return [text.get_text() for text in texts if text.get_fontweight() == "bold"]
+
+
+def test_the_bad_years_are_bold_if_the_title_quotes_them(sweep):
+    """The eye would go to other numbers than those of the title."""
+    results, _ = sweep
+    figure = results.figure().figure
+    bold = [value.split()[0] for value in _read_bold_values(figure)]
+
+    assert "bad year" in read_title(figure)
+    assert len(bold) == 3 and set(re.findall(r"\d+", read_title(figure))) <= set(bold)
+    assert not [line for line in figure.axes[-1].lines if line.get_gid() == "tail"]
+
+
+@pytest.mark.parametrize("size", ["slide", "document"])
+def test_rare_years_that_put_the_mean_above_the_bad_year_are_shown(size):
+    """A bad year would be far below the mean, and nothing would say why."""
+    rare = profile(crash=fault("down", ["db"], "40y", "10h"))
+    lengths = {"short": "10h", "long": {"distribution": "uniform", "low": "19h", "high": "21h"}}
+    results = sengu.sweep(ALONE, rare, {"profile.faults.crash.lasts": lengths}, workers=1)
+    figure = results.figure("distributions", size=size).figure
+
+    # One year in 40 has a crash, so the bad year has none, and 1 in 50 has 10 h and a boot.
+    assert "1 year in 50: 602 min" in read_texts(figure)
+    assert _read_bold_values(figure) == ["mean 15 min", "mean 30 min"]
+    assert "15 to 30 min" in read_title(figure)
+    require_readable(figure, size)
