@@ -16,17 +16,26 @@ from sengu.experiments.figures.bars import fit_rows, name_rows
 from sengu.experiments.figures.curve_axis import Tick, plan_axis, set_x_axis
 from sengu.experiments.figures.errors import NoRoom
 from sengu.experiments.figures.labels import choose_title, set_footnote, set_heading
+from sengu.experiments.figures.panels import split_into_panels
 from sengu.experiments.figures.picture import PlotTarget
 from sengu.experiments.figures.point_labels import LabelPlacer, PointLabel
 from sengu.experiments.figures.point_names import mark_value
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style, harm_colour
+from sengu.experiments.figures.text_size import fit_xlim_to_labels, text_width_px
 from sengu.experiments.figures.ticks import format_tick
-from sengu.experiments.outcomes.fault_sweep import FaultPoint, Spread
+from sengu.experiments.outcomes.fault_sweep import FaultPoint, SideEffect, Spread
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import Metric
-from sengu.experiments.text.outcomes.fault_sweep import HARM_WORDS, describe_harm, label_point
+from sengu.experiments.text.outcomes.fault_sweep import (
+    HARM_WORDS,
+    describe_harm,
+    describe_side_effect,
+    format_side_effect,
+    label_point,
+    name_side_effect,
+)
 
 _LANES_EMS: Final = (0.0, -0.3, 0.3, -0.15, 0.15)
 """The sideways offsets of consecutive trials, so that equal ones do not hide each other."""
@@ -36,17 +45,27 @@ _MINUTES_FROM_S: Final = 300.0
 
 _ROW_EMS: Final = 1.7
 
+_DOTS_WIDTH: Final = 1.6
+"""The width of the panel of dots, relative to that of a side effect."""
+
 
 def draw_trial_dots(
-    points: Sequence[FaultPoint], metric: Metric, target: PlotTarget, source: str
+    points: Sequence[FaultPoint],
+    metric: Metric,
+    target: PlotTarget,
+    source: str,
+    effects: Sequence[SideEffect] = (),
 ) -> Axes:
-    """Draw the values of one setting side by side if they fit, and otherwise as rows."""
-    if len(points[0].values) == 1:
+    """Draw the values of one setting side by side if they fit, and otherwise as rows.
+
+    Each of the ``effects`` gets a panel of bars beside the rows.
+    """
+    if len(points[0].values) == 1 and not effects:
         try:
             return _draw_columns(target.axes(), points, metric, source)
         except NoRoom:
             pass
-    return _draw_rows(target.axes(), points, metric, source, grow=target.is_resizable)
+    return _draw_rows(target.axes(), points, metric, source, effects, grow=target.is_resizable)
 
 
 def mark_label(label: str, point: FaultPoint, gap: str = " ") -> str:
@@ -85,7 +104,8 @@ def _draw_columns(ax: Axes, points: Sequence[FaultPoint], metric: Metric, source
         style = _style_medians(ax, metric)
         style["linestyle"] = "--" if is_joined else "None"
         (line,) = ax.plot(list(medians), list(medians.values()), gid="curve", **style)
-        _add_texts(ax, points, metric, source, remarks_place="Above the axis")
+        set_heading(ax, choose_title(*describe_harm(points, metric)))
+        _add_footnote(ax, points, metric, source, remarks_place="Above the axis")
 
         boxes = [remark.get_window_extent() for remark in remarks if remark.get_text()]
         boxes.sort(key=lambda box: box.x0)
@@ -100,7 +120,13 @@ def _draw_columns(ax: Axes, points: Sequence[FaultPoint], metric: Metric, source
 
 
 def _draw_rows(
-    ax: Axes, points: Sequence[FaultPoint], metric: Metric, source: str, *, grow: bool
+    ax: Axes,
+    points: Sequence[FaultPoint],
+    metric: Metric,
+    source: str,
+    effects: Sequence[SideEffect],
+    *,
+    grow: bool,
 ) -> Axes:
     words = HARM_WORDS[metric]
     heading = capitalise_first(words.noun)
@@ -108,6 +134,8 @@ def _draw_rows(
         heading += f" by {next(iter(points[0].values))}"
 
     with figure_style(em(ax)):
+        widths = [_DOTS_WIDTH] + [1.0] * len(effects)
+        _, *panels = split_into_panels(ax, len(widths), share_y=True, widths=widths)
         name_rows(ax, [mark_label(label_point(point), point) for point in points])
         ax.set(xlabel=_scale_axis(ax.xaxis, points, metric), ylabel=heading)
         ax.grid(axis="y")
@@ -122,10 +150,35 @@ def _draw_rows(
             place: dict[str, Any] = {"xytext": (0.6 * em(ax), 0), "va": "center"}
             _annotate(ax, "; ".join(texts), (1, y), ("axes fraction", "data"), metric, place)
 
-        _add_texts(ax, points, metric, source, remarks_place="On the right")
+        for panel, effect in zip(panels, effects, strict=True):
+            panel.set(ylabel=name_side_effect(effect), xticks=[])
+            panel.tick_params(axis="y", length=0)
+            panel.spines["bottom"].set_visible(False)
+
+        titles = describe_harm(points, metric)
+        if effects:
+            titles = describe_side_effect(points, effects[0])
+        set_heading(ax, choose_title(*titles))
+        _add_footnote(ax, points, metric, source, remarks_place="On the right")
         if grow:
             fit_rows(ax, _ROW_EMS)
+        for panel, effect in zip(panels, effects, strict=True):
+            _draw_side_effect(panel, points, effect)
     return ax
+
+
+def _draw_side_effect(ax: Axes, points: Sequence[FaultPoint], effect: SideEffect) -> None:
+    """Draw a labelled bar in each row. That of a lasting harm is longer than all others."""
+    values = [effect.measure(point) for point in points]
+    longest = max((value for value in values if value < inf), default=0.0)
+    lengths = [min(value, 1.3 * longest or 1.0) for value in values]
+    labels = [format_side_effect(point, effect) for point in points]
+    colour = harm_colour(effect.metric.number)
+
+    bars = ax.barh(range(len(points)), lengths, height=0.4, color=colour)
+    ax.bar_label(bars, labels, padding=0.4 * em(ax), color=colour, weight="bold", in_layout=False)
+    widths_px = [text_width_px(label, ax, 1.0, "bold") for label in labels]
+    ax.set_xlim(0, fit_xlim_to_labels(lengths, widths_px, ax))
 
 
 def _scale_axis(axis: Axis, points: Sequence[FaultPoint], metric: Metric) -> str:
@@ -209,7 +262,7 @@ def _annotate(
     )
 
 
-def _add_texts(
+def _add_footnote(
     ax: Axes, points: Sequence[FaultPoint], metric: Metric, source: str, *, remarks_place: str
 ) -> None:
     spreads = [point.harms[metric] for point in points]
@@ -217,5 +270,4 @@ def _add_texts(
     if any(spread.slow or spread.lasting for spread in spreads):
         legend.append(f"{remarks_place}: the share of worse outcomes.")
 
-    set_heading(ax, choose_title(*describe_harm(points, metric)))
     set_footnote(ax, explain_mark(points), *legend, source=source)

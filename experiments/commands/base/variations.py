@@ -1,13 +1,20 @@
 """The ``vary`` argument: the paths of some settings, and the values of each."""
 
+import re
 from collections.abc import Mapping, Sequence
+from typing import Final
 
 from sengu.experiments.api.argument_types import Varied
 from sengu.experiments.api.arguments import ArgumentError, as_list
 from sengu.experiments.api.designs import format_yaml_value
 from sengu.experiments.estimate.analysis.sweep.grid import Variation, read_variation
 from sengu.experiments.spec.catalogue import read_path
+from sengu.experiments.text.parameter_names import FAULT_LASTS
 from sengu.models.base.override import parse_override
+
+ONE_DURATION_HINT: Final = "give a single duration in the fault, as in 'hang a at 60s for 10s'"
+
+_EMPTY_VALUE: Final = re.compile(r"[=,]\s*,|,\s*$")
 
 
 def read_variations(vary: Varied, name: str = "vary") -> list[Variation]:
@@ -15,16 +22,27 @@ def read_variations(vary: Varied, name: str = "vary") -> list[Variation]:
     if not vary:
         raise ArgumentError(name, "there is nothing to vary")
     if not isinstance(vary, Mapping):
-        try:
-            return [read_variation(text) for text in as_list(vary)]
-        except ValueError as error:
-            raise ArgumentError(name, str(error)) from None
+        return [_parse_variation(text, name) for text in as_list(vary)]
     for path in vary:
         if "=" in path:
             raise ArgumentError(
                 name, f"'{path[:60]}': a path cannot contain '='; pass values separately"
             )
     return [_read_values(path, values, name) for path, values in vary.items()]
+
+
+def _parse_variation(text: str, argument: str) -> Variation:
+    """Parse ``path=v1,v2``, and say how to correct it."""
+    try:
+        return read_variation(text)
+    except ValueError as error:
+        problem = str(error)
+
+    if _EMPTY_VALUE.search(text):
+        problem = f"'{text[:60]}': a value is empty; remove the extra comma"
+    elif text.startswith(f"{FAULT_LASTS}="):
+        problem = f"'{text[:60]}': expected at least two values; {ONE_DURATION_HINT}"
+    raise ArgumentError(argument, problem)
 
 
 def _read_values(path: str, values: object, argument: str) -> Variation:

@@ -11,12 +11,14 @@ from sengu.experiments.api.arguments import (
 )
 from sengu.experiments.api.design_types import DesignLike, ProfileLike
 from sengu.experiments.api.designs import Design, Profile
+from sengu.experiments.commands.base.variations import ONE_DURATION_HINT
 from sengu.experiments.simulation.trials.trial import (
     TrialConfig,
     parse_script,
     settle_time_ns,
 )
 from sengu.experiments.spec.catalogue import split_overrides
+from sengu.experiments.text.parameter_names import FAULT_LASTS
 from sengu.sim.clock import NS_PER_S, format_duration
 
 MAX_TRIALS = 1_000_000
@@ -36,6 +38,9 @@ def plan_trials(
     profile: ProfileLike | None = None,
 ) -> tuple[Design, list[TrialConfig]]:
     """Return the design and its planned trials. Arguments and errors are those of `inject`."""
+    if any(str(setting).startswith(f"{FAULT_LASTS}=") for setting in as_list(settings)):
+        raise ArgumentError("settings", f"{FAULT_LASTS} is only for --vary; {ONE_DURATION_HINT}")
+
     for_design, for_profile = split_overrides(settings)
     if for_profile and profile is None:
         raise ArgumentError("profile", "required to override a profile setting")

@@ -18,12 +18,13 @@ from sengu.experiments.commands.inject.sweep_planning import PlannedPoint, Sweep
 from sengu.experiments.commands.inject.tables import UNFINISHED, build_full_table
 from sengu.experiments.estimate.analysis.sweep.grid import list_swept_columns
 from sengu.experiments.estimate.analysis.sweep.labels import label_points
-from sengu.experiments.outcomes.fault_sweep import FaultPoint, Spread
+from sengu.experiments.outcomes.fault_sweep import FaultPoint, SideEffect, Spread, list_side_effects
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST, Metric
 from sengu.experiments.text.outcomes.fault_sweep import (
     describe_failovers,
     describe_harm,
+    describe_side_effect,
     tabulate_points,
 )
 from sengu.experiments.text.parameter_names import FAULT_LASTS, name_distinctly
@@ -95,25 +96,34 @@ class FaultSweep(Rows):
         """Draw a harm in each trial against the values: downtime, split-brain or writes-lost.
 
         The default ``metric`` is downtime or, with ``fault.lasts``, the share of the trials with a
-        failover. The other arguments are as in :meth:`sengu.Results.figure`.
+        failover. Beside the default downtime stand the split brain and the lost writes, if the
+        values change them. The other arguments are as in :meth:`sengu.Results.figure`.
         """
-        harm = self._choose_harm(_read_metric(metric))
+        requested = _read_metric(metric) or self._metric
         target = make_target(ax, size, subtitle, footnote, title)
-        if harm is None:
+        if requested:
+            drawn = draw_trial_dots(self._points, requested, target, self._source)
+        elif FAULT_LASTS in self._plan.paths:
             drawn = draw_failover_shares(self._points, target, self._source)
         else:
-            drawn = draw_trial_dots(self._points, harm, target, self._source)
-        return to_picture(drawn, self._describe(harm))
+            effects = self._side_effects
+            drawn = draw_trial_dots(self._points, DOWNTIME, target, self._source, effects)
+        return to_picture(drawn, self._describe(requested))
 
-    def _choose_harm(self, metric: Metric | None = None) -> Metric | None:
-        """Return the harm to show, or None for the share of failovers."""
-        default = None if FAULT_LASTS in self._plan.paths else DOWNTIME
-        return metric or self._metric or default
-
-    def _describe(self, harm: Metric | None) -> str:
+    def _describe(self, requested: Metric | None) -> str:
+        """Return the headline, in its longest wording."""
         points = self._points
-        headline, *_ = describe_harm(points, harm) if harm else describe_failovers(points)
-        return headline
+        if requested:
+            return describe_harm(points, requested)[0]
+        if FAULT_LASTS in self._plan.paths:
+            return describe_failovers(points)[0]
+        if self._side_effects:
+            return describe_side_effect(points, self._side_effects[0])[0]
+        return describe_harm(points, DOWNTIME)[0]
+
+    @cached_property
+    def _side_effects(self) -> list[SideEffect]:
+        return list_side_effects(self._points)
 
     @property
     def _source(self) -> str:
@@ -133,13 +143,14 @@ class FaultSweep(Rows):
                 is_current=point.is_current,
                 is_hypothetical=bool(find_hypothetical(point.design.spec)),
                 harms={harm: _read_spread(trials, column) for harm, column in _COLUMNS.items()},
+                by_trial={harm: _read_amounts(trials, column) for harm, column in _COLUMNS.items()},
                 p_failover=fmean(trial.has_failover for trial in trials),
             )
 
         return list(map(summarise, plan.points, self._finished, strict=True))
 
     def parts(self) -> Iterable[Table | str]:
-        headline = self._describe(self._choose_harm())
+        headline = self._describe(self._metric)
         return [self._source, "", tabulate_points(self._points), "", f"{headline}."]
 
     def details(self) -> Iterator[Table | str]:
@@ -166,10 +177,11 @@ def _read_metric(name: str | None) -> Metric | None:
     return by_column.get(str(name)) or by_word[read_choice("metric", name, list(by_word))]
 
 
+def _read_amounts(trials: Sequence[FinishedTrial], column: str) -> list[float]:
+    return [float(trial.row.get(column, 0.0)) for trial in trials]
+
+
 def _read_spread(trials: Sequence[FinishedTrial], column: str) -> Spread:
-    ended: list[float] = []
-    lasting: list[float] = []
-    for trial in trials:
-        amounts = lasting if UNFINISHED[column] in trial.row else ended
-        amounts.append(float(trial.row.get(column, 0.0)))
+    ended = _read_amounts([each for each in trials if UNFINISHED[column] not in each.row], column)
+    lasting = _read_amounts([each for each in trials if UNFINISHED[column] in each.row], column)
     return Spread.of(ended, lasting)

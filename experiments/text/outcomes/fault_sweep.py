@@ -7,7 +7,8 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.display.compact_table import CompactTable
 from sengu.experiments.estimate.analysis.sweep.labels import HYPOTHETICAL, quote_label
-from sengu.experiments.outcomes.fault_sweep import FaultPoint, Spread
+from sengu.experiments.outcomes.fault_sweep import FaultPoint, SideEffect, Spread, Threshold
+from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.formatting import (
     format_percent,
     format_seconds,
@@ -37,6 +38,8 @@ HARM_WORDS: Final = {
     SPLIT_BRAIN: HarmWords("split brain", format_seconds, slow="long", lasting="still split"),
     WRITES_LOST: HarmWords("loss of writes", short_number, slow="large", lasting="still split"),
 }
+
+_SIDE_EFFECT_NOUNS: Final = {SPLIT_BRAIN: "split brain", WRITES_LOST: "lost writes"}
 
 _LASTING: Final = "outlasts the trial"
 
@@ -114,44 +117,92 @@ def describe_harm(points: Sequence[FaultPoint], metric: Metric) -> list[str]:
     return [*(f"{claim} with {name}{contrast}" for name in names), brief]
 
 
+def describe_side_effect(points: Sequence[FaultPoint], effect: SideEffect) -> list[str]:
+    """Compare the points with the least and the most of a side effect, and give their outages."""
+    least, most = effect.find_extremes(points)
+    first, second = sorted((least, most), key=points.index)
+
+    def describe(point: FaultPoint) -> tuple[str, str]:
+        usual_s = point.harms[DOWNTIME].usual
+        outage = "lasting" if usual_s == inf else format_seconds(usual_s)
+        return outage, format_side_effect(point, effect)
+
+    outage, amount = describe(first)
+    other_outage, other_amount = describe(second)
+    noun = _SIDE_EFFECT_NOUNS[effect.metric]
+    harm = f"{noun} in {amount}" if effect.is_share else f"{noun} {amount}"
+    of_trials = " of the trials" if effect.is_share else ""
+    name = name_values(first.values)
+    contrast = f"with {_name_again(second.values)}: {other_outage} and {other_amount}"
+    low, high = (format_side_effect(point, effect) for point in (least, most))
+    return [
+        f"With {name}: usual outage {outage}, {harm}{of_trials}; {contrast}",
+        f"With {name}: outage {outage}, {harm}; {contrast}",
+        f"With {_name_again(first.values)}: outage {outage}, {harm}; {contrast}",
+        f"{capitalise_first(noun)}: {low}{of_trials} at best, and {high} at worst",
+    ]
+
+
+def name_side_effect(effect: SideEffect) -> str:
+    """Return the heading of a side effect's panel."""
+    noun = _SIDE_EFFECT_NOUNS[effect.metric]
+    return f"Trials with {noun}" if effect.is_share else f"Usual {noun}"
+
+
+def format_side_effect(point: FaultPoint, effect: SideEffect) -> str:
+    """Write the share or the amount of a side effect."""
+    value = effect.measure(point)
+    if effect.is_share:
+        return format_percent(value)
+    return "lasting" if value == inf else HARM_WORDS[effect.metric].format(value)
+
+
 def describe_failovers(points: Sequence[FaultPoint]) -> list[str]:
     """Say how long a fault must be to cause a failover in at least half of the trials."""
-    lines = group_by_settings(points)
-    thresholds = [next((p for p in line if p.p_failover >= 0.5), None) for line in lines]
-    longest = spell_value(lines[0][-1].values[FAULT_DURATION])
-
-    reached = sorted(filter(None, thresholds), key=lambda point: point.lasts_ns or 0)
-    if not reached:
+    lines = sorted(group_by_settings(points), key=lambda line: Threshold.of(line).upper_ns)
+    lowest, highest = Threshold.of(lines[0]), Threshold.of(lines[-1])
+    if lowest.above is None:
         often = "rarely" if any(point.p_failover for point in points) else "never"
-        return [f"A fault of up to {longest} {often} causes a failover"]
+        return [f"A fault of up to {_write_duration(lines[0][-1])} {often} causes a failover"]
 
-    first, last = reached[0], reached[-1]
-    shortest = spell_value(first.values[FAULT_DURATION])
-    if None in thresholds:
-        last = lines[thresholds.index(None)][-1]
-        contrast = f"not even {longest}"
-    elif last.lasts_ns != first.lasts_ns:
-        contrast = f"it takes {spell_value(last.values[FAULT_DURATION])}"
-    else:
-        return [f"A fault of {shortest} usually causes a failover"]
+    subject = "The shortest fault that usually causes a failover lasts"
+    low, high = write_threshold(lowest), write_threshold(highest)
+    if lowest.upper_ns == highest.upper_ns:
+        return [f"{subject} {low}", f"The failover threshold is {low}"]
 
-    claim = f"A fault of {shortest} usually causes a failover"
-    condition = name_values(drop_duration(first))
-    values = f"with {condition}; with {_name_again(drop_duration(last))}, {contrast}"
+    first = name_values(drop_duration(lines[0][0]))
+    last = _name_again(drop_duration(lines[-1][0]))
+    short_low = write_threshold(lowest, brief=True)
+    short_high = write_threshold(highest, brief=True)
     return [
-        f"{claim} {values}",
-        f"Faults of {shortest} usually fail over {values}",
-        f"{claim} with some values; with others, {contrast}",
+        f"{subject} {low} with {first}, and {high} with {last}",
+        f"Failover threshold: {short_low} with {first}, and {short_high} with {last}",
+        f"Failover threshold: {short_low} with some values, and {short_high} with others",
     ]
+
+
+def write_threshold(threshold: Threshold, *, brief: bool = False) -> str:
+    """Write what is known of a threshold: ``between 20 s and 40 s``, or briefly ``20 to 40 s``."""
+    below, above = (point and _write_duration(point) for point in threshold)
+    if not below:
+        return f"at most {above}"
+    if not above:
+        return f"over {below}"
+    return join_range(below, above) if brief else f"between {below} and {above}"
+
+
+def _write_duration(point: FaultPoint) -> str:
+    return spell_value(point.values[FAULT_DURATION])
 
 
 # The table
 
 
 def tabulate_points(points: Sequence[FaultPoint]) -> CompactTable:
-    """Return a row for each point, without the columns that are zero throughout."""
+    """Return a row for each point, with the outage and the columns that are not all zero."""
     cells = [_write_cells(point) for point in points]
-    headings = [heading for heading in cells[0] if any(row[heading] for row in cells)]
+    outage, *others = cells[0]
+    headings = [outage, *(heading for heading in others if any(row[heading] for row in cells))]
 
     rows = []
     for point, row in zip(points, cells, strict=True):

@@ -14,8 +14,15 @@ import pytest
 import sengu
 from sengu.experiments.api.arguments import read_workers
 from sengu.experiments.cli import main
-from sengu.experiments.outcomes.fault_sweep import Spread
-from tests.support.figure_texts import read_footnote, read_title, require_slide
+from sengu.experiments.outcomes.fault_sweep import FaultPoint, SideEffect, Spread, list_side_effects
+from sengu.experiments.results.metrics import SPLIT_BRAIN, WRITES_LOST
+from tests.support.figure_texts import (
+    read_footnote,
+    read_headings,
+    read_title,
+    require_readable,
+    require_slide,
+)
 from tests.support.paths import ROOT
 
 DESIGN = """
@@ -159,14 +166,110 @@ def test_slow_trials_are_a_share_above_the_axis() -> None:
     require_slide(figure, values=[f"{100 * share:.0f} % slow" for share in slow])
 
 
-def test_a_swept_duration_has_a_line_for_each_value() -> None:
+def test_a_swept_duration_has_a_row_for_each_value() -> None:
     """The figure would not show how long a pause must be to cause a failover."""
     figure = sweep_pauses().figure().figure
-    lines = [list(line.get_ydata()) for line in figure.axes[0].lines]
+    (ax,) = figure.axes
+    bars = [each.get_segments() for each in ax.collections if each.get_gid() == "shares"]
+    bands = [each.get_datalim(ax.transData) for each in ax.collections[::2]]
 
-    assert lines == [[0, 100, 100], [0, 0, 100]]
-    assert read_title(figure).endswith("with timeout 5 s; with 30 s, it takes 40 s")
-    require_slide(figure, values=["timeout 5 s (current)", "timeout 30 s"])
+    assert [[bool(base[1] - top[1]) for base, top in row] for row in bars] == [
+        [False, True, True],
+        [False, False, True],
+    ]
+    assert [*band.intervalx for band in bands] == pytest.approx([3, 20, 20, 40])
+    assert read_title(figure).endswith("3 to 20 s with timeout 5 s, and 20 to 40 s with 30 s")
+    values = ["timeout 5 s (current)", "timeout 30 s", *["0 %", "100 %"] * 3]
+    require_slide(figure, values=values)
+    assert "Sentinel" in ax.get_ylabel()
+
+
+@pytest.mark.parametrize(
+    ("durations", "timeouts", "ending"),
+    [
+        (["3s", "40s"], ["5s", "6s"], "a failover lasts between 3 s and 40 s."),
+        (["20s", "25s"], ["5s", "30s"], "at most 20 s with timeout 5 s, and over 25 s with 30 s."),
+        (["1s", "2s"], ["5s", "30s"], "A fault of up to 2 s never causes a failover."),
+    ],
+)
+def test_a_threshold_lies_between_two_swept_durations(
+    durations: list[str], timeouts: list[str], ending: str
+) -> None:
+    """The next swept duration would be called the threshold, although shorter faults suffice."""
+    result = sweep("hang redis@a at 60s", {"fault.lasts": durations, TIMEOUT: timeouts}, trials=1)
+
+    assert " ".join(str(result).split()).endswith(ending)
+    require_slide(result.figure().figure)
+
+
+@pytest.mark.parametrize("size", ["slide", "document"])
+def test_many_durations_stay_readable(size: str) -> None:
+    """The shares of neighbouring durations would overlap."""
+    durations = [f"{seconds}s" for seconds in range(1, 25)]
+    result = sweep("hang redis@a at 60s", {"fault.lasts": durations}, trials=1)
+
+    require_readable(result.figure(size=size).figure, size)
+
+
+def test_a_split_brain_that_the_setting_changes_stands_beside_the_outage() -> None:
+    """The slide would say only that one ping is fastest, and omit its split brains."""
+    vary = {"mysqlfailover.monitor.pings": [1, 10]}
+    result = sengu.inject("deck-mysql", "kill mysql@db01 at 60s", vary=vary, trials=20, workers=1)
+    is_split = result.frame["split_brain_s"] > 0
+    shares = [f"{100 * share:.0f} %" for share in is_split.groupby(result.frame["pings"]).mean()]
+    figure = result.figure().figure
+
+    assert read_headings(figure)[1] == "Trials with split brain"
+    assert all(share in read_title(figure) and share in str(result) for share in shares)
+    require_slide(figure, values=shares)
+    require_readable(result.figure(size="document").figure, "document")
+    assert len(result.figure(metric="downtime").figure.axes) == 1
+
+
+def test_lost_writes_that_the_setting_changes_stand_beside_the_outage() -> None:
+    """The slide would show no outage with either value, and omit what the guard saves."""
+    design = sengu.parse_design(
+        "hosts: {a: east, b: west, c: west}\nredis: {shop: [a, b]}\n"
+        "sentinel: {shop: {processes: [a, b, c]}}\napplications: {web: [a, b]}\n"
+    )
+    vary = {"redis.shop.min-replicas-to-write": [0, 1]}
+    result = sengu.inject(design, "cut east-west at 60s for 2min", vary=vary, trials=3, workers=1)
+    figure = result.figure().figure
+
+    assert read_headings(figure)[1:] == ["Trials with split brain", "Usual lost writes"]
+    require_slide(figure, values=["100 %", "0 %"])
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "is_share"),
+    [
+        ([0] * 30, [0] * 24 + [9] * 6, True),
+        ([0] * 30, [0] * 25 + [9] * 5, None),
+        ([9] * 8 + [0] * 22, [0] * 18 + [9] * 12, None),
+        ([10] * 30, [13] * 30, False),
+        ([10] * 30, [12] * 30, None),
+        ([0] * 2, [9] * 2, True),
+    ],
+)
+def test_only_a_clear_change_of_a_split_brain_is_shown(
+    before: list[float], after: list[float], is_share: bool | None
+) -> None:
+    """Noise would get a panel and the headline, or a longer split brain would get none."""
+    points = []
+    for amounts in (before, after):
+        by_trial = {SPLIT_BRAIN: amounts, WRITES_LOST: [0] * len(amounts)}
+        harms = {metric: Spread.of(each, []) for metric, each in by_trial.items()}
+        points.append(FaultPoint({}, None, False, False, harms, by_trial, p_failover=1.0))
+
+    expected = [] if is_share is None else [SideEffect(SPLIT_BRAIN, is_share)]
+    assert list_side_effects(points) == expected
+
+
+def test_a_harmless_fault_has_a_column_of_zeros() -> None:
+    """The table would have labels, but no column."""
+    _, table, _ = str(sweep("kill redis@b at 60s", {QUORUM: [1, 2]}, trials=1)).split("\n\n")
+
+    assert " ".join(table.split()) == "Sentinel quorum usual outage 1 0 2 (current) 0"
 
 
 @pytest.mark.parametrize("metric", ["downtime", "split-brain", "writes_lost"])
@@ -214,6 +317,10 @@ def test_the_command_writes_a_row_for_each_of_thirty_trials(
         ("--vary sentinel.foo.quorum=1,2 --set sentinel.foo.quorum=1", "also given with --vary"),
         ("--vary fault.last=1s,2s", "only fault.lasts can vary"),
         ("--vary fault.lasts=1s,2", "has no unit"),
+        ("--vary fault.lasts=2s,40s,", "a value is empty; remove the extra comma"),
+        ("--vary sentinel.foo.quorum=1,,2", "a value is empty"),
+        ("--vary fault.lasts=2s", "give a single duration in the fault"),
+        ("--set fault.lasts=2s", "only for --vary; give a single duration in the fault"),
         ("--vary fault.lasts=1s,2s --fault 'down b at 9s'", "exactly one fault, not 2"),
         ("--vary profile=a,b", "a trial uses only profile.people"),
         (f"--vary fault.lasts={'s,'.join(map(str, range(1, 102)))}s", "101 combinations"),
