@@ -23,16 +23,11 @@ _CRASH: Final = (
 )
 _PROGRAMS: Final = ("sentinel", "patroni", "etcd", "consul", "haproxy", "keepalived", "vip-manager")
 
-_OTHER_PROGRAMS: Final = {
-    "consul-template": "consul-templates",
-    "dnsmasq": "dnsmasqs",
-    "kube-apiserver": "kube-apiserver",
-    "mysql-router": "mysql-router",
-    "mysqlfailover": "mysqlfailover",
-    "orchestrator": "orchestrator",
-    "proxysql": "proxysql",
-}
-"""The programs that have no fault in `evidence-2026`, each with its group of targets."""
+_OTHER_PROGRAMS: Final = (
+    *("cnpg-operator", "consul-template", "dnsmasq", "garbd", "kube-apiserver"),
+    *("mysql-router", "mysqlfailover", "orchestrator", "proxysql"),
+)
+"""These are matched before `_PROGRAMS`, since a name may contain one of those."""
 
 _STORE_PROCESSES: Final = (
     r"(mysqld|mariadbd)(_safe)?|(redis|valkey|keydb)-server|postmaster|postgres"
@@ -95,14 +90,9 @@ _KEYWORDS: Final[tuple[tuple[str, str], ...]] = (
 
 
 def add_program_crashes(faults: Mapping[str, FaultSpec]) -> dict[str, FaultSpec]:
-    """Return the faults of `evidence-2026`, and a crash of each program that it lacks."""
-    template = faults["haproxy-crash"]
-    source = "assumed, as for haproxy-crash"
-    crashes = {
-        f"{name}-crash": template.model_copy(update={"on": targets, "source": source})
-        for name, targets in _OTHER_PROGRAMS.items()
-    }
-    return {**faults, **crashes}
+    """Return the faults of `evidence-2026`, and the crash that it leaves to a provider."""
+    changes = {"on": "kube-apiserver", "source": "assumed, as for haproxy-crash"}
+    return {"kube-apiserver-crash": faults["haproxy-crash"].model_copy(update=changes), **faults}
 
 
 class CauseClassifier:

@@ -6,10 +6,10 @@ corrects for failovers that move them.
 """
 
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from math import log
-from statistics import median
+from statistics import fmean, median
 from typing import Final, NamedTuple
 
 from sengu.experiments.outcomes.consequences import Consequences
@@ -46,16 +46,18 @@ class InjectionResult:
     """The outcomes of injecting one fault at each of its targets.
 
     Attributes:
-        targets: the number of targets.
+        targets: the number of targets, each weighted by its share of the fault's rate.
         by_duration: the trials, by the duration of the fault in seconds.
         by_place: trials of the longest fault on a whole site, by lower-case host and site name.
         data_places: those of the names that have a data server, which may become the master.
+        weights: that share for each trial of a duration; None if all have the whole rate.
     """
 
-    targets: int
+    targets: float
     by_duration: Mapping[float, Sequence[Consequences]]
     by_place: Mapping[str, Sequence[Consequences]] = field(default_factory=dict)
     data_places: frozenset[str] = frozenset()
+    weights: Sequence[float] | None = None
 
     def expected_outages(self, lasts: Distribution | None, min_outage_s: float) -> float:
         """Return the expected number of outages if the fault occurs once on each target.
@@ -64,7 +66,9 @@ class InjectionResult:
         as it is in an operator's records.
         """
         shares = {
-            length_s: sum(trial.total_downtime_s >= min_outage_s for trial in trials) / len(trials)
+            length_s: fmean(
+                [trial.total_downtime_s >= min_outage_s for trial in trials], self.weights
+            )
             for length_s, trials in self.by_duration.items()
         }
         if lasts is None:
@@ -146,17 +150,17 @@ def measure_effects(
 ) -> dict[str, InjectionResult]:
     """Inject each recurring fault of a profile that has a target in the design."""
     design = settings.design
-    by_duration: dict[str, dict[float, list[FailureMode]]] = {}
+    by_duration: dict[str, dict[float, dict[FailureMode, float]]] = {}
     worst: dict[str, list[FailureMode]] = {}
     for cause, fault in faults.items():
         if fault.every is not None and fault.fault != "latent":
             by_duration[cause] = {
-                length: list(_list_injections(fault, design, length))
+                length: dict(_list_injections(fault, design, length))
                 for length in _choose_durations_s(fault)
             }
             # A recorded power failure may have hit the whole site, not just a share of its hosts.
             site_wide = fault.model_copy(update={"share": None})
-            worst[cause] = list(_list_injections(site_wide, design, max(by_duration[cause])))
+            worst[cause] = list(dict(_list_injections(site_wide, design, max(by_duration[cause]))))
     modes = dict.fromkeys(
         injection
         for cause, lengths in by_duration.items()
@@ -179,19 +183,28 @@ def measure_effects(
             on_progress=on_finished,
         )
         outcomes |= {result.mode: result.trials for result in results}
-    return {
-        cause: InjectionResult(
-            len(next(iter(lengths.values()))),
-            {
-                length: [*outcomes[injection] for injection in injections]
-                for length, injections in lengths.items()
-            },
-            _group_by_place(design, worst[cause], outcomes),
-            frozenset(_list_data_places(design)),
-        )
-        for cause, lengths in by_duration.items()
-        if all(lengths.values())
-    }
+
+    effects = {}
+    for cause, lengths in by_duration.items():
+        shares = next(iter(lengths.values()))
+        if shares:
+            effects[cause] = InjectionResult(
+                targets=sum(shares.values()),
+                by_duration={
+                    length: [*outcomes[injection] for injection in injections]
+                    for length, injections in lengths.items()
+                },
+                by_place=_group_by_place(design, worst[cause], outcomes),
+                data_places=frozenset(_list_data_places(design)),
+                weights=[share for mode, share in shares.items() for _ in outcomes[mode]],
+            )
+    return effects
+
+
+def split_rate(fault: FaultSpec, sites: Collection[str]) -> Iterator[tuple[FaultSpec, float]]:
+    """Yield the parts of a fault, such as cut links and sites, each with its share of the rate."""
+    for part in fault.split(sites):
+        yield part, fault.every.mean_s / part.every.mean_s if fault.every and part.every else 1.0
 
 
 def _list_data_places(design: DesignSpec) -> Iterator[str]:
@@ -236,7 +249,14 @@ def _choose_durations_s(fault: FaultSpec) -> tuple[float, ...]:
 
 def _list_injections(
     fault: FaultSpec, design: DesignSpec, length_s: float
-) -> Iterator[FailureMode]:
+) -> Iterator[tuple[FailureMode, float]]:
+    """Yield each way in which a fault occurs, with its share of the rate."""
+    for part, share in split_rate(fault, design.sites):
+        for mode in _list_modes(part, design, length_s):
+            yield mode, share
+
+
+def _list_modes(fault: FaultSpec, design: DesignSpec, length_s: float) -> Iterator[FailureMode]:
     """Yield the fault on each target, or on all at once for a common-cause failure."""
     targets = resolve_targets(fault, design)
     for affected in [targets] if fault.together and targets else [(target,) for target in targets]:

@@ -9,11 +9,12 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
+from math import sqrt
 from statistics import median
 from typing import Final
 
 from sengu.experiments.commands.learn.causes import NO_FAULT, CauseClassifier, quote_examples
-from sengu.experiments.commands.learn.fault_effects import InjectionResult
+from sengu.experiments.commands.learn.fault_effects import InjectionResult, split_rate
 from sengu.experiments.commands.learn.gamma_poisson import Prior, apportion_unclassified
 from sengu.experiments.commands.learn.observation_period import (
     YEAR,
@@ -480,9 +481,24 @@ def _estimate_without_design(
         targets = _count_targets(fault, outages, context)
         description = f"of {targets} {fault.on if isinstance(fault.on, str) else 'targets'}"
         exposure = Exposure(period.years, targets, description)
+        if fault.on == "site-paths":
+            exposure = _count_link_faults(fault, exposure)
         lasts = estimate_duration(fault, outages, None)
         attributed = len(recorded.unclassified) * len(outages) / known
         yield cause, estimate_observed(fault, len(outages), exposure, lasts, attributed)
+
+
+def _count_link_faults(fault: FaultSpec, links: Exposure) -> Exposure:
+    """Correct the exposure of the links between sites: a site that is cut off is one record."""
+    pairs = links.outages_per_round
+    sites = [f"site {number}" for number in range(round(0.5 + sqrt(0.25 + 2 * pairs)))]
+    parts = list(split_rate(fault, sites))
+    if all(part.on != "sites" for part, _ in parts):
+        return links
+
+    faults = sum(share * (len(sites) if part.on == "sites" else pairs) for part, share in parts)
+    description = f"{links.description}, where a site that is cut off counts once"
+    return Exposure(links.years, faults, description)
 
 
 def _count_targets(fault: FaultSpec, outages: Sequence[Outage], context: LearningContext) -> int:

@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import replace
 from datetime import datetime, timedelta
+from functools import partial
 from pathlib import Path
 
 import numpy as np
@@ -33,15 +34,16 @@ from sengu.experiments.commands.learn.significance import (
     describe_last_year,
     describe_trend,
 )
-from sengu.experiments.commands.learn.yearly_counts import CauseCount
+from sengu.experiments.commands.learn.yearly_counts import CauseCount, count_in_years
 from sengu.experiments.outcomes.consequences import Consequences
 from sengu.experiments.results.statistics.rates import poisson_rate
 from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.simulation import simulate
+from sengu.experiments.simulation.world.faults import resolve_targets
 from sengu.experiments.spec.catalogue import load_profile
-from sengu.experiments.spec.profile import FaultSpec
+from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.sim.clock import YEAR_NS, to_seconds
-from sengu.sim.distributions import Counted, Distribution, Fixed, Ranged, Weibull
+from sengu.sim.distributions import Counted, Distribution, Exponential, Fixed, Ranged, Weibull
 
 YEAR_S = to_seconds(YEAR_NS)
 EVIDENCE = load_profile("evidence-2026")[1]
@@ -84,7 +86,9 @@ def test_unlucky_year_is_distinguished_from_a_worse_system(outages: Path) -> Non
         "downtime (expected 23 min), which happens by chance once in 16 years."
     )
     cut = learned.spec.faults["zone-cut"]
-    assert cut.every == Counted.from_event_count(5, 9)  # three pairs of zones
+    # Three links fail alone at 20 % of the rate, and three zones are cut off at 40 % of it.
+    assert cut.every == Counted.from_event_count(5, 5.4)
+    assert cut.whole_site == 0.8
     assert cut.lasts is not None
     assert cut.lasts.median_s == pytest.approx(600, rel=0.2)
     assert learned.spec.faults["disk-stall"].source.startswith(
@@ -182,12 +186,14 @@ SELDOM = {
 
 
 @pytest.mark.slow
-def test_learned_profile_reproduces_the_outage_rate(outages: Path) -> None:
+@pytest.mark.parametrize("whole_site", [0.0, 0.8])
+def test_learned_profile_reproduces_the_outage_rate(outages: Path, whole_site: float) -> None:
     """If this fails, an SLO would be rejected for outages that the team never had; it had 4 a
     year.
     """
     design = sengu.design(DESIGN)
-    learned = sengu.learn(outages, design=design, profile=SELDOM, workers=1, **WHOLE_YEARS)
+    base = sengu.profile(SELDOM).set("faults.zone-cut.whole-site", whole_site)
+    learned = sengu.learn(outages, design=design, profile=base, workers=1, **WHOLE_YEARS)
     years = 150
     count = 0
     for number in range(years):
@@ -365,6 +371,91 @@ def test_a_recorded_crash_counts_although_the_simulated_one_is_short(where: str)
     assert "For data-store-crash it counts from 3 s, because" in profile.description
 
 
+@pytest.mark.slow
+def test_the_rates_behind_simulated_records_are_recovered() -> None:
+    """If this fails, `learn` and the simulator would disagree on what a rate means."""
+    design = sengu.parse_design(
+        "hosts: {a: x, b: y, ops: z}\nredis: {shop: {master: a, replicas: [b], restart: 5s}}\n"
+        "sentinel: {shop: {processes: [a, b, ops]}}\napplications: {web: [ops]}\n"
+    )
+    words = {"data-store-crash": "redis crashed", "zone-cut": "cut between zones"}
+    faults = {cause: EVIDENCE.faults[cause] for cause in (*words, "zone-outage")}
+    base = EVIDENCE.model_copy(update={"faults": faults})
+    rates = {"data-store-crash": Exponential(YEAR_S / 4), "zone-cut": Exponential(YEAR_S / 3)}
+    changed = {cause: faults[cause].model_copy(update={"every": rates[cause]}) for cause in words}
+    truth = base.model_copy(update={"faults": changed})
+
+    years = 60
+    since = NOW - years * YEAR
+    outages = []
+    for number in range(years):
+        run = simulate(RunConfig("", design.spec, "", truth, seed=7, replication=number))
+        for incident in run.rows["incidents"]:
+            start = since + number * YEAR + timedelta(seconds=incident["start_s"])
+            end = start + timedelta(seconds=incident["total_downtime_s"])
+            if incident["total_downtime_s"] >= 5 and incident["cause"] in words:
+                outages.append(Outage(start, end, words[incident["cause"]]))
+
+    settings = TrialSettings(design.spec, 0, 1, lambda total: lambda finished: None)
+    known = replace(
+        _context({}),
+        profile=base,
+        span=ObservedSpan(since, NOW),
+        effects=partial(measure_effects, settings),
+        count_in_years=partial(count_in_years, settings),
+    )
+    learned = estimate_profile([Records(tuple(outages))], known).faults
+
+    # Each cause has about 200 records, and so a standard error of 7 %.
+    for cause, every in rates.items():
+        assert learned[cause].every.mean_s == pytest.approx(every.mean_s, rel=0.2)
+    unseen = learned["zone-outage"].every.mean_s / faults["zone-outage"].every.mean_s
+    assert 1 <= unseen < 1.1
+
+
+def _count_cuts_a_year(profile: ProfileSpec, design: str) -> float:
+    """Return the rate of the cuts that a simulation of the design draws."""
+    spec = sengu.parse_design(design).spec
+    return sum(
+        len(resolve_targets(fault, spec)) * YEAR_S / fault.every.mean_s
+        for _, fault in profile.list_faults(spec.sites)
+        if fault.fault in ("cut", "partition")
+    )
+
+
+@pytest.mark.parametrize("base", ["evidence-2026", "office-line", "no-faults"])
+@pytest.mark.parametrize(
+    ("count", "sites"), [("sites=2", 2), ("sites=3", 3), ("sites=5", 5), ("site-paths=6", 4)]
+)
+def test_counted_cuts_recur_as_often_as_they_were_recorded(
+    outages: Path, base: str, count: str, sites: int
+) -> None:
+    """If this fails, a third site would cure split brain, or cuts of sites would lower the rate."""
+    learned = sengu.learn(outages, profile=base, count=["hosts=5", count], **WHOLE_YEARS).spec
+    hosts = ", ".join(f"h{number}: s{number}" for number in range(sites))
+    design = f"hosts: {{{hosts}}}\nredis: [h0]\napplications: {{web: [h0]}}\n"
+
+    assert learned.faults["zone-cut"].whole_site == (1 if base == "office-line" else 0.8)
+    assert _count_cuts_a_year(learned, design) == pytest.approx(5 / 3, rel=0.01)
+
+
+def test_cuts_of_whole_sites_count_among_the_outages_of_a_design() -> None:
+    """If this fails, the rate would be fitted as if only single links failed."""
+    design = "hosts: {db: a, web: b, ops: c}\nredis: {shop: [db]}\napplications: {web: [web]}\n"
+    effects = _measure(design, "zone-cut")
+    starts = [datetime(2026, month, 1) for month in (2, 5, 8)]
+    cuts = [Outage(start, start + timedelta(minutes=30), "cut between zones") for start in starts]
+    known = replace(_context(effects), span=ObservedSpan(NOW - YEAR, NOW))
+
+    profile = estimate_profile([Records(tuple(cuts))], known)
+
+    # Users need the link a-b (20 % of the rate), and the sites a and b (40 % each).
+    cut = profile.faults["zone-cut"]
+    assert (cut.every, cut.whole_site) == (Counted.from_event_count(3, 1), 0.8)
+    assert "one in 1.8 such faults causes an outage" in cut.source
+    assert _count_cuts_a_year(profile, design) == pytest.approx(3 * 1.8)
+
+
 def test_pauses_of_milliseconds_predict_no_outages() -> None:
     """If this fails, pauses of 50 ms would count like those of 10 s, and become rarer because
     nobody recorded them.
@@ -468,6 +559,7 @@ def test_several_alerts_are_one_outage() -> None:
         ("Power failure in the data centre", "zone-outage"),
         ("Network partition between AZs", "zone-cut"),
         ("Redis killed by the OOM killer", "data-store-crash"),
+        ("garbd crashed on the arbiter", "garbd-crash"),
         ("Patroni crashed", "patroni-crash"),
         ("EBS volume hung for minutes", "volume-outage"),
         ("Bad deploy of checkout", NO_FAULT),
